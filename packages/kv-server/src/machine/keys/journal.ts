@@ -1,4 +1,4 @@
-import type { RecordLocation } from './record-pages.ts';
+import type { CapturedChanges, RecordLocation } from './record-pages.ts';
 
 /** Entries are kept in pieces of so many, so that the oldest can be given back and none takes long to grow. */
 const PIECE_SHIFT = 10;
@@ -116,6 +116,18 @@ export class Journal {
     if (this.#start - this.#base < PIECE) return;
     this.#pieces.shift();
     this.#base += PIECE;
+  }
+
+  /** The locations from {@link horizon} on, as they are now. Nothing is copied: those of finished transactions never change. */
+  capture(): CapturedChanges {
+    const [pieces, from, to] = [[...this.#pieces], this.#horizon - this.#base, this.#end - this.#base];
+    return {
+      length: to - from,
+      *[Symbol.iterator]() {
+        for (let at = from; at < to; at++)
+          yield (pieces[at >>> PIECE_SHIFT] as Piece).words[(at & (PIECE - 1)) * WORDS + LOCATION] as number;
+      },
+    };
   }
 
   /** The position of the first entry of `revision` or a later one. */

@@ -134,10 +134,7 @@ export class KeyValueStore {
 
   /** The records as they are now, and the changes from which history is made, whatever happens before they are read. */
   capture(): CapturedRecords {
-    const journal = this.#journal;
-    const changes: RecordLocation[] = [];
-    for (let at = journal.horizon; at < journal.end; at++) changes.push(journal.locationAt(at));
-    return this.#records.capture(this.since, changes);
+    return this.#records.capture(this.since, this.#journal.capture());
   }
 
   /** Adds a key as it was captured, and says whether it was not there yet. */

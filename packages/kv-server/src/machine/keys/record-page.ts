@@ -58,6 +58,7 @@ export class RecordPage {
   #filled = 0;
   #needed = 0;
   #newest = 0;
+  #oldest = Infinity;
 
   constructor(capacity: number) {
     this.#bytes = Buffer.allocUnsafeSlow(capacity);
@@ -84,6 +85,11 @@ export class RecordPage {
     return this.#newest;
   }
 
+  /** The oldest revision that a record of this page was made at. */
+  get oldest(): number {
+    return this.#oldest;
+  }
+
   /** Appends a record, for which there must be room. `pieces` are the key and the value, cut anywhere. Returns its place. */
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): number {
     const place = this.#filled;
@@ -107,6 +113,7 @@ export class RecordPage {
     this.#filled += bytes;
     this.#needed += bytes;
     this.#newest = Math.max(this.#newest, history.modRevision);
+    this.#oldest = Math.min(this.#oldest, history.modRevision);
     return place;
   }
 
@@ -117,6 +124,7 @@ export class RecordPage {
     this.#bytes.set(new Uint8Array(from.#bytes.buffer, place, bytes), copied);
     this.#filled += bytes;
     this.#needed += bytes;
+    this.#oldest = Math.min(this.#oldest, from.modRevisionAt(place));
     return copied;
   }
 

@@ -3,6 +3,9 @@ import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-pa
 /** Where a record is: the number of its page, and its place there, in one number. */
 export type RecordLocation = number;
 
+/** Where changes are, in their order. */
+export type CapturedChanges = Iterable<RecordLocation> & { readonly length: number };
+
 /** A record is elsewhere from now on. */
 type OnMoved = (from: RecordLocation, to: RecordLocation) => void;
 
@@ -107,7 +110,7 @@ export class RecordPages {
    * The records that were current at `since`, and those of `changes` later on, whatever is appended, ended and moved before they are
    * read.
    */
-  capture(since: number, changes: readonly RecordLocation[]): CapturedRecords {
+  capture(since: number, changes: CapturedChanges): CapturedRecords {
     const pages = this.#pages.map((page) => (page === null ? null : { page, filled: page.filled }));
     return new CapturedRecords(pages, since, changes);
   }
@@ -194,9 +197,9 @@ type CapturedPage = { readonly page: RecordPage; readonly filled: number } | nul
 export class CapturedRecords {
   readonly #pages: readonly CapturedPage[];
   readonly #since: number;
-  readonly #changes: readonly RecordLocation[];
+  readonly #changes: CapturedChanges;
 
-  constructor(pages: readonly CapturedPage[], since: number, changes: readonly RecordLocation[]) {
+  constructor(pages: readonly CapturedPage[], since: number, changes: CapturedChanges) {
     this.#pages = pages;
     this.#since = since;
     this.#changes = changes;
@@ -205,7 +208,8 @@ export class CapturedRecords {
   /** Where each of them is. */
   *locations(): Generator<RecordLocation, void, undefined> {
     for (const [number, captured] of this.#pages.entries()) {
-      if (captured === null) continue;
+      // Going through a long history for nothing would hold everything up.
+      if (captured === null || captured.page.oldest > this.#since) continue;
       const { page, filled } = captured;
       for (const place of placesAfter(page, this.#since, filled))
         if (page.modRevisionAt(place) <= this.#since && page.versionAt(place) > 0)
@@ -214,7 +218,7 @@ export class CapturedRecords {
   }
 
   /** Where each change is. */
-  get changes(): readonly RecordLocation[] {
+  get changes(): CapturedChanges {
     return this.#changes;
   }
 
