@@ -52,6 +52,7 @@ describe('readConfiguration', () => {
       electionTimeoutMs: 500,
       settings: { sessionTtlMs: 900_000 },
       maxLogMemoryBytes: 33_554_432,
+      maxQueueDelayMs: 5,
       maxRequestMemoryBytes: 67_108_864,
       sync: 'group',
       segmentBytes: 16_777_216,

@@ -68,6 +68,7 @@ export interface Configuration extends EngineOptions {
   readonly scrubEveryMs: number;
   readonly limits: Limits;
   readonly maxRequestMemoryBytes: number;
+  readonly maxQueueDelayMs: number;
   readonly maxConnections: number;
   readonly rates: RateLimits;
   readonly settings: Settings;
@@ -395,6 +396,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
       frameBytes: options['max-frame-bytes'],
       inFlight: options['max-in-flight'],
     },
+    maxQueueDelayMs: options['max-queue-delay-ms'],
     maxRequestMemoryBytes: options['max-request-memory-bytes'],
     maxConnections: options['max-connections'],
     rates: {

@@ -2,6 +2,7 @@ import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
 import { DEFAULT_SCRUB_EVERY_MS } from '../server/server-options.ts';
+import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
 import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { described } from './option-reader.ts';
@@ -211,6 +212,11 @@ export const configurationSchema = z.strictObject({
     description: 'Maximum memory for open requests of all clients',
     placeholder: 'bytes',
     default: DEFAULT_REQUEST_MEMORY_BYTES,
+  }),
+  'max-queue-delay-ms': described(wholeNumber(0, 60_000), {
+    description: 'Bulk work gives way while it delays light clients by more than this; 0 turns that off',
+    placeholder: 'ms',
+    default: DEFAULT_QUEUE_DELAY_MS,
   }),
   'max-connections': described(wholeNumber(1, 1_000_000), {
     description:

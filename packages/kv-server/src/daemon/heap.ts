@@ -4,6 +4,7 @@ import { runInNewContext } from 'node:vm';
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import { every } from '../every.ts';
+import { usedBytes } from '../used-bytes.ts';
 
 /**
  * How much V8 may allocate between two full collections, in percent of what the last one left: memory of buffers counts in
@@ -34,15 +35,12 @@ export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collect
     const now = used();
     const isQuiet = Math.abs(now - before) < QUIET_BYTES;
     before = now;
+    // Buffers are freed some time after a collection.
+    kept = Math.min(kept, now);
     if (!isQuiet || now < kept + WORTHWHILE_BYTES) return;
     collect();
     kept = before = used();
   });
-}
-
-function usedBytes(): number {
-  const { heapUsed, external } = process.memoryUsage();
-  return heapUsed + external;
 }
 
 /** V8 gives its collector to contexts that are made while this flag is set. */

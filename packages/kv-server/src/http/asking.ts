@@ -13,7 +13,7 @@ import type { Context } from 'hono';
 import type { z } from 'zod';
 
 import type { KvService } from '../service/kv-service.ts';
-import { isRefusal } from '../service/refusals.ts';
+import { isRefusal, refusal } from '../service/refusals.ts';
 import { visitorOf, type Visitor } from '../service/visitor.ts';
 import { encodeCommandInTurns } from './encode-in-turns.ts';
 import { HttpError } from './http-error.ts';
@@ -152,6 +152,11 @@ export async function withBody(
   if (refused !== null) throw redirected(refused, req.url);
   const type = requireMediaType(req.raw, types);
   requireWhole(req.header('content-encoding'), req.header('content-range'));
+  const { valueBytes, frameBytes } = service.limits;
+  if (type === RAW && bytes > valueBytes && bytes <= frameBytes) {
+    const message = `the value has ${bytes} bytes; the maximum is ${valueBytes}`;
+    throw refusalError(service.refused(refusal('value_too_large', message)));
+  }
   let body: Body | null = null;
   const read: ReadBody = async (allocate) => {
     body = await readBody(context, service.limits.frameBytes, service.memory, allocate);

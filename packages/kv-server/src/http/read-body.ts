@@ -7,6 +7,9 @@ import { HttpError } from './http-error.ts';
 
 /** Of a body that does not tell its length, so much is expected at first. */
 const FIRST_BYTES = 65_536;
+const GROWTH = 4;
+/** A body of this length does not wait behind long ones. */
+const SHORT_BYTES = 16_384;
 /** Why a body is refused before it is read. */
 export const NO_MEMORY = 'the memory for request bodies is used up';
 
@@ -43,7 +46,7 @@ export async function readBody(
   const pieces = async (): Promise<Uint8Array | null> => {
     const piece = await Promise.race([next(), revoked]);
     // One long body does not keep everybody waiting.
-    if (piece !== null) await memory.turnFor(piece.length);
+    if (piece !== null && (length ?? Infinity) > SHORT_BYTES) await memory.turnFor(piece.length);
     return piece;
   };
   try {
@@ -85,8 +88,12 @@ async function readToEnd(
   for (let piece = await next(); piece !== null; piece = await next()) {
     length += piece.length;
     if (length > maxBytes) throw tooLarge(maxBytes);
-    if (length > granted && !room.grow(length - granted)) throw noMemory(NO_MEMORY);
-    granted = Math.max(granted, length);
+    if (length > granted) {
+      // In large steps: else many would arrive side by side, only to be refused half-way.
+      const wanted = Math.min(maxBytes, length * GROWTH);
+      if (!room.grow(wanted - granted)) throw noMemory(NO_MEMORY);
+      granted = wanted;
+    }
     pieces.push(piece);
   }
   const bytes = allocate(length);

@@ -70,6 +70,7 @@ const PERCENT = 0x25;
 /** The bytes of a key as it stands in a path, where `%FF` is one byte. Throws `invalid_request`. */
 export function keyFromPath(segment: string): Uint8Array {
   const encoded = Buffer.from(segment, 'utf8');
+  if (!encoded.includes(PERCENT)) return encoded;
   const key = Buffer.alloc(encoded.length);
   let length = 0;
   for (let at = 0; at < encoded.length; at++) {

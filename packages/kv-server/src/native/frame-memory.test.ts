@@ -83,6 +83,21 @@ describe('requests over WebSocket', () => {
     expect(doors.service.memory.taken).toBe(0);
   });
 
+  it('are not made up of pings, of which the latest is answered', async () => {
+    const doors = await openDoors();
+    const client = await Client.connect(doors);
+    const pongs: string[] = [];
+    client.socket.on('pong', (data) => pongs.push(data.toString()));
+    for (let round = 0; round < 20; round++) {
+      for (let ping = 0; ping < 40; ping++) client.socket.ping('x'.repeat(125));
+      client.socket.ping(`last of ${round}`);
+      await until(() => pongs.at(-1) === `last of ${round}`);
+    }
+    expect(pongs.length).toBeLessThan(400);
+    expect(doors.service.memory.taken).toBe(0);
+    expect(await client.reply(client.put(10))).toMatchObject({ ok: true });
+  });
+
   it('that come by the thousands are taken in turns, in their order', async () => {
     const doors = await openDoors();
     const client = await Client.connect(doors);

@@ -25,7 +25,6 @@ export class FrameMemory {
   #bytes = 0;
   #room: Room | null = null;
   #isWaiting = false;
-  #isOver = false;
 
   constructor(stream: Duplex, memory: RequestMemory, maxFrameBytes: number, control: FrameControl) {
     this.#memory = memory;
@@ -36,10 +35,7 @@ export class FrameMemory {
       this.#bytes += piece.length;
       if (this.#bytes > SMALL_BYTES && this.#room === null && !this.#isWaiting) this.#ask();
     });
-    stream.once('close', () => {
-      this.#isOver = true;
-      this.complete();
-    });
+    stream.once('close', () => this.complete());
   }
 
   /** The frame is there, and whoever takes it answers for its memory. */
@@ -49,12 +45,18 @@ export class FrameMemory {
     this.#room = null;
   }
 
+  /** So many bytes were a ping or its answer. Over days they would add up to a large frame that never ends. */
+  passOver(bytes: number): void {
+    this.#bytes -= bytes;
+    if (this.#bytes <= 0) this.complete();
+  }
+
   #ask(): void {
     if (this.#take()) return;
     this.#isWaiting = true;
     this.#control.pause();
     this.#memory.retry(() => {
-      if (!this.#isOver && !this.#take()) return false;
+      if (this.#bytes > SMALL_BYTES && !this.#take()) return false;
       this.#isWaiting = false;
       this.#control.resume();
       return true;

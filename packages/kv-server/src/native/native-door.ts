@@ -10,6 +10,7 @@ import { isForeign } from '../http/is-foreign.ts';
 import { rawAnswer } from '../http/raw-answer.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { Pace } from '../service/pace.ts';
+import { usageOf } from '../service/usage.ts';
 import { visitorOf, type Visitor } from '../service/visitor.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { CLOSE, NativeConnection, REQUESTS_PER_TURN } from './native-connection.ts';
@@ -50,12 +51,13 @@ export class NativeDoor {
   constructor(options: NativeDoorOptions) {
     this.#options = options;
     this.#sentAway = new SentAway(options.clock);
-    this.#pace = new Pace(options.clock, REQUESTS_PER_TURN);
+    this.#pace = new Pace(options.service.rightOfWay, REQUESTS_PER_TURN);
     this.#modestPace = new Pace(options.clock, REQUESTS_PER_TURN);
     this.#server = new WebSocketServer({
       noServer: true,
       clientTracking: false,
       perMessageDeflate: false,
+      autoPong: false,
       // Whatever else the client speaks, and in whatever order it says so.
       handleProtocols: () => NATIVE_PROTOCOL,
       maxPayload: options.service.limits.frameBytes,
@@ -86,6 +88,7 @@ export class NativeDoor {
         stream: socket,
         remote: `${remoteAddress}:${remotePort}`,
         memory: this.#options.service.memory,
+        backlog: this.#options.service.rightOfWay,
         maxFrameBytes: this.#options.service.limits.frameBytes,
       });
       onOpen(this.#serve(client, isOutside ? remoteAddress : null, visitorOf(request, 'websocket')));
@@ -99,7 +102,7 @@ export class NativeDoor {
   accept(
     socket: ClientSocket,
     outside: string | null = null,
-    visitor: Visitor = { door: 'websocket', from: socket.remote },
+    visitor: Visitor = { door: 'websocket', from: socket.remote, usage: usageOf(socket) },
   ): void {
     this.#serve(socket, outside, visitor);
   }

@@ -3,11 +3,13 @@ import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 
 import type { RequestMemory } from '../service/request-memory.ts';
+import type { Backlog } from '../service/right-of-way.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
 import { FrameMemory } from './frame-memory.ts';
 
 const MAX_REASON_BYTES = 123;
 const TRY_AGAIN_LATER = 1013;
+const CONTROL_HEADER_BYTES = 6;
 
 /** Where a WebSocket comes from, and what it may send. */
 export interface WebClient {
@@ -15,13 +17,14 @@ export interface WebClient {
   readonly stream: Duplex;
   readonly remote: string;
   readonly memory: RequestMemory;
+  readonly backlog: Backlog;
   readonly maxFrameBytes: number;
 }
 
 /** A {@link ClientSocket} over `ws`. */
 export function webClientSocket(
   webSocket: WebSocket,
-  { stream, remote, memory, maxFrameBytes }: WebClient,
+  { stream, remote, memory, backlog, maxFrameBytes }: WebClient,
 ): ClientSocket {
   const pauses = new Pauses(webSocket);
   const frames = new FrameMemory(stream, memory, maxFrameBytes, {
@@ -30,6 +33,9 @@ export function webClientSocket(
     giveUp: () =>
       webSocket.close(TRY_AGAIN_LATER, 'busy: the frame arrived too slowly while other requests waited'),
   });
+  for (const event of ['ping', 'pong'])
+    webSocket.on(event, (data: Buffer) => frames.passOver(CONTROL_HEADER_BYTES + data.length));
+  answerPings(webSocket, pauses, backlog);
   return {
     remote,
     get bufferedAmount() {
@@ -53,6 +59,28 @@ export function webClientSocket(
     close: (code, reason) => webSocket.close(code, Buffer.from(reason).subarray(0, MAX_REASON_BYTES)),
     terminate: () => webSocket.terminate(),
   };
+}
+
+/** Of pings that come in a row, the first and the latest are answered (RFC 6455 §5.5.3), and the connection waits for its turn. */
+function answerPings(webSocket: WebSocket, pauses: Pauses, backlog: Backlog): void {
+  let isInRow = false;
+  let latest: Buffer | null = null;
+  webSocket.on('ping', (data: Buffer) => {
+    if (isInRow) {
+      if (latest === null) pauses.begin('pings');
+      latest = data;
+      return;
+    }
+    isInRow = true;
+    webSocket.pong(data);
+    backlog.defer(() => {
+      isInRow = false;
+      if (latest === null) return;
+      webSocket.pong(latest);
+      latest = null;
+      pauses.end('pings');
+    });
+  });
 }
 
 /** A connection is read from only while nothing speaks against it. */

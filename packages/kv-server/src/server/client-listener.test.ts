@@ -116,6 +116,11 @@ describe('a body that is not worth reading', () => {
       /^HTTP\/1\.1 413 .*frame_too_large/s,
       (doors) => put(doors, '/v1/kv/a', { 'content-length': 5 * MIB }),
     ],
+    [
+      'of a value that is too long',
+      /^HTTP\/1\.1 413 .*value_too_large/s,
+      (doors) => put(doors, '/v1/kv/a', { 'content-length': 2 * MIB }),
+    ],
     ['for nobody', /^HTTP\/1\.1 404 /, (doors) => put(doors, '/v2/kv/a')],
     [
       'without memory for it',

@@ -20,8 +20,10 @@ import { rawAnswer } from '../http/raw-answer.ts';
 import type { GrpcDoor } from '../grpc/grpc-door.ts';
 import type { LiveSockets } from '../live/live-sockets.ts';
 import type { NativeDoor } from '../native/native-door.ts';
+import type { Backlog } from '../service/right-of-way.ts';
+import { usageOf } from '../service/usage.ts';
 import type { Certificates, ClientTls } from './certificates.ts';
-import { hearFirstBytes } from './first-bytes.ts';
+import { handToHttp, hearFirstBytes } from './first-bytes.ts';
 import { createHealthServer } from './health-server.ts';
 import type { Places } from './places.ts';
 import { Pipelines } from './pipelines.ts';
@@ -49,6 +51,8 @@ export interface ClientListenerOptions {
   readonly health?: Address | undefined;
   /** Default: the clock of this machine. */
   readonly clock?: Clock;
+  /** Tells when the requests of busy connections have their turn. Default: they give way to nobody. */
+  readonly backlog?: Backlog;
   /** Default: no encryption. */
   readonly tls?: ListenerTls | undefined;
 }
@@ -141,15 +145,16 @@ export class ClientListener implements ClientDoors {
 
 /** Listens for clients. Fails as `net.Server` does, such as with `EADDRINUSE`. */
 export async function listenForClients(options: ClientListenerOptions): Promise<ClientListener> {
-  const { host, port, native, maxConnections, clock = systemClock } = options;
+  const { host, port, native, maxConnections, clock = systemClock, backlog = clock } = options;
   const reception = new Reception(clock, maxConnections);
   // Replacing the global Request and Response would be felt by the program that this server is embedded in.
   const listen = getRequestListener((request, bindings) => options.fetch(request, bindings as HttpBindings), {
     overrideGlobalObjects: false,
   });
-  const unreadBodies = new UnreadBodies(clock);
+  const unreadBodies = new UnreadBodies(clock, backlog);
   const readingTurns = new ReadingTurns(clock);
-  const turns = new Turns(clock);
+  const turns = new Turns(clock, backlog);
+  const lightTurns = new Turns(clock);
   const inTurn = (work: () => void): void => turns.take(work);
   const pipelines = new Pipelines();
   const answer = (request: IncomingMessage, response: ServerResponse): void =>
@@ -161,7 +166,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     const refused = options.refuse?.(request) ?? null;
     if (refused !== null) answerAtOnce(response, refused);
     else if (isHealthCheck(request)) void listen(request, response);
-    else inTurn(() => void listen(request, response));
+    else (usageOf(request.socket).isLight ? lightTurns : turns).take(() => void listen(request, response));
   };
   const server = createServerFor(options.tls, {
     headersTimeout: HEADERS_TIMEOUT_MS,
@@ -249,9 +254,10 @@ function receiveAt(
   // An option of `net.Server` that `http.Server` does not hand on: nothing is read before its turn.
   if (!isEncrypted) Object.assign(server, { pauseOnConnect: true });
   const serveHttp = (socket: Socket): void => {
-    for (const listener of serve) listener.call(server, socket);
+    handToHttp(socket, () => {
+      for (const listener of serve) listener.call(server, socket);
+    });
     readingTurns.join(socket);
-    socket.resume();
   };
   const serveGrpc = (socket: Socket, door: GrpcDoor): void => {
     const guest = door.take(socket);

@@ -1,10 +1,11 @@
 import { once } from 'node:events';
+import { createServer as createHttpServer, type IncomingMessage } from 'node:http';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 import { VirtualClock } from '@seaworthy/core/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { hearFirstBytes } from './first-bytes.ts';
+import { handToHttp, hearFirstBytes } from './first-bytes.ts';
 
 const open: { close(): void }[] = [];
 afterEach(() => open.splice(0).forEach((each) => each.close()));
@@ -31,6 +32,21 @@ describe('the first bytes of a connection', () => {
     expect(await told).toBe(expected);
     const [read] = (await once(server.resume(), 'data')) as [Buffer];
     expect(read.toString()).toBe(text);
+  });
+
+  it('are handed to HTTP, which reads no more of a body than is asked for', async () => {
+    const { client, server } = await pair();
+    const http = createHttpServer();
+    const body = Buffer.alloc(8 * 1_048_576, 'x');
+    const head = `PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`;
+    client.write(Buffer.concat([Buffer.from(head), body]));
+    hearFirstBytes(server, new VirtualClock(), () =>
+      handToHttp(server, () => http.emit('connection', server)),
+    );
+    const [request] = (await once(http, 'request')) as [IncomingMessage];
+    for (let turn = 0; turn < 200; turn++) await new Promise((resolve) => setImmediate(resolve));
+    expect(server.bytesRead).toBeLessThanOrEqual(4 * 65_536);
+    expect(Buffer.concat((await request.toArray()) as Buffer[]).equals(body)).toBe(true);
   });
 
   it('may never come: then it is HTTP/1.1, unless the other side is gone', async () => {

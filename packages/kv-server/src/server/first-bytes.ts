@@ -34,3 +34,15 @@ export function hearFirstBytes(socket: Socket, clock: Clock, tell: (isHttp2: boo
   socket.on('data', hear).on('end', leave).on('close', cancel);
   socket.resume();
 }
+
+/**
+ * Lets Node's HTTP server, which `attach` gives a paused connection to, have what was read of it already. Were that left in the stream,
+ * the stream would fill up again by itself, though the server has paused it: a body of any length would arrive in memory unasked.
+ */
+export function handToHttp(socket: Socket, attach: () => void): void {
+  // First, so that this is heard of before an end that has come already.
+  socket.resume();
+  const early = socket.readableLength === 0 ? null : (socket.read(socket.readableLength) as Buffer);
+  attach();
+  if (early !== null) socket.once('resume', () => socket.destroyed || socket.emit('data', early));
+}

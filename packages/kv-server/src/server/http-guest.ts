@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
+import { usageOf } from '../service/usage.ts';
 import type { Guest } from './places.ts';
 
 /** A connection that speaks HTTP, until it becomes a WebSocket. */
@@ -34,7 +35,9 @@ export class HttpGuest implements Guest {
   asks(response: ServerResponse): void {
     this.#waiting++;
     this.#lastAsked = this.#clock.monotonicNow();
-    response.once('close', () => this.#waiting--);
+    const usage = usageOf(this.#socket);
+    usage.setOccupied(true, this.#lastAsked);
+    response.once('close', () => usage.setOccupied(--this.#waiting > 0, this.#clock.monotonicNow()));
   }
 
   becomes(webSocket: Guest): void {

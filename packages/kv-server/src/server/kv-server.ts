@@ -101,6 +101,7 @@ export class KvServer {
       clock,
       limits,
       maxRequestMemoryBytes,
+      maxQueueDelayMs: options.maxQueueDelayMs,
       rates: options.rates,
       audit: options.audit,
       tracer: this.#tracer ?? undefined,

@@ -7,6 +7,7 @@ import { ETCD_VERSION } from '../etcd/maintenance.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { usedBytes } from '../used-bytes.ts';
 import type { Certificates } from './certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
 import type { Observer } from './observer.ts';
@@ -72,6 +73,7 @@ export class Metrics {
     });
     const gauge = (name: string, help: string, read: () => number): void =>
       addGauge(this.#registry, name, help, read);
+    gauge('seaworthy_used_memory_bytes', 'Memory of objects and buffers', usedBytes);
     gauge('seaworthy_resident_memory_bytes', 'Resident memory of the process', () =>
       process.memoryUsage.rss(),
     );
@@ -156,6 +158,11 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
     addGauge(registry, `seaworthy_${name}`, help, read);
   gauge('in_flight', 'Open requests', () => service.inFlight);
   gauge('request_memory_bytes', 'Memory of open requests', () => service.memory.taken);
+  gauge(
+    'bulk_share',
+    'Share of the time for bulk work; below 1 while it gives way to light clients',
+    () => service.rightOfWay.share,
+  );
   gauge('native_connections', 'Open client WebSockets', () => native.connections);
   gauge('connections', 'Open client connections', () => doors()?.connections);
   gauge('revision', 'Revision of the store', () => stateMachine.revision);

@@ -8,6 +8,7 @@ import type { ServerStatus } from '../http/schemas.ts';
 import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
+import type { Backlog } from '../service/right-of-way.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { VERSION } from '../version.ts';
 import type { Conditions } from './conditions.ts';
@@ -115,27 +116,29 @@ export class Observer {
    * The status with a digest of the state, which is made bit by bit while everything goes on. Those who ask while another is being
    * made share the next one. Null before the node has recovered.
    */
-  statusWithHash(): Promise<ServerStatus | null> {
+  statusWithHash(backlog: Backlog = this.#options.clock): Promise<ServerStatus | null> {
     this.#nextDigest ??= this.#digest.then(async () => {
       this.#nextDigest = null;
-      const made = this.#makeDigest();
+      const made = this.#makeDigest(backlog);
       this.#digest = made.then(() => undefined);
       return await made;
     });
     return this.#nextDigest;
   }
 
-  async #makeDigest(): Promise<ServerStatus | null> {
+  async #makeDigest(backlog: Backlog): Promise<ServerStatus | null> {
     const status = this.status(false);
     if (status === null) return null;
     const { clock, stateMachine } = this.#options;
     const work = stateMachine.hashing();
-    let began = clock.monotonicNow();
-    for (let step = work.next(); ; step = work.next()) {
-      if (step.done === true) return { ...status, stateHash: step.value };
-      if (clock.monotonicNow() - began < DIGEST_MS) continue;
-      await new Promise<void>((resolve) => clock.defer(resolve));
-      began = clock.monotonicNow();
+    for (;;) {
+      const nextTurn = new Promise<void>((resolve) => backlog.defer(resolve));
+      const endsAt = clock.monotonicNow() + DIGEST_MS * (backlog.share ?? 1);
+      do {
+        const step = work.next();
+        if (step.done === true) return { ...status, stateHash: step.value };
+      } while (clock.monotonicNow() < endsAt);
+      await nextTurn;
     }
   }
 

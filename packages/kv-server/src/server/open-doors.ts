@@ -72,7 +72,7 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     etcd,
     service,
     operations: {
-      status: (withHash) => (withHash ? observer.statusWithHash() : observer.status(false)),
+      status: (withHash) => (withHash ? observer.statusWithHash(service.rightOfWay) : observer.status(false)),
       doing: () => observer.whatItDoes,
       liveness: () => observer.liveness(),
       readiness: () => observer.readiness(),
@@ -101,6 +101,7 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     live: new LiveSockets(live.feed, clock),
     grpc,
     clock,
+    backlog: service.rightOfWay,
     maxConnections,
     refuse,
     tls,

@@ -19,6 +19,7 @@ import type { Note } from '../members/record-keeper.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { AuditOptions } from '../service/audit.ts';
+import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service-options.ts';
 import type { RateLimits } from '../service/rate-limiter.ts';
 import type { ClientTls, PeerTls } from './certificates.ts';
@@ -112,6 +113,8 @@ export interface KvServerOptions extends EngineOptions {
   readonly limits?: Limits;
   /** Bytes of requests in memory, of all clients. Default 64 MiB. */
   readonly maxRequestMemoryBytes?: number;
+  /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
+  readonly maxQueueDelayMs?: number;
   /** What each caller, and all together, may send per second. Default: as much as they like. */
   readonly rates?: RateLimits;
   /** Default 10,000, or fewer, so that the process keeps some descriptors for files and peers. */
@@ -183,6 +186,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     listenPeers: ANY_LOCAL,
     secret: null,
     maxRequestMemoryBytes: DEFAULT_REQUEST_MEMORY_BYTES,
+    maxQueueDelayMs: DEFAULT_QUEUE_DELAY_MS,
     maxConnections: DEFAULT_MAX_CONNECTIONS,
     forwardProposals: false,
     waitToBeAdded: false,

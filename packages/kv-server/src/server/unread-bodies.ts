@@ -3,6 +3,8 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
+import type { Backlog } from '../service/right-of-way.ts';
+
 /** Node's server takes a body off the connection that nobody read; of a longer one that is not worth it. */
 const SHORT_BYTES = 65_536;
 /** What is taken off a connection that is over. Whoever sends more, or longer, does not want to hear. */
@@ -18,10 +20,12 @@ const PER_TURN = 4;
  */
 export class UnreadBodies {
   readonly #clock: Clock;
+  readonly #backlog: Backlog;
   #waiting: Socket[] = [];
   #isDue = false;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, backlog: Backlog) {
+    this.#backlog = backlog;
     this.#clock = clock;
   }
 
@@ -64,13 +68,14 @@ export class UnreadBodies {
     this.#waiting.push(socket);
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#clock.defer(() => this.#goOn());
+    this.#backlog.defer(() => this.#goOn());
   }
 
   #goOn(): void {
-    for (const socket of this.#waiting.splice(0, PER_TURN)) socket.resume();
+    const count = Math.ceil(PER_TURN * (this.#backlog.share ?? 1));
+    for (const socket of this.#waiting.splice(0, count)) socket.resume();
     this.#isDue = this.#waiting.length > 0;
-    if (this.#isDue) this.#clock.defer(() => this.#goOn());
+    if (this.#isDue) this.#backlog.defer(() => this.#goOn());
   }
 }
 

@@ -9,10 +9,13 @@ interface Waiting {
  */
 export class Gate {
   readonly #most: number;
+  readonly #share: () => number;
   #underWay = 0;
   #waiting: Waiting[] = [];
 
-  constructor(most: number) {
+  /** `share`: the part of `most` that holds at the moment. */
+  constructor(most: number, share: () => number = () => 1) {
+    this.#share = share;
     this.#most = most;
   }
 
@@ -37,6 +40,6 @@ export class Gate {
   }
 
   #hasRoom(bytes: number): boolean {
-    return this.#underWay === 0 || this.#underWay + bytes <= this.#most;
+    return this.#underWay === 0 || this.#underWay + bytes <= this.#most * this.#share();
   }
 }

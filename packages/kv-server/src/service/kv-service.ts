@@ -28,6 +28,7 @@ import { LogTime } from './log-time.ts';
 import { notLeading, refusal, refusalOf, whyNoKey } from './refusals.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { RequestMemory } from './request-memory.ts';
+import { RightOfWay } from './right-of-way.ts';
 import { Tally } from './tally.ts';
 import { TimeKeeper } from './time-keeper.ts';
 import { OrderKeeper } from './order-keeper.ts';
@@ -63,6 +64,8 @@ export class KvService {
   readonly limits: Limits;
   /** Doors take what requests need from it. */
   readonly memory: RequestMemory;
+  /** Tells doors when their bulk work may go on. */
+  readonly rightOfWay: RightOfWay;
   /** Doors ask it for every request; null where there are no such limits. */
   readonly rates: RateLimiter | null;
   readonly writesDone: Readonly<WritesDone> = { count: 0, waitedMs: 0 };
@@ -90,7 +93,8 @@ export class KvService {
     this.limits = options.limits;
     this.#options = options;
     const memoryBytes = options.maxRequestMemoryBytes ?? DEFAULT_REQUEST_MEMORY_BYTES;
-    this.memory = new RequestMemory(options.clock, memoryBytes);
+    this.rightOfWay = new RightOfWay(options.clock, options.maxQueueDelayMs);
+    this.memory = new RequestMemory(options.clock, memoryBytes, this.rightOfWay);
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.#logTime = new LogTime(options.clock);
     this.#agreement = new Agreement({ memberLevel: () => NEWEST_LEVEL, ...options });
@@ -113,6 +117,7 @@ export class KvService {
     });
     this.#submission = new Submission({
       clock: options.clock,
+      rightOfWay: this.rightOfWay,
       done: this.writesDone,
       onReply: (settle, reply) => settle(this.#tally.replied(reply)),
       onFailure: (settle, error) => this.#refuseFor(settle, error),
@@ -213,9 +218,10 @@ export class KvService {
     const closed = this.#whyClosed();
     if (closed !== null) return this.#refuse(settle, closed);
     const op = this.#admit(encoded, settle);
+    if (op === null) return;
+    if (visitor?.usage !== undefined)
+      settle = this.rightOfWay.follow(visitor.usage, this.#request, encoded.length, isModest, settle);
     switch (op) {
-      case null:
-        return;
       case 'get': {
         const { key, isSerializable } = this.#request;
         const read = { key, isQuery: false, settle, visitor, encoded };

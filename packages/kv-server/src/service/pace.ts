@@ -1,4 +1,4 @@
-import type { Clock } from '@seaworthy/core';
+import type { Backlog } from './right-of-way.ts';
 
 interface Waiting {
   readonly amount: number;
@@ -10,15 +10,19 @@ interface Waiting {
  * so that heartbeats and other clients have theirs in between.
  */
 export class Pace {
-  readonly #clock: Clock;
-  readonly #most: number;
+  readonly #backlog: Backlog;
+  readonly #whole: number;
   #passed = 0;
   #isTurnOver = true;
   #waiting: Waiting[] = [];
 
-  constructor(clock: Clock, most: number) {
-    this.#clock = clock;
-    this.#most = most;
+  constructor(backlog: Backlog, most: number) {
+    this.#backlog = backlog;
+    this.#whole = most;
+  }
+
+  get #most(): number {
+    return this.#whole * (this.#backlog.share ?? 1);
   }
 
   /** Whether so much may pass at once; else they are to be given to {@link later}. */
@@ -37,7 +41,7 @@ export class Pace {
 
   #awaitNextTurn(): void {
     this.#isTurnOver = false;
-    this.#clock.defer(() => {
+    this.#backlog.defer(() => {
       this.#isTurnOver = true;
       this.#passed = 0;
       const ready: Waiting[] = [];

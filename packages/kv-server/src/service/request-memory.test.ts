@@ -91,3 +91,11 @@ it('large writes take turns, and one alone may be larger than all', () => {
   expect(begun).toEqual(['a', 'b', 'c']);
   expect(take('d', 4)).toBe(true);
 });
+
+it('leaves small requests their memory where a large one grows in small steps', () => {
+  const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
+  memory.take(1);
+  const room = memory.receive(1_000, () => undefined);
+  while (room?.grow(1_000) === true);
+  expect(memory.taken).toBeLessThanOrEqual(3 * MIB);
+});

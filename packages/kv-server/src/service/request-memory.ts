@@ -1,6 +1,7 @@
 import type { Clock } from '@seaworthy/core';
 
 import { Pace } from './pace.ts';
+import type { Backlog } from './right-of-way.ts';
 
 /** Where others wait for its memory, something large must have arrived after this time, in milliseconds. */
 const ARRIVAL_MS = 5_000;
@@ -21,6 +22,7 @@ export class RequestMemory {
   readonly total: number;
   readonly #pace: Pace;
   readonly #clock: Clock;
+  readonly #backlog: Backlog;
   /** What is arriving, and since when; the oldest first. */
   readonly #arriving = new Map<Room, number>();
   /** Each tries to get its memory and says whether that is settled. */
@@ -28,10 +30,11 @@ export class RequestMemory {
   #taken = 0;
   #isLooking = false;
 
-  constructor(clock: Clock, total: number) {
+  constructor(clock: Clock, total: number, backlog: Backlog = clock) {
     this.#clock = clock;
+    this.#backlog = backlog;
     this.total = total;
-    this.#pace = new Pace(clock, BYTES_PER_TURN);
+    this.#pace = new Pace(backlog, BYTES_PER_TURN);
   }
 
   get taken(): number {
@@ -44,15 +47,17 @@ export class RequestMemory {
   }
 
   /** Takes memory, which {@link give} gives back, or says that there is none. One that is larger than all of it gets through alone. */
-  take(bytes: number): boolean {
-    if (!this.hasRoom(bytes)) return false;
+  take(bytes: number, had = 0): boolean {
+    if (!this.hasRoom(bytes, had)) return false;
     this.#taken += bytes;
     return true;
   }
 
-  hasRoom(bytes: number): boolean {
-    const most = bytes > SMALL_BYTES ? this.total * SHARE_OF_LARGE : this.total;
-    return this.#taken === 0 || this.#taken + bytes <= most;
+  /** `had`: what the same request has taken already. */
+  hasRoom(bytes: number, had = 0): boolean {
+    // Where large ones give way, fewer are let in: it is better to be refused at once than to wait for long.
+    const share = had + bytes > SMALL_BYTES ? SHARE_OF_LARGE * Math.sqrt(this.#backlog.share ?? 1) : 1;
+    return this.#taken === had || this.#taken + bytes <= this.total * share;
   }
 
   give(bytes: number): void {
@@ -130,7 +135,7 @@ export class Room {
 
   /** Takes more, for what does not say in advance how large it is. */
   grow(bytes: number): boolean {
-    if (!this.#memory.take(bytes)) return false;
+    if (!this.#memory.take(bytes, this.#bytes)) return false;
     this.#bytes += bytes;
     return true;
   }

@@ -32,6 +32,8 @@ export interface KvServiceOptions {
   readonly maxInFlight?: number;
   /** Bytes that they may take, those that are still arriving among them. Default 64 MiB. */
   readonly maxRequestMemoryBytes?: number;
+  /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
+  readonly maxQueueDelayMs?: number | undefined;
   /** What callers may send per second. Default: as much as they like. */
   readonly rates?: RateLimits | undefined;
   /** The feature level that all members know. Default: the newest, as if there were no others. */

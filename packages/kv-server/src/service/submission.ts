@@ -3,6 +3,7 @@ import type { Reply, TraceContext } from '@seaworthy/client/wire';
 
 import { Gate } from './gate.ts';
 import type { KvNode } from './kv-node.ts';
+import type { RightOfWay } from './right-of-way.ts';
 import type { Settle } from './service-options.ts';
 import { WaitingLine, type LineOptions, type Place } from './waiting-line.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
@@ -30,6 +31,7 @@ export interface WritesDone {
 
 export interface SubmissionOptions<Read> {
   readonly clock: Clock;
+  readonly rightOfWay: RightOfWay;
   /** Is kept up to date. */
   readonly done: WritesDone;
   /** A write has its reply. */
@@ -45,9 +47,9 @@ export class Submission<Read> {
   readonly #options: SubmissionOptions<Read>;
   /** Of clients that have little under way: they wait for no gate, and so for nobody who has more. */
   readonly #few: Lane = { line: new WaitingLine(WRITES_LINE), gate: null };
-  readonly #many: Lane = { line: new WaitingLine(WRITES_LINE), gate: new Gate(COST_UNDER_WAY) };
+  readonly #many: Lane = { line: new WaitingLine(WRITES_LINE), gate: this.#newGate() };
   /** Large writes. Its line counts bytes, the others writes. */
-  readonly #large: Lane = { line: new WaitingLine(LARGE_LINE), gate: new Gate(COST_UNDER_WAY) };
+  readonly #large: Lane = { line: new WaitingLine(LARGE_LINE), gate: this.#newGate() };
   #batch: WriteBatch | null = null;
   #reads: Read[] = [];
   #gathering = false;
@@ -119,6 +121,10 @@ export class Submission<Read> {
     else if (isAlone || this.#batch.isFull) this.#submitWrites();
   }
 
+  #newGate(): Gate {
+    return new Gate(COST_UNDER_WAY, () => this.#options.rightOfWay.share);
+  }
+
   #laneOf(isLarge: boolean, isModest: boolean): Lane {
     return isLarge ? this.#large : isModest ? this.#few : this.#many;
   }
@@ -156,10 +162,14 @@ export class Submission<Read> {
     const lane = this.#heldUpIn ?? this.#laneOf(batch.isLarge, batch.isModest);
     const { line, gate } = lane;
     const amount = lane === this.#large ? batch.bytes : batch.settles.length;
-    const place = line.enter(amount, this.#options.clock.monotonicNow());
+    const { clock, rightOfWay } = this.#options;
+    const place = line.enter(amount, clock.monotonicNow());
     if (gate === null) return this.#propose(batch, line, place);
     const { cost } = batch;
-    const begin = (): void => this.#propose(batch, line, place, () => gate.ended(cost));
+    const begin = (): void => {
+      const since = clock.monotonicNow();
+      this.#propose(batch, line, place, () => rightOfWay.afterWrite(since, () => gate.ended(cost)));
+    };
     if (!gate.take(cost, begin)) this.#heldUpIn = lane;
   }
 

@@ -4,6 +4,8 @@ import type { TLSSocket } from 'node:tls';
 
 import { traceIn, type TraceContext } from '@seaworthy/client/wire';
 
+import { usageOf, type Usage } from './usage.ts';
+
 /** Who sends requests, by what it says and shows of itself. Nothing of it is believed before it was looked at. */
 export interface Visitor {
   readonly door: 'http' | 'websocket' | 'lines' | 'grpc';
@@ -15,6 +17,8 @@ export interface Visitor {
   readonly trace?: TraceContext | undefined;
   /** The common name in a certificate that an authority of ours has signed. */
   readonly certificate?: string | undefined;
+  /** How it uses its connection. */
+  readonly usage?: Usage;
 }
 
 /** Whoever sent a request of HTTP. */
@@ -26,7 +30,12 @@ export function visitorOf({ headers, socket }: IncomingMessage, door: Visitor['d
 /** Whoever is at the other end of a connection. */
 export function visitorAt(socket: Socket | TLSSocket, door: Visitor['door']): Visitor {
   const { remoteAddress = '', remotePort = 0 } = socket;
-  return { door, from: `${remoteAddress}:${remotePort}`, certificate: certificateOf(socket) };
+  return {
+    door,
+    from: `${remoteAddress}:${remotePort}`,
+    certificate: certificateOf(socket),
+    usage: usageOf(socket),
+  };
 }
 
 function certificateOf(socket: Socket | TLSSocket): string | undefined {

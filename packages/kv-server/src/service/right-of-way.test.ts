@@ -1,0 +1,111 @@
+import { CommandReader, encodeCommand, type Request } from '@seaworthy/client/wire';
+import { VirtualClock } from '@seaworthy/core/testing';
+import { describe, expect, it } from 'vitest';
+
+import { Pace } from './pace.ts';
+import { NO_ANSWER } from './privileges.ts';
+import { RequestMemory } from './request-memory.ts';
+import { RightOfWay } from './right-of-way.ts';
+import { Usage } from './usage.ts';
+
+const MIB = 1_048_576;
+const key = Buffer.from('a');
+const PUT: Request = { op: 'put', key, value: key };
+
+/** A client that has been around for a while, and was answered within `usualMs`. */
+function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
+  const clock = new VirtualClock();
+  const way = new RightOfWay(clock, maxDelayMs);
+  const usage = new Usage();
+  const ask = (times: number, tookMs: number, { request = PUT, atOnce = 1 } = {}): void => {
+    const encoded = encodeCommand(request);
+    const read = new CommandReader().read(encoded);
+    for (let time = 0; time < times; time++) {
+      clock.advance(10);
+      const settles = Array.from({ length: atOnce }, () =>
+        way.follow(usage, read, encoded.length, true, () => undefined),
+      );
+      clock.advance(tookMs);
+      for (const settle of settles) settle({ ok: true, answer: NO_ANSWER });
+    }
+  };
+  ask(300, usualMs);
+  return { clock, way, ask };
+}
+
+describe('bulk work', () => {
+  it('gives way while a light client is held up, keeps an eighth, and gets all back', () => {
+    const { clock, way, ask } = scene();
+    ask(100, 20);
+    expect(way.share).toBe(1 / 8);
+    clock.advance(10_000);
+    expect(way.share).toBe(1);
+  });
+
+  it('goes on where one request in a hundred is late', () => {
+    const { way, ask } = scene();
+    for (let round = 0; round < 50; round++) {
+      ask(1, 200);
+      expect(way.share).toBe(1);
+      ask(99, 1);
+    }
+  });
+
+  it.each<[string, Parameters<typeof scene>[0], { request?: Request; atOnce?: number }]>([
+    ['that is turned off', { maxDelayMs: 0 }, {}],
+    ['all writes take long', { usualMs: 15 }, {}],
+    ['the client has many requests open itself', {}, { atOnce: 100 }],
+    ['the client writes much', {}, { request: { op: 'put', key, value: new Uint8Array(100_000) } }],
+  ])('goes on where %s', (_, options, how) => {
+    const { way, ask } = scene(options);
+    ask(100, 20, how);
+    expect(way.share).toBe(1);
+  });
+
+  it('goes on where writes are merely slower than reads', () => {
+    const { way, ask } = scene({ usualMs: 20 });
+    ask(10, 1, { request: { op: 'get', key, serializable: false } });
+    ask(100, 20);
+    expect(way.share).toBe(1);
+  });
+
+  it('gives way to a client whose requests have piled up during a stall', () => {
+    const { way, ask } = scene();
+    ask(1, 500, { atOnce: 50 });
+    ask(20, 40, { atOnce: 4 });
+    expect(way.share).toBeLessThan(1 / 4);
+  });
+
+  it('rests after a write for as long as its share demands', () => {
+    const { clock, way, ask } = scene();
+    let ended = 0;
+    way.afterWrite(clock.monotonicNow() - 10, () => ended++);
+    expect(ended).toBe(1);
+    ask(100, 20);
+    way.afterWrite(clock.monotonicNow() - 10, () => ended++);
+    clock.advance(69);
+    expect(ended).toBe(1);
+    clock.advance(1);
+    expect(ended).toBe(2);
+  });
+
+  it('is done in smaller pieces, and less of it is let in', () => {
+    const { clock, way, ask } = scene();
+    const [pace, memory] = [new Pace(way, 800), new RequestMemory(clock, 8 * MIB, way)];
+    ask(100, 20);
+    expect([pace.passes(100), pace.passes(1)]).toEqual([true, false]);
+    expect([MIB, MIB, MIB, 1_000].map((bytes) => memory.take(bytes))).toEqual([true, true, false, true]);
+  });
+});
+
+it.each([
+  [2, 8, true],
+  [8, 2, false],
+])('a connection that is occupied for %i ms and idle for %i is light: %s', (busyMs, idleMs, isLight) => {
+  const usage = new Usage();
+  for (let now = 0; now < 1_000; now += busyMs + idleMs) {
+    usage.setOccupied(true, now);
+    usage.setOccupied(false, now + busyMs);
+  }
+  expect(usage.isLight).toBe(isLight);
+});
