@@ -10,9 +10,10 @@ const waits = (p99Ms: number, requests = 1_000, others = 0.1): Fare => ({
   waits: { requests, medianMs: 1, p99Ms, longestMs: 2 * p99Ms },
   others,
 });
-const footprint = (residentMib: number, descriptors = 40): ServerResult['after'] => ({
+const footprint = (residentMib: number, descriptors = 40, workingMib = 40): ServerResult['after'] => ({
   residentBytes: residentMib * MIB,
   peakBytes: 300 * MIB,
+  workingBytes: workingMib * MIB,
   descriptors,
 });
 const step: StepResult = {
@@ -91,6 +92,11 @@ describe('the verdict', () => {
       'an error in a log',
       { servers: [{ ...server, log: { errors: ['oh'], warnings: {} } }] },
       /logged 1 errors: oh/,
+    ],
+    [
+      'memory in use',
+      { servers: [{ ...server, after: footprint(250, 40, 140) }] },
+      /n1 has 100 MiB more in use/,
     ],
     ['memory kept', { servers: [{ ...server, after: footprint(500) }] }, /n1 still uses 500 MiB of memory/],
     [

@@ -15,6 +15,8 @@ const ENOUGH_REQUESTS = 500;
 const MOST_OF_OTHERS = 0.25;
 /** What a server may hold more than before: what it stores, the log in memory, and what V8 and the allocator keep for the next time. */
 const MORE_BYTES = 384 * MIB;
+/** What of that may be in use beside the store: the log in memory, sessions, and garbage that is not worth collecting. */
+const MORE_WORKING_BYTES = 80 * MIB;
 const MORE_DESCRIPTORS = 16;
 /** What a server may ever take. */
 const PEAK_BYTES = 768 * MIB;
@@ -30,6 +32,7 @@ export function judgeHostile(results: HostileResults): string[] {
     ...steps.flatMap((step) => judgeStep(step, alone)),
     ...judgeAll(results),
     ...servers.flatMap(judgeServer),
+    ...(isTimely(results.beside) && !interrupted ? servers.flatMap(judgeWorkingMemory) : []),
     ...(written === 0 ? ['the well-behaved client could not write anything'] : []),
     ...someOf(lost, (first) => `${lost.length} keys of the well-behaved client are lost: ${first}`),
     ...(equal ? [] : ['the servers have different data']),
@@ -132,6 +135,14 @@ function judgeServer({ id, ended, ready, before, after, log }: ServerResult): st
             : [`${id} used ${mib(after.peakBytes)} of memory, more than ${mib(PEAK_BYTES)}`]),
         ]),
   ];
+}
+
+function judgeWorkingMemory({ id, before, after }: ServerResult): string[] {
+  if (before === null || after === null) return [];
+  const more = after.workingBytes - before.workingBytes;
+  return more <= MORE_WORKING_BYTES
+    ? []
+    : [`${id} has ${mib(more)} more in use beside the store than before`];
 }
 
 function someOf(list: readonly string[], tell: (first: string) => string): string[] {

@@ -68,7 +68,8 @@ function tellServer({ id, before, after, log }: ServerResult): string {
   if (before === null || after === null)
     return `${id}: memory and descriptors are unknown on this system${warned}`;
   const memory = `${mib(before.residentBytes)} before, ${mib(after.residentBytes)} after, ${mib(after.peakBytes)} peak`;
-  return `${id}: memory ${memory}; descriptors ${before.descriptors} before, ${after.descriptors} after${warned}`;
+  const working = `${mib(before.workingBytes)} before, ${mib(after.workingBytes)} after`;
+  return `${id}: memory ${memory}; in use beside the store ${working}; descriptors ${before.descriptors} before, ${after.descriptors} after${warned}`;
 }
 
 function mib(bytes: number): string {

@@ -25,8 +25,8 @@ const SETTLING_MS = 500;
 const LEADER_MS = 30_000;
 const LOOK_MS = 100;
 const ANSWER_MS = 5_000;
-/** Memory is given back bit by bit, while there is a little to do. */
-const REST_MS = 2_000;
+/** Memory is given back once it has been quiet for a while. */
+const REST_MS = 7_000;
 const LEAST_STEP_MS = 2_000;
 
 export interface HostileOptions {
@@ -190,9 +190,7 @@ class HostileRun {
   }
 
   async #footprints(): Promise<(Footprint | null)[]> {
-    return await Promise.all(
-      this.#servers.map(async ({ process: { pid } }) => (pid === undefined ? null : await footprintOf(pid))),
-    );
+    return await Promise.all(this.#servers.map(footprintOf));
   }
 
   /** Followers may be a moment behind. */

@@ -10,17 +10,24 @@ export interface Footprint {
   readonly residentBytes: number;
   /** The most that it ever took. */
   readonly peakBytes: number;
+  /** Of its objects and buffers, without keys and values. The allocator keeps more for the next time. */
+  readonly workingBytes: number;
   readonly descriptors: number;
 }
 
 /** Null where the system does not tell, as it has no `/proc`. */
-export async function footprintOf(pid: number): Promise<Footprint | null> {
+export async function footprintOf({ process: { pid }, health }: Server): Promise<Footprint | null> {
   try {
     const status = await readFile(`/proc/${pid}/status`, 'utf8');
     const kib = (field: string): number =>
       Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]);
     const { length: descriptors } = await readdir(`/proc/${pid}/fd`);
-    return { residentBytes: kib('VmRSS') * 1024, peakBytes: kib('VmHWM') * 1024, descriptors };
+    const response = await fetch(`http://${health}/metrics`, { signal: AbortSignal.timeout(ANSWER_MS) });
+    const metrics = await response.text();
+    const bytes = (name: string): number =>
+      Number(new RegExp(`^seaworthy_${name}_bytes (\\d+)`, 'm').exec(metrics)?.[1]);
+    const workingBytes = bytes('used_memory') - bytes('store');
+    return { residentBytes: kib('VmRSS') * 1024, peakBytes: kib('VmHWM') * 1024, workingBytes, descriptors };
   } catch {
     return null;
   }
