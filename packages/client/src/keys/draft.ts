@@ -24,6 +24,8 @@ export class Draft {
   >();
   /** Of the first read; null before it. */
   #revision: number | null = null;
+  /** Settles with the read that is to choose the revision, while there is one. */
+  #choosing: Promise<unknown> | null = null;
 
   /** @internal */
   constructor(caller: Caller, encoding: Encoding<Bytes>, options: CallOptions) {
@@ -44,7 +46,16 @@ export class Draft {
     return found;
   }
 
+  /** Reads that begin together wait for the first of them, or each would see a revision of its own. */
   async #find(key: Bytes): Promise<KeyValue | null> {
+    while (this.#choosing !== null) await this.#choosing;
+    const found = this.#ask(key);
+    const chosen = (): null => (this.#choosing = null);
+    if (this.#revision === null) this.#choosing = found.then(chosen, chosen);
+    return await found;
+  }
+
+  async #ask(key: Bytes): Promise<KeyValue | null> {
     // The store was empty, and 0 would ask for how it is now.
     if (this.#revision === 0) return null;
     const plan = { then: [{ get: key, revision: this.#revision ?? 0 }] };

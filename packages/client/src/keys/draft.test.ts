@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+
+import { transactOptimistically } from './optimistic.ts';
+import { found, PLAIN, scripted } from './scripted-caller.test.support.ts';
+
+it('reads at one revision, also where reads begin together', async () => {
+  const asked: number[] = [];
+  const caller = scripted((action) => {
+    if (action.do === 'get') asked.push(action.revision);
+    return { revision: 6 + asked.length, outcome: found() };
+  });
+  await transactOptimistically(
+    caller,
+    PLAIN,
+    (tx) => Promise.all([tx.get('a'), tx.get('b'), tx.get('c')]),
+    {},
+  );
+  expect(asked).toEqual([0, 7, 7]);
+});
