@@ -207,7 +207,7 @@ const LEASE_BUGS: readonly PlantedBug[] = [
     'renewal-ignored',
     'a lease ends when it would have without being renewed',
     'etcd, leases that expire early',
-    edit('leases', '    lease.endsAt = endsAt;', '    lease.endsAt ??= endsAt;'),
+    edit('leases', '    lease.endsAt = endsAt;', '    endsAt = lease.endsAt ??= endsAt;'),
   ),
   bug(
     'lease-leaves-a-key',

@@ -1,5 +1,6 @@
 import { keyToString } from '../bytes.ts';
 import type { LeasedKeys } from '../keys/key-value-store.ts';
+import { Deadlines } from './deadlines.ts';
 
 /** Leases that end with one entry of the log. Replicas of all releases must agree on it, so it never changes. */
 const MAX_OVER = 1_000;
@@ -24,8 +25,7 @@ export class Leases implements LeasedKeys {
   readonly #byId = new Map<number, Lease>();
   /** The highest number that the store chose. */
   #chosen = 0;
-  /** No lease ends before this. */
-  #earliest = Infinity;
+  readonly #ends = new Deadlines<Lease>();
   /** Renewed at a time that nobody knows. */
   readonly #untimed = new Set<Lease>();
   /** Only for showing them, and no part of the state: other replicas may know more of them, or fewer. */
@@ -41,7 +41,7 @@ export class Leases implements LeasedKeys {
 
   /** When something is to be seen to next, in log time: at once where a time is not known. */
   get dueAt(): number {
-    return this.#untimed.size > 0 ? 0 : this.#earliest;
+    return this.#untimed.size > 0 ? 0 : this.#ends.earliest;
   }
 
   get(id: number): Lease | undefined {
@@ -82,15 +82,17 @@ export class Leases implements LeasedKeys {
     lease.endsAt = endsAt;
     if (endsAt === null) {
       this.#untimed.add(lease);
+      this.#ends.delete(lease);
     } else {
       this.#untimed.delete(lease);
-      this.#earliest = Math.min(this.#earliest, endsAt);
+      this.#ends.set(lease, endsAt);
     }
   }
 
   /** Ends a lease. Its keys are for others to delete. */
   remove(lease: Lease): void {
     this.#byId.delete(lease.id);
+    this.#ends.delete(lease);
     this.#untimed.delete(lease);
     if (lease.alias === null) return;
     this.#endedAliases.set(lease.id, lease.alias);
@@ -110,15 +112,7 @@ export class Leases implements LeasedKeys {
   /** It is `now`. Returns leases that are over, which are still there: the first of them, where there are many. */
   advance(now: number): readonly Lease[] {
     for (const lease of this.#untimed) this.renew(lease, now + lease.ttlMs);
-    if (now < this.#earliest) return NONE;
-    this.#earliest = Infinity;
-    const over: Lease[] = [];
-    for (const lease of this.#byId.values()) {
-      const endsAt = lease.endsAt ?? Infinity;
-      if (endsAt <= now) over.push(lease);
-      else if (endsAt < this.#earliest) this.#earliest = endsAt;
-    }
-    if (over.length > MAX_OVER) this.#earliest = now;
+    const over = this.#ends.dueBy(now);
     return over.sort((a, b) => a.id - b.id).slice(0, MAX_OVER);
   }
 
@@ -131,8 +125,6 @@ export class Leases implements LeasedKeys {
     this.#byId.get(id)?.keys.delete(keyToString(key));
   }
 }
-
-const NONE: readonly Lease[] = [];
 
 /** The keys of a lease, in their order. */
 export function keysOf({ keys }: Lease): readonly Uint8Array[] {

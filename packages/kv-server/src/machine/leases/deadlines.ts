@@ -1,0 +1,69 @@
+interface Entry<Item> {
+  readonly item: Item;
+  at: number;
+  place: number;
+}
+
+/** When each of many things is due, so that those that are can be found without a look at all others. */
+export class Deadlines<Item> {
+  /** A binary heap: no entry is earlier than the one at half its place. */
+  readonly #heap: Entry<Item>[] = [];
+  readonly #entries = new Map<Item, Entry<Item>>();
+
+  get earliest(): number {
+    return this.#heap[0]?.at ?? Infinity;
+  }
+
+  set(item: Item, at: number): void {
+    let entry = this.#entries.get(item);
+    if (entry === undefined) {
+      entry = { item, at, place: this.#heap.length };
+      this.#entries.set(item, entry);
+      this.#heap.push(entry);
+    }
+    entry.at = at;
+    this.#settle(entry);
+  }
+
+  delete(item: Item): void {
+    const entry = this.#entries.get(item);
+    if (entry === undefined) return;
+    this.#entries.delete(item);
+    const last = this.#heap.at(-1) as Entry<Item>;
+    this.#swap(entry, last);
+    this.#heap.pop();
+    if (last !== entry) this.#settle(last);
+  }
+
+  /** In no particular order. */
+  dueBy(now: number): Item[] {
+    const due: Item[] = [];
+    const visit = (place: number): void => {
+      const entry = this.#heap[place];
+      if (entry === undefined || entry.at > now) return;
+      due.push(entry.item);
+      visit(2 * place + 1);
+      visit(2 * place + 2);
+    };
+    visit(0);
+    return due;
+  }
+
+  #settle(entry: Entry<Item>): void {
+    const heap = this.#heap;
+    for (;;) {
+      const parent = entry.place === 0 ? undefined : heap[(entry.place - 1) >> 1];
+      const [left, right] = [heap[2 * entry.place + 1], heap[2 * entry.place + 2]];
+      const child = left !== undefined && right !== undefined && right.at < left.at ? right : left;
+      if (parent !== undefined && entry.at < parent.at) this.#swap(entry, parent);
+      else if (child !== undefined && child.at < entry.at) this.#swap(entry, child);
+      else return;
+    }
+  }
+
+  #swap(a: Entry<Item>, b: Entry<Item>): void {
+    [a.place, b.place] = [b.place, a.place];
+    this.#heap[a.place] = a;
+    this.#heap[b.place] = b;
+  }
+}
