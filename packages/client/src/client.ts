@@ -394,7 +394,10 @@ const NOTHING = new Uint8Array(0);
 
 /** The answer in bytes of its own: those that came are a view of a frame, and may be kept for long. */
 function detached(answer: Answer): Answer {
-  return answer.result === undefined ? answer : { ...answer, result: answer.result.slice() };
+  const { result } = answer;
+  // What is most of its frame keeps little else alive.
+  if (result === undefined || 2 * result.length > result.buffer.byteLength) return answer;
+  return { ...answer, result: new Uint8Array(result) };
 }
 
 /** A call, and what it comes to. */

@@ -30,7 +30,7 @@ class Item implements KeyValue {
 
   constructor(item: KeyItem, revision: number, scopeBytes: number) {
     // Views of the page that they came in: to copy each of a thousand keys would take longer than all the rest.
-    this.keyBytes = item.key.subarray(scopeBytes);
+    this.keyBytes = scopeBytes === 0 ? item.key : item.key.subarray(scopeBytes);
     this.value = item.value;
     this.revision = revision;
     this.createRevision = item.createRevision;

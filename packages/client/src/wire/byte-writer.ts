@@ -2,6 +2,7 @@ import { writeFloat64 } from './numbers.ts';
 
 const SHARED_BYTES = 4_096;
 const CONTINUES = 0x80;
+const MAX_INT32 = 0x7fff_ffff;
 /** So many times what was written may the memory be that it is kept in. */
 const MOST_SPARE = 1.25;
 
@@ -10,6 +11,10 @@ const NOTHING = new Uint8Array(0);
 
 /** Memory that no writer has. Most of what is written is short, and new memory for it would cost more than all else. */
 const shared: Uint8Array<ArrayBuffer>[] = [];
+
+/** The same for a page of keys, which is copied elsewhere as soon as it is complete. */
+let spare: Uint8Array<ArrayBuffer> | null = null;
+const MOST_SPARE_BYTES = 2_097_152;
 
 /** Writes numbers and bytes behind one another, as {@link ByteReader} reads them. */
 export class ByteWriter {
@@ -21,6 +26,15 @@ export class ByteWriter {
   constructor(capacity = 0) {
     this.#isShared = capacity <= SHARED_BYTES;
     this.#bytes = this.#isShared ? (shared.pop() ?? new Uint8Array(SHARED_BYTES)) : new Uint8Array(capacity);
+  }
+
+  /** A writer that ends with {@link finishInto}, which leaves its memory to the next one. */
+  static passing(capacity = 0): ByteWriter {
+    if (capacity <= SHARED_BYTES || spare === null) return new ByteWriter(capacity);
+    const writer = new ByteWriter();
+    writer.#moveTo(spare);
+    spare = null;
+    return writer;
   }
 
   get length(): number {
@@ -35,12 +49,16 @@ export class ByteWriter {
   /** A whole number from 0 to 2^53 - 1, seven bits in a byte, the lowest first. */
   uint(value: number): void {
     this.#reserve(8);
+    const bytes = this.#bytes;
+    let at = this.#length;
     let rest = value;
-    while (rest >= CONTINUES) {
-      this.#bytes[this.#length++] = (rest % CONTINUES) + CONTINUES;
-      rest = Math.floor(rest / CONTINUES);
-    }
-    this.#bytes[this.#length++] = rest;
+    // Bit operations are many times faster, but know only 32 bits.
+    for (; rest > MAX_INT32; rest = Math.floor(rest / CONTINUES))
+      bytes[at++] = (rest % CONTINUES) + CONTINUES;
+    let low = rest | 0;
+    for (; low >= CONTINUES; low >>= 7) bytes[at++] = low | CONTINUES;
+    bytes[at++] = low;
+    this.#length = at;
   }
 
   float(value: number): void {
@@ -80,6 +98,7 @@ export class ByteWriter {
   /** Adds what was written to `other` instead, without a copy in between. */
   finishInto(other: ByteWriter): void {
     other.raw(this.#bytes, 0, this.#length);
+    if (!this.#isShared && this.#bytes.length <= MOST_SPARE_BYTES) spare = this.#bytes;
     // Whoever writes or reads on here would otherwise do so in memory that is another's.
     this.#moveTo(NOTHING);
     this.#length = 0;

@@ -107,7 +107,7 @@ export class ItemList {
 
   /** `capacity`: bytes that will do, as a rule. */
   constructor(capacity?: number) {
-    this.#writer = new ByteWriter(capacity);
+    this.#writer = ByteWriter.passing(capacity);
   }
 
   get length(): number {

@@ -26,18 +26,17 @@ export function itemBytes({ key, value }: KeyItem): number {
 }
 
 /** The numbers of the keys in a range, in order, deleted ones that are remembered among them. */
-export function* numbersIn(
+export function numbersIn(
   { keys }: KeyValueStore,
   { key, end }: KeyRange,
   reverse = false,
-): Generator<KeyNumber, void, undefined> {
+): Iterable<KeyNumber> {
   if (end === null) {
     const number = keys.find(keys.hashOf(key), key);
-    if (number !== undefined) yield number;
-    return;
+    return number === undefined ? [] : [number];
   }
   const to = end.length === 0 ? null : end;
-  yield* reverse ? keys.order.descending(key, to) : keys.order.ascending(key, to);
+  return reverse ? keys.order.descending(key, to) : keys.order.ascending(key, to);
 }
 
 /** The keys of a range that exist now, with their records. */
@@ -51,7 +50,7 @@ export function* locationsIn(
   }
 }
 
-/** Memory that is taken for a page at first, where nobody says how many keys are wanted. */
+/** Memory that is taken for a page at first. */
 const PAGE_BYTES = 16_384;
 
 /** Reads a range as far as the budget allows; where there is more, the outcome says where to go on. */
@@ -62,7 +61,7 @@ export function readRange(
 ): Extract<WrittenOutcome, { did: 'get' }> {
   const at = revision === 0 ? Infinity : revision;
   const most = limit === 0 ? Infinity : limit;
-  let items = new ItemList(range.end === null ? undefined : PAGE_BYTES);
+  const items = new ItemList(range.end === null ? undefined : PAGE_BYTES);
   let count = 0;
   // Where it is read in reverse, the next page ends before the last key that was looked at.
   let last: RecordLocation | null = null;
@@ -79,11 +78,7 @@ export function readRange(
     budget.keys--;
     last = newest;
     if (location === null) continue;
-    if (count++ === 0 && limit > 1 && want === 'values') {
-      // The others are about as long, more often than not.
-      const expected = limit * (ITEM_BYTES + store.contentBytesAt(location));
-      items = new ItemList(Math.min(expected, budget.bytes + PAGE_BYTES));
-    }
+    count++;
     if (want !== 'count') store.addTo(items, location, want === 'values');
   }
   budget.bytes -= items.bytes;
