@@ -59,16 +59,19 @@ async function wholly<Result>(
   hold: NonNullable<Caller['hold']>,
   run: (caller: Caller) => Promise<Result>,
 ): Promise<Result> {
-  let release = (): void => undefined;
-  const inTurn: Caller['inTurn'] = (begin) =>
+  let release: (() => void) | undefined;
+  const inTurn: Caller['inTurn'] = (begin) => {
+    // It has its turn already.
+    if (release !== undefined) return begin(true);
     caller.inTurn((isWanted) => {
       release = hold();
       begin(isWanted);
     });
+  };
   try {
     return await run({ ...caller, inTurn });
   } finally {
-    release();
+    release?.();
   }
 }
 

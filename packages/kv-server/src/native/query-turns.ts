@@ -9,6 +9,7 @@ export class QueryTurns {
   readonly #hasRoom: () => boolean;
   #waiting: RunQuery[] = [];
   #isGoingOn = false;
+  #isClosed = false;
 
   /** `hasRoom` says whether there may be another answer. */
   constructor(hasRoom: () => boolean) {
@@ -17,7 +18,8 @@ export class QueryTurns {
 
   /** Calls `run` when it is its turn. */
   readonly take = (run: RunQuery): void => {
-    if (this.#waiting.length === 0 && this.#hasRoom()) run(true);
+    if (this.#isClosed) run(false);
+    else if (this.#waiting.length === 0 && this.#hasRoom()) run(true);
     else this.#waiting.push(run);
   };
 
@@ -34,6 +36,7 @@ export class QueryTurns {
 
   /** The client is gone. */
   close(): void {
+    this.#isClosed = true;
     for (const run of this.#waiting.splice(0)) run(false);
   }
 }

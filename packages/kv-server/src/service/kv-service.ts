@@ -17,6 +17,7 @@ import {
 } from '@seaworthy/client/wire';
 
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { breadthOf } from '../machine/transactions/breadth.ts';
 import { isAdvertised } from './address.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import { AccessGuard } from './access-guard.ts';
@@ -29,6 +30,7 @@ import { notLeading, refusal, refusalOf, whyNoKey } from './refusals.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { RequestMemory } from './request-memory.ts';
 import { RightOfWay } from './right-of-way.ts';
+import { Scans } from './scans.ts';
 import { Tally } from './tally.ts';
 import { TimeKeeper } from './time-keeper.ts';
 import { OrderKeeper } from './order-keeper.ts';
@@ -74,6 +76,7 @@ export class KvService {
   readonly #timeKeeper: TimeKeeper;
   readonly #agreement: Agreement;
   readonly #watches: Watches;
+  readonly #scans: Scans;
   readonly #order: OrderKeeper;
   readonly #guard: AccessGuard;
   /** What not everybody may do, and is no command of the store. */
@@ -99,6 +102,7 @@ export class KvService {
     this.#logTime = new LogTime(options.clock);
     this.#agreement = new Agreement({ memberLevel: () => NEWEST_LEVEL, ...options });
     this.#watches = new Watches(options.clock, options.stateMachine);
+    this.#scans = new Scans(options.clock, this.rightOfWay);
     const passwords = new Passwords();
     this.#guard = new AccessGuard(options.stateMachine, passwords);
     this.#tracer = options.tracer ?? null;
@@ -296,15 +300,17 @@ export class KvService {
       this.#watch({ ...request.watch, stays: false }, encoded, settle, atOnce, visitor);
       return;
     }
-    const go = (): void => {
-      const read = { key: body, isQuery: true, settle, inTurn, visitor, encoded };
-      if (op === 'txn') this.#takeWrite(op, encoded, settle, passOn, isModest, visitor);
-      else if (isSerializable) this.#answer(read);
-      else this.#submission.read(read);
-    };
-    if (!request.usesOrder) go();
-    else if (op === 'query') this.#order.whenReady(go);
-    else if (this.#whyNoWrites(passOn) === null) this.#order.whenAllReady(go);
+    const { transaction, usesOrder } = request;
+    if (op === 'txn') {
+      const write = (breadth = 0): void =>
+        this.#takeWrite(op, encoded, settle, passOn, isModest, visitor, breadth);
+      if (!usesOrder || this.#whyNoWrites(passOn) !== null) return write();
+      return this.#order.whenAllReady(() => write(breadthOf(transaction, this.#options.stateMachine.store)));
+    }
+    const inItsTurn: InTurn = usesOrder ? (run) => this.#scans.take(inTurn, run) : inTurn;
+    const read = { key: body, isQuery: true, settle, inTurn: inItsTurn, visitor, encoded };
+    const go = (): void => (isSerializable ? this.#answer(read) : this.#submission.read(read));
+    if (usesOrder) this.#order.whenReady(go);
     else go();
   }
 
@@ -323,13 +329,16 @@ export class KvService {
     passOn: boolean,
     isModest: boolean,
     visitor: Visitor | undefined,
+    breadth = 0,
   ): void {
     const why =
-      this.#whyNoWrites(passOn) ?? this.#whyTooLate(encoded.length, isModest) ?? this.#whyTooSoon(encoded);
+      this.#whyNoWrites(passOn) ??
+      this.#whyTooLate(encoded.length, isModest, breadth) ??
+      this.#whyTooSoon(encoded);
     if (why !== null) return this.#refuse(settle, why);
     if (visitor === undefined || !(this.#guard.isOn || op === 'open-session'))
-      return this.#write(op, encoded, settle, isModest);
-    const write = (entry: Uint8Array): void => this.#write(op, entry, settle, isModest);
+      return this.#write(op, encoded, settle, isModest, breadth);
+    const write = (entry: Uint8Array): void => this.#write(op, entry, settle, isModest, breadth);
     const go = (): void =>
       op === 'open-session' ? this.#guard.ownSession(visitor, encoded, write) : write(encoded);
     if (!this.#guard.isOn) return go();
@@ -405,8 +414,10 @@ export class KvService {
     return notLeading(this.#leader, this.#options.findUrl);
   }
 
-  #whyTooLate(bytes: number, isModest: boolean): Refusal | null {
-    return this.#submission.isFull(bytes, isModest) ? refusal('busy', 'too many writes are waiting') : null;
+  #whyTooLate(bytes: number, isModest: boolean, breadth = 0): Refusal | null {
+    return this.#submission.isFull(bytes, isModest, breadth)
+      ? refusal('busy', 'too many writes are waiting')
+      : null;
   }
 
   /** Until all replicas have this leader's settings, they would refuse a value that is longer than the last one's. */
@@ -457,7 +468,7 @@ export class KvService {
     });
   }
 
-  #write(op: Operation, encoded: Uint8Array, settle: Settle, isModest: boolean): void {
+  #write(op: Operation, encoded: Uint8Array, settle: Settle, isModest: boolean, breadth = 0): void {
     // Only leaders know the time. What is passed on has none, and the log's goes on by the leader's own.
     const { logTime } = this.#options.stateMachine;
     stampTime(encoded, this.#leads ? this.#logTime.stamp(logTime, this.#submission.now) : 0);
@@ -466,7 +477,7 @@ export class KvService {
     const isAlone = op === 'open-session';
     const mayTrace = this.#tracer !== null && !isAlone && this.#options.stateMachine.level > 2;
     const trace = mayTrace ? this.#tracer.contextOf(encoded) : undefined;
-    this.#submission.write(encoded, settle, isModest, isAlone, trace);
+    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {

@@ -3,6 +3,7 @@ import {
   DEFAULT_LIMITS,
   encodeCommand,
   encodeTransaction,
+  encodeWatch,
   type KeyRange,
   type Reply,
 } from '@seaworthy/client/wire';
@@ -11,6 +12,7 @@ import { describe, expect, it } from 'vitest';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from './fake-node.test.support.ts';
+import type { InTurn } from './in-turn.ts';
 import { KvService } from './kv-service.ts';
 
 const KEYS = 20_000;
@@ -52,7 +54,7 @@ function setUp() {
   expect([leader.keys, follower.keys]).toEqual([KEYS, KEYS]);
   let looks = clock.monotonicNow();
   clock.monotonicNow = () => ++looks;
-  return { clock, node, leader, follower, ask };
+  return { clock, node, leader, follower, service, ask };
 }
 
 describe('OrderKeeper', () => {
@@ -104,5 +106,67 @@ describe('OrderKeeper', () => {
     expect(ask('txn')).toMatchObject([{ ok: false, refusal: { code: 'not_leader' } }]);
     clock.runDeferred();
     expect(node.proposals).toBe(before);
+  });
+});
+
+describe('work on many keys', () => {
+  it('is spread over turns, in which other clients have their place', () => {
+    const { clock, service, ask } = setUp();
+    ask('query');
+    clock.runDeferred();
+    const answered: string[] = [];
+    for (const [client, count] of [
+      ['greedy', 30],
+      ['polite', 1],
+    ] as const) {
+      const inTurn: InTurn = (run) => run(true);
+      const query = encodeCommand({ op: 'query', body: countAll, serializable: true });
+      for (let at = 0; at < count; at++)
+        service.handle(query, () => answered.push(client), false, true, inTurn);
+    }
+    expect(answered.length).toBeLessThan(5);
+    clock.runDeferred();
+    expect(answered).toHaveLength(31);
+    expect(answered.indexOf('polite')).toBeLessThan(6);
+  });
+
+  it('is spread over turns where watches catch up', () => {
+    const { clock, service } = setUp();
+    const replies: Reply[] = [];
+    for (let at = 0; at < 30; at++) {
+      const range = { key: Buffer.from(`key ${at}`), end: null };
+      const body = encodeWatch({ range, since: 1, waitMs: 30_000, previous: false, only: 'all' });
+      service.handle(encodeCommand({ op: 'watch', body }), (reply) => replies.push(reply));
+    }
+    expect(replies.length).toBeLessThan(5);
+    clock.runDeferred();
+    expect(replies.filter((reply) => reply.ok && reply.answer.succeeded)).toHaveLength(30);
+  });
+
+  it('goes into the log bit by bit, is refused early, and lets other writes pass', () => {
+    const { clock, node, service, ask } = setUp();
+    ask('txn');
+    clock.runDeferred();
+    const before = node.proposals;
+    const replies: Reply[][] = [];
+    service.together(() => {
+      for (let count = 0; count < 500; count++) replies.push(ask('txn'));
+    });
+    expect(node.proposals - before).toBe(1);
+    const refused = replies.flat().filter((reply) => !reply.ok && reply.refusal.code === 'busy').length;
+    expect(refused).toBeGreaterThan(100);
+    const key = Buffer.from('a');
+    service.handle(encodeCommand({ op: 'put', key, value: key }), () => undefined);
+    expect(node.proposals - before).toBe(2);
+    clock.runDeferred();
+    expect(replies.flat().filter(({ ok }) => ok)).toHaveLength(500 - refused);
+  });
+
+  it('is counted beforehand', () => {
+    const { order } = setUp().leader.store.keys;
+    const bounds = ['', 'key 1', 'key 1000', 'key 1001', 'key 5', 'z'].map((text) => Buffer.from(text));
+    for (const from of bounds)
+      for (const to of [...bounds, null])
+        expect(order.count(from, to, 9_000)).toBe(Math.min(9_000, [...order.ascending(from, to)].length));
   });
 });

@@ -16,7 +16,7 @@ export type BodyRequest =
   | { readonly op: 'refused'; readonly refusal: Refusal }
   | { readonly op: 'watch'; readonly watch: WatchRequest }
   /** `usesOrder`: whether it needs keys in their order. */
-  | { readonly op: 'transaction'; readonly usesOrder: boolean };
+  | { readonly op: 'transaction'; readonly transaction: Transaction; readonly usesOrder: boolean };
 
 /** Reads the body of a request, where the cluster is at `level`. */
 export function readBody(
@@ -36,7 +36,7 @@ export function readBody(
       throw new WireError('invalid_request', 'a query changes nothing; send a txn');
     if (level < 3 && isOfLevel3(transaction))
       throw new WireError('upgrade_incomplete', 'not all members know this kind of transaction yet');
-    return { op: 'transaction', usesOrder: usesOrder(transaction) };
+    return { op: 'transaction', transaction, usesOrder: usesOrder(transaction) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return { op: 'refused', refusal: refusal(error.code, error.message) };

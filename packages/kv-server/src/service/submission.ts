@@ -15,6 +15,9 @@ const LARGE_LINE: LineOptions = { patienceMs: 4_000, atFirst: Infinity, atLeast:
 /** Bytes that are on their way into the log at a time behind each gate: each MiB keeps disk, peers and this process for a while. */
 const COST_UNDER_WAY = 2 * 1_048_576;
 
+/** Transactions that go through more keys keep others waiting. */
+const MODEST_BREADTH = 512;
+
 /** The way that writes of a kind take into the log. */
 interface Lane {
   readonly line: WaitingLine;
@@ -48,6 +51,8 @@ export class Submission<Read> {
   /** Of clients that have little under way: they wait for no gate, and so for nobody who has more. */
   readonly #few: Lane = { line: new WaitingLine(WRITES_LINE), gate: null };
   readonly #many: Lane = { line: new WaitingLine(WRITES_LINE), gate: this.#newGate() };
+  /** Transactions that go through many keys, on every node. */
+  readonly #wide: Lane = { line: new WaitingLine(WRITES_LINE), gate: this.#newGate() };
   /** Large writes. Its line counts bytes, the others writes. */
   readonly #large: Lane = { line: new WaitingLine(LARGE_LINE), gate: this.#newGate() };
   #batch: WriteBatch | null = null;
@@ -77,8 +82,12 @@ export class Submission<Read> {
   }
 
   /** Whether a write of about so many bytes would wait for too long. */
-  isFull(bytes: number, isModest: boolean): boolean {
-    return this.#laneOf(bytes > LARGE_BYTES, isModest).line.isFull(this.now);
+  isFull(bytes: number, isModest: boolean, breadth = 0): boolean {
+    // Many narrow ones together are wide, too.
+    const together = breadth === 0 ? 0 : breadth + (this.#batch?.breadth ?? 0);
+    const lane = this.#laneOf(bytes > LARGE_BYTES, isModest, together);
+    // It would wait where what came with it waits.
+    return (breadth === 0 ? lane : (this.#heldUpIn ?? lane)).line.isFull(this.now);
   }
 
   /** Resolves when no request is in flight. */
@@ -104,18 +113,19 @@ export class Submission<Read> {
     if (!this.#gathering) this.#submit();
   }
 
-  /** `isAlone`: its entry of the log holds nothing else. */
+  /** `isAlone`: its entry of the log holds nothing else. `breadth`: the keys that its ranges go through. */
   write(
     command: Uint8Array,
     settle: Settle,
     isModest: boolean,
     isAlone: boolean,
+    breadth: number,
     trace?: TraceContext,
   ): void {
     this.#inFlight++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();
-    this.#batch.add(command, settle, isModest);
+    this.#batch.add(command, settle, isModest, breadth);
     if (trace !== undefined) this.#batch.trace(trace);
     if (!this.#gathering) this.#submit();
     else if (isAlone || this.#batch.isFull) this.#submitWrites();
@@ -125,7 +135,8 @@ export class Submission<Read> {
     return new Gate(COST_UNDER_WAY, () => this.#options.rightOfWay.share);
   }
 
-  #laneOf(isLarge: boolean, isModest: boolean): Lane {
+  #laneOf(isLarge: boolean, isModest: boolean, breadth: number): Lane {
+    if (breadth > MODEST_BREADTH) return this.#wide;
     return isLarge ? this.#large : isModest ? this.#few : this.#many;
   }
 
@@ -159,9 +170,9 @@ export class Submission<Read> {
     const batch = this.#batch;
     this.#batch = null;
     if (batch === null) return;
-    const lane = this.#heldUpIn ?? this.#laneOf(batch.isLarge, batch.isModest);
+    const lane = this.#heldUpIn ?? this.#laneOf(batch.isLarge, batch.isModest, batch.breadth);
     const { line, gate } = lane;
-    const amount = lane === this.#large ? batch.bytes : batch.settles.length;
+    const amount = lane === this.#large ? batch.bytes : batch.weight;
     const { clock, rightOfWay } = this.#options;
     const place = line.enter(amount, clock.monotonicNow());
     if (gate === null) return this.#propose(batch, line, place);

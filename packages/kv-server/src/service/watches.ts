@@ -7,6 +7,7 @@ import { changedKeys, isIn, readChanges } from '../machine/transactions/changes.
 import { compacted } from '../machine/transactions/transactions.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import { refusal } from './refusals.ts';
+import { Scans } from './scans.ts';
 import { ToldPages, type ToldPage } from './told-pages.ts';
 
 /** Hears of each answer, and whether more follow. */
@@ -48,6 +49,8 @@ interface Group {
 const MAX_WAIT_MS = 30_000;
 /** Keys that are compared with ranges in one turn of the event loop. */
 const COMPARED_AT_ONCE = 50_000;
+/** Who lacks more revisions is catching up, and takes turns with others who do. */
+const FAR_BEHIND = 256;
 /** A server that has known no leader for so long may be cut off from the others, and hear of no change. */
 const LEADERLESS_MS = 2_000;
 const NOTHING = new Uint8Array(0);
@@ -59,6 +62,7 @@ const NOTHING = new Uint8Array(0);
 export class Watches {
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
+  readonly #scans: Scans;
   readonly #groups = new Map<string, Group>();
   /** Groups that watch a single key, by the key. */
   readonly #byKey = new Map<string, Set<Group>>();
@@ -75,6 +79,8 @@ export class Watches {
   constructor(clock: Clock, machine: KvStateMachine) {
     this.#clock = clock;
     this.#machine = machine;
+    // They give way to nobody: history would be gone before they have caught up.
+    this.#scans = new Scans(clock);
     machine.onChange = () => this.#lookSoon();
   }
 
@@ -240,7 +246,8 @@ export class Watches {
   #tell(waiter: Waiter): void {
     if (waiter.isQueued) return;
     waiter.isQueued = true;
-    waiter.inTurn(waiter.run);
+    if (this.#machine.revision - waiter.since > FAR_BEHIND) this.#scans.take(waiter.inTurn, waiter.run);
+    else waiter.inTurn(waiter.run);
   }
 
   #tellNow(group: Group, waiter: Waiter, isWanted: boolean): void {

@@ -7,6 +7,8 @@ import { encodeTraces } from '../machine/entries/traces.ts';
 const MAX_COMMANDS = 1_024;
 const MAX_BYTES = 128 * 1024;
 const COMMAND_COST_BYTES = 1_024;
+/** To go through so many keys takes as long as a write. */
+const KEYS_PER_WRITE = 8;
 /** A single write of more than this is large. */
 export const LARGE_BYTES: number = 64 * 1024;
 
@@ -18,6 +20,8 @@ export class WriteBatch {
   isLarge = false;
   /** Whether all of them are of clients that have little under way. */
   isModest = true;
+  /** The keys that their ranges go through. */
+  breadth = 0;
   #bytes = 0;
   readonly #traces: Uint8Array[] = [];
 
@@ -26,17 +30,23 @@ export class WriteBatch {
     this.#traces.push(encodeTrace(context));
   }
 
-  add(command: Uint8Array, settle: Settle, isModest: boolean): void {
+  add(command: Uint8Array, settle: Settle, isModest: boolean, breadth: number): void {
     this.#commands.push(command);
     this.settles.push(settle);
     this.#bytes += command.length;
     if (command.length > LARGE_BYTES) this.isLarge = true;
+    this.breadth += breadth;
     if (!isModest) this.isModest = false;
+  }
+
+  /** Plain writes that would take as long. */
+  get weight(): number {
+    return this.#commands.length + Math.floor(this.breadth / KEYS_PER_WRITE);
   }
 
   /** Bytes that would take as long: many small writes take longer than one that is as large. */
   get cost(): number {
-    return this.#bytes + this.#commands.length * COMMAND_COST_BYTES;
+    return this.#bytes + this.weight * COMMAND_COST_BYTES;
   }
 
   get bytes(): number {
@@ -44,7 +54,7 @@ export class WriteBatch {
   }
 
   get isFull(): boolean {
-    return this.#commands.length >= MAX_COMMANDS || this.#bytes >= MAX_BYTES;
+    return this.weight >= MAX_COMMANDS || this.#bytes >= MAX_BYTES;
   }
 
   /** The entry that holds them. */

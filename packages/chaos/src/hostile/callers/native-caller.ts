@@ -20,6 +20,8 @@ const CUT_OFF = 'cut off';
 
 /** A connection of the native protocol that asks for as much as it is told to, and counts the answers. */
 export class NativeCaller {
+  /** The newest revision that an answer has told of. */
+  revision = 0;
   readonly #socket: WebSocket;
   readonly #tally: Tally;
   /** When each request was sent that has no answer yet, by its id. */
@@ -96,6 +98,7 @@ export class NativeCaller {
       const reply = decodeReply(bytes);
       this.#tally.heard(reply.ok ? DONE : reply.refusal.code, now - (this.#open.get(id) ?? now));
       this.#open.delete(id);
+      if (reply.ok) this.revision = Math.max(this.revision, reply.answer.revision);
     }
     this.#onAnswers();
   }

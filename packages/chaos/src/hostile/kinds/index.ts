@@ -4,6 +4,7 @@ import { abandoned, chunkedBodies, hugeJson, largePuts, slowSenders } from './bo
 import { idleWebSockets, reconnecting, silentConnections } from './connections.ts';
 import { endlessPings, garbageFrames, hotKey, lazyReaders, putsInFlight } from './native.ts';
 import { hugeHeaders, longKeys, pipelining, wrongPort, wrongProtocol } from './odd-requests.ts';
+import { lateWatchers, rangeScans, wideTransactions } from './ranges.ts';
 
 /** All kinds of clients, by the names that `--only` takes. */
 export const KINDS = {
@@ -28,6 +29,9 @@ export const KINDS = {
   monitoring,
   sessions,
   'wrong-server': wrongServer,
+  'range-scans': rangeScans,
+  'wide-transactions': wideTransactions,
+  'late-watchers': lateWatchers,
 } satisfies Record<string, Kind>;
 
 export type KindName = keyof typeof KINDS;

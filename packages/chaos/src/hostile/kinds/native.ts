@@ -12,7 +12,7 @@ const MIB = 1_048_576;
 const AGAIN_MS = 100;
 
 /** Keeps so many requests in flight over a few connections, refused or not. */
-async function flood(
+export async function flood(
   scene: Scene,
   { connections, inFlight }: { connections: number; inFlight: number },
   next: () => Request,

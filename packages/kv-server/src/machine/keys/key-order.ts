@@ -120,6 +120,18 @@ export class KeyOrder {
     }
   }
 
+  /** How many those are, up to `most`. */
+  count(from: Uint8Array, to: Uint8Array | null, most: number): number {
+    const { compareTo } = this.#comparer;
+    const start = this.#search((other) => compareTo(other, from) < 0);
+    const end = this.#search((other) => to === null || compareTo(other, to) < 0);
+    if (end.block < start.block) return 0;
+    let count = end.place - start.place;
+    for (let at = start.block; at < end.block && count < most; at++)
+      count += (this.#blocks[at] as Block).length;
+    return Math.max(0, Math.min(most, count));
+  }
+
   /** The place of the first key that does not come before what is looked for; behind all blocks if there is none. */
   #search(isBefore: (number: KeyNumber) => boolean): { block: number; place: number } {
     let [low, high] = [0, this.#blocks.length];

@@ -1,4 +1,4 @@
-import type { ItemList, KeyItem, KeyState } from '@seaworthy/client/wire';
+import type { ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
 
 import { detached, sameBytes } from '../bytes.ts';
 import type { HashSecret } from './key-hash.ts';
@@ -277,6 +277,15 @@ export class KeyValueStore {
 
   keyAt(location: RecordLocation): Uint8Array {
     return this.#records.keyAt(location);
+  }
+
+  /** Whether the key at `location` is one of a range. */
+  isIn(location: RecordLocation, { key, end }: KeyRange): boolean {
+    const records = this.#records;
+    if (end === null) return records.isKeyAt(location, key, key.length);
+    return (
+      records.compareKey(location, key) >= 0 && (end.length === 0 || records.compareKey(location, end) < 0)
+    );
   }
 
   /** The changes that are remembered, oldest first. */

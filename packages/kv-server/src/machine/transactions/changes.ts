@@ -48,7 +48,7 @@ export function readChanges(
       break;
     }
     const location = journal.locationAt(at);
-    if (!isIn(store.keyAt(location), range)) continue;
+    if (!store.isIn(location, range)) continue;
     if (only !== 'all' && journal.isDeletionAt(at) !== (only === 'deletes')) continue;
     const before = previous && journal.bytesAt(at) > 0 ? store.itemAt(journal.previousAt(at) - 1) : null;
     const piece = encodeChange({ item: store.itemAt(location), previous: before });

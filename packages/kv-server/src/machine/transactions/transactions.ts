@@ -13,7 +13,7 @@ const QUERY_BYTES = 1_048_576;
  * Replicas of all releases must draw these lines alike, so they never change.
  */
 /** Keys that a transaction may look at, and those that it may delete. */
-const MAX_KEYS = 10_000;
+export const MAX_KEYS = 10_000;
 /** Ranges end after about so many bytes of an answer. */
 const ANSWER_BYTES = 1_048_576;
 /** What goes beyond that by so much, value by value, is refused. */
