@@ -43,6 +43,9 @@ const MAX_RECORD_BYTES = 1_073_741_824;
 /** A number is a float64, little-endian. */
 export const NUMBER_BYTES = 8;
 
+/** Room for the record that fills a chunk; a longer one has the whole chunk copied. */
+const LAST_RECORD_BYTES = 1_024;
+
 /** Puts records behind one another, in chunks. */
 export class RecordWriter {
   readonly #chunkBytes: number;
@@ -53,7 +56,7 @@ export class RecordWriter {
   /** Chunks have `chunkBytes`, and as many more as the last record takes. */
   constructor(chunkBytes: number) {
     this.#chunkBytes = chunkBytes;
-    this.#chunk = Buffer.allocUnsafeSlow(chunkBytes);
+    this.#chunk = Buffer.allocUnsafeSlow(chunkBytes + LAST_RECORD_BYTES);
   }
 
   /** Whether the chunk is large enough to be taken. */
@@ -93,7 +96,7 @@ export class RecordWriter {
   take(): Uint8Array {
     const taken = this.#chunk.subarray(0, this.#at);
     this.#checksum = crc32(taken, this.#checksum);
-    this.#chunk = Buffer.allocUnsafeSlow(this.#chunkBytes);
+    this.#chunk = Buffer.allocUnsafeSlow(this.#chunkBytes + LAST_RECORD_BYTES);
     this.#at = 0;
     return taken;
   }
