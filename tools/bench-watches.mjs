@@ -2,7 +2,7 @@
 // etcd itself if it is installed.
 //   1. a thousand watchers hear of one change; 2. a hundred hear of ten thousand changes a second.
 // Whoever listens only counts events, the same way for all; that they are whole and right is checked once before.
-// npx nx run tools:bench-watches [--seconds 2] [--only seaworthy] [--nodes 3] [--against CHECKOUT] [--profile DIRECTORY]
+// npx nx run tools:bench-watches [--seconds 2] [--rate 10000] [--only seaworthy] [--nodes 3] [--against CHECKOUT] [--profile DIRECTORY]
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -23,6 +23,7 @@ import { median, round, sum } from './numbers.mjs';
 const { values: flags } = parseArgs({
   options: {
     seconds: { type: 'string', default: '2' },
+    rate: { type: 'string', default: '10000' },
     only: { type: 'string', default: '' },
     nodes: { type: 'string', default: '3' },
     against: { type: 'string' },
@@ -35,7 +36,7 @@ const PUT = '/etcdserverpb.KV/Put';
 const WATCH = '/etcdserverpb.Watch/Watch';
 const EVENTS_FIELD = 11;
 const TICK_MS = 10;
-const PER_SECOND = 10_000;
+const PER_SECOND = Number(flags.rate);
 /** Changes that a thousand watchers hear of, before it counts and then. */
 const WARM_UP = 300;
 const CHANGES = 500;

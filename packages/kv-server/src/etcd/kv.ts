@@ -21,7 +21,7 @@ import {
 } from './txn.ts';
 
 /** What one piece of a deletion may have that is larger than a transaction may be. */
-const PIECE_KEYS = 5_000;
+const PIECE_KEYS = 2_000;
 
 /** The methods of `etcdserverpb.KV`. */
 export function kvMethods(store: EtcdStore): Readonly<Record<string, Method>> {
@@ -139,6 +139,7 @@ async function deleteInPieces(
     );
     deleted += (outcomes[0] as Extract<Outcome, { did: 'delete' }>).deleted;
     if (next === null) return { header: store.header(revision), deleted };
+    caller.onProgress?.();
     key = next;
   }
 }

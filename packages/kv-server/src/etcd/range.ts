@@ -104,6 +104,7 @@ export class RangePlan {
         );
       count += got.count;
       next = got.next;
+      caller.onProgress?.();
       await store.pause();
     }
     return { items, count };

@@ -6,7 +6,7 @@ import type { Caller } from '../grpc/method.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { atOnce } from '../service/in-turn.ts';
 import type { KvService } from '../service/kv-service.ts';
-import { refusal } from '../service/refusals.ts';
+import { refusal, TOO_MANY_WRITES } from '../service/refusals.ts';
 import { EtcdStore } from './store.ts';
 
 const ANSWER: Reply = { ok: true, answer: { succeeded: true, revision: 5, current: null, session: 0 } };
@@ -48,6 +48,13 @@ it('tries again where a server is busy for a moment only', async () => {
   expect(await until(store.ask(put, caller))).toMatchObject({ revision: 5 });
   const longer = setUp(BUSY, BUSY, BUSY);
   expect(await longer.until(longer.store.ask(put, caller))).toMatchObject({ code: 'resourceExhausted' });
+});
+
+it('waits where wide transactions have no room', async () => {
+  const { store, until } = setUp(
+    ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
+  );
+  expect(await until(store.ask(put, caller))).toMatchObject({ revision: 5 });
 });
 
 it('waits for a leader as long as an election takes, and no longer', async () => {

@@ -26,7 +26,7 @@ import { errorOf, etcdError } from './errors.ts';
 import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 import type { Header, KeyValue } from './messages.ts';
-import { refusal } from '../service/refusals.ts';
+import { TOO_MANY_WRITES } from '../service/refusals.ts';
 import { WriteLine } from './write-line.ts';
 import { WriteMarks, type MarkedWrite } from './write-marks.ts';
 
@@ -162,6 +162,9 @@ export class EtcdStore {
         // The answer to another attempt is that to the first, if that was done. Other refusals don't tell.
         if (!TELLS_NOTHING.has(code)) fail(result);
         if (isLate || caller.needsLeader || code === 'session_expired') fail(unknown);
+      } else if (result === TOO_MANY_WRITES && !isFull) {
+        // Wide transactions have a line of their own, for which other writes need not wait.
+        if (isLate || !this.#line.hasRoomFor(commandBytes(operation))) fail(result);
       } else if (mark.session !== 0 && (code === 'session_expired' || (code === 'busy' && !isFull))) {
         if (code === 'session_expired') write?.lose();
         // Or it keeps too many answers.
@@ -197,7 +200,7 @@ export class EtcdStore {
       const run = (): void =>
         service.handle(encodeCommand(operation, mark), settle, true, true, inTurn, visitor);
       const giveUp = (): void => {
-        const result = service.refused(refusal('busy', 'too many writes are waiting'));
+        const result = service.refused(TOO_MANY_WRITES);
         resolve({ result, isFull: false });
       };
       if (isWrite) this.#line.enter({ bytes, endsAt, run, giveUp });

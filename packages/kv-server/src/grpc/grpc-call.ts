@@ -16,7 +16,7 @@ export interface GrpcCallOptions {
   readonly onOver: (call: GrpcCall) => void;
 }
 
-/** What a call may take whose client waits longer, or for ever. */
+/** What a call may take without progress whose client waits longer, or for ever. */
 const MAX_CALL_MS = 7_000;
 /** Messages of one stream that wait for its client. */
 const MAX_UNREAD_BYTES = 64 * 1_048_576;
@@ -52,7 +52,9 @@ export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
 export class GrpcCall implements StreamListener, Outgoing {
   readonly #options: GrpcCallOptions;
   readonly #reader: MessageReader;
-  readonly #endsAt: number;
+  /** Until when the client waits. */
+  readonly #deadline: number;
+  #endsAt: number;
   readonly #incoming: Incoming | null;
   #onGone: () => void = () => undefined;
   #hasBegun = false;
@@ -64,8 +66,9 @@ export class GrpcCall implements StreamListener, Outgoing {
     const { clock, service } = door;
     this.#options = options;
     const isPatient = method.kind === 'stream' || method.isPatient;
-    const timeoutMs = isPatient ? headers.timeoutMs : Math.min(headers.timeoutMs, MAX_CALL_MS);
-    this.#endsAt = clock.monotonicNow() + timeoutMs;
+    const now = clock.monotonicNow();
+    this.#deadline = now + headers.timeoutMs;
+    this.#endsAt = isPatient ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
     this.#reader = new MessageReader(
       service.memory,
       headers.isGzip,
@@ -133,12 +136,17 @@ export class GrpcCall implements StreamListener, Outgoing {
     this.#onGone();
   }
 
+  /** A part of it is done. */
+  goesOn(): void {
+    const later = this.#options.door.clock.monotonicNow() + MAX_CALL_MS;
+    this.#endsAt = Math.min(this.#deadline, Math.max(this.#endsAt, later));
+  }
+
   /** Ends it if it takes too long. */
   check(now: number): void {
     if (now < this.#endsAt) return;
-    const { timeoutMs } = this.#options.headers;
     this.fail(
-      timeoutMs <= MAX_CALL_MS
+      this.#endsAt === this.#deadline
         ? new GrpcError('deadlineExceeded', 'context deadline exceeded')
         : new GrpcError('unavailable', 'etcdserver: request timed out'),
     );

@@ -85,8 +85,9 @@ export class GrpcConnection implements Guest {
     if (waitMs > 0)
       return refuse(stream, new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
     const { visitor, needsLeader } = read;
-    const caller = { visitor, needsLeader, inTurn: this.#turns.take, hold: this.#hold };
-    const begun = new GrpcCall({
+    const onProgress = (): void => begun.goesOn();
+    const caller = { visitor, needsLeader, inTurn: this.#turns.take, hold: this.#hold, onProgress };
+    const begun: GrpcCall = new GrpcCall({
       door: this.#options,
       stream,
       method,

@@ -11,6 +11,8 @@ export interface Caller {
   readonly inTurn: InTurn;
   /** Keeps the turns of this client from going on until what it returns is called: an answer takes more than one. */
   readonly hold?: () => () => void;
+  /** Says that a part of a long call is done, so that it is not taken for one that hangs. */
+  readonly onProgress?: () => void;
 }
 
 /** One question, one answer. */

@@ -26,7 +26,7 @@ import { Agreement } from './agreement.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import type { KvNode } from './kv-node.ts';
 import { LogTime } from './log-time.ts';
-import { notLeading, refusal, refusalOf, whyNoKey } from './refusals.ts';
+import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey } from './refusals.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { RequestMemory } from './request-memory.ts';
 import { RightOfWay } from './right-of-way.ts';
@@ -415,9 +415,7 @@ export class KvService {
   }
 
   #whyTooLate(bytes: number, isModest: boolean, breadth = 0): Refusal | null {
-    return this.#submission.isFull(bytes, isModest, breadth)
-      ? refusal('busy', 'too many writes are waiting')
-      : null;
+    return this.#submission.isFull(bytes, isModest, breadth) ? TOO_MANY_WRITES : null;
   }
 
   /** Until all replicas have this leader's settings, they would refuse a value that is longer than the last one's. */

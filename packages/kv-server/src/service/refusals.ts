@@ -8,6 +8,9 @@ export function refusal(code: ErrorCode, message: string): Refusal {
   return { code, message, leader: null, leaderUrl: null };
 }
 
+/** It passes as soon as those are done. */
+export const TOO_MANY_WRITES: Refusal = refusal('busy', 'too many writes are waiting');
+
 /** Whether something that was thrown is a refusal of the service. */
 export function isRefusal(thrown: unknown): thrown is Refusal {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;

@@ -1,0 +1,31 @@
+import { VirtualClock } from '@seaworthy/core/testing';
+import { expect, it } from 'vitest';
+
+import { RequestMemory } from '../service/request-memory.ts';
+import { GrpcCall, type GrpcCallOptions } from './grpc-call.ts';
+
+it.each([
+  { timeoutMs: Infinity, progressMs: 0, endsAt: 7_000, message: 'request timed out' },
+  { timeoutMs: Infinity, progressMs: 20_000, endsAt: 27_000, message: 'request timed out' },
+  { timeoutMs: 10_000, progressMs: 20_000, endsAt: 10_000, message: 'deadline exceeded' },
+])(
+  'ends at its deadline, or after 7 s without progress: %j',
+  ({ timeoutMs, progressMs, endsAt, message }) => {
+    const clock = new VirtualClock();
+    let trailers = '';
+    const call = new GrpcCall({
+      door: { clock, service: { memory: new RequestMemory(clock, 1_000) } },
+      stream: { end: (bytes: Buffer) => (trailers = bytes.toString('latin1')) },
+      method: { kind: 'unary', isPatient: false },
+      headers: { timeoutMs },
+      onOver: () => undefined,
+    } as unknown as GrpcCallOptions);
+    while (trailers === '' && clock.monotonicNow() < 60_000) {
+      clock.advance(1_000);
+      if (clock.monotonicNow() <= progressMs) call.goesOn();
+      call.check(clock.monotonicNow());
+    }
+    expect(clock.monotonicNow()).toBe(endsAt);
+    expect(trailers).toContain(message);
+  },
+);
