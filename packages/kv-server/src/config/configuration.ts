@@ -1,7 +1,7 @@
 import type { NodeId } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
-import { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from '../server/engine-options.ts';
+import { given, type EngineOptions } from '../server/engine-options.ts';
 import {
   readCertificates,
   type CertificateFiles,
@@ -13,6 +13,7 @@ import type { TracingOptions } from '../tracing/tracer.ts';
 import type { RateLimits } from '../service/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { formatAddress, isLoopback, isWildcard, type Address } from '../address.ts';
+import { engineOptions } from './engine-flags.ts';
 import {
   check,
   commandFor,
@@ -421,17 +422,6 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     logLevel: options['log-level'],
     logFormat: options['log-format'],
   };
-}
-
-/** What is passed on to Raft and the storage, by the names that it has there: `keepEntries` for `keep-entries`. */
-function engineOptions(options: Options): EngineOptions {
-  const flags: Readonly<Record<string, unknown>> = options;
-  const names = [...RAFT_OPTIONS, ...LOG_OPTIONS];
-  const values = names.map((name) => [
-    name,
-    flags[name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)],
-  ]);
-  return given(Object.fromEntries(values) as EngineOptions, names);
 }
 
 function reasonOf(error: unknown): string {

@@ -1,6 +1,5 @@
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 import {
-  COMMAND_HEADER_BYTES,
   CommandReader,
   decodeCommand,
   encodeCommand,
@@ -23,6 +22,7 @@ import type { Tracer } from '../tracing/tracer.ts';
 import { AccessGuard } from './access-guard.ts';
 import { Audit } from './audit.ts';
 import { Agreement } from './agreement.ts';
+import { whyTooLong } from './command-length.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import type { KvNode } from './kv-node.ts';
 import { LogTime } from './log-time.ts';
@@ -57,8 +57,6 @@ interface Read {
 }
 
 const DEFAULT_MAX_IN_FLIGHT = 131_072;
-/** The longest compare-and-set, and some more: what is longer would not fit between peers. */
-const MAX_COMMAND_BYTES = 10 * 1_048_576;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
 
 /** Carries out encoded commands. Every door leads here, so that every request is read, limited and authorised alike. */
@@ -334,7 +332,7 @@ export class KvService {
     const why =
       this.#whyNoWrites(passOn) ??
       this.#whyTooLate(encoded.length, isModest, breadth) ??
-      this.#whyTooSoon(encoded);
+      whyTooLong(encoded, this.#agreement.isPending, this.#options);
     if (why !== null) return this.#refuse(settle, why);
     if (visitor === undefined || !(this.#guard.isOn || op === 'open-session'))
       return this.#write(op, encoded, settle, isModest, breadth);
@@ -416,20 +414,6 @@ export class KvService {
 
   #whyTooLate(bytes: number, isModest: boolean, breadth = 0): Refusal | null {
     return this.#submission.isFull(bytes, isModest, breadth) ? TOO_MANY_WRITES : null;
-  }
-
-  /** Until all replicas have this leader's settings, they would refuse a value that is longer than the last one's. */
-  #whyTooSoon({ length }: Uint8Array): Refusal | null {
-    if (length > MAX_COMMAND_BYTES)
-      return refusal(
-        'frame_too_large',
-        `the request has ${length} bytes; the maximum is ${MAX_COMMAND_BYTES}`,
-      );
-    if (!this.#agreement.isPending) return null;
-    const longest =
-      this.#options.stateMachine.settings.valueBytes + this.limits.keyBytes + COMMAND_HEADER_BYTES;
-    if (length <= longest) return null;
-    return refusal('busy', 'the new leader and the other members are agreeing on the settings');
   }
 
   #admit(encoded: Uint8Array, settle: Settle): Operation | null {
