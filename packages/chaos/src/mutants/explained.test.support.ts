@@ -21,4 +21,32 @@ export const EXPLAINED: readonly Explained[] = [
     id: 'storage-fs/wal/read-entries:order:2f372596',
     why: 'An entry is added to a list, and a sum is stored; making the entry reads neither.',
   },
+  {
+    id: 'kv-server/machine/kv-state-machine:order:71a2e973',
+    why: 'Those who hear of a change look at it in a later turn.',
+  },
+  {
+    id: 'client/wire/byte-writer:bound:5e080305',
+    why: 'It only decides whether memory of exactly that size is used again.',
+  },
+  {
+    id: 'transport-ws/connection/connection:order:112e18d6',
+    why: 'A reason is stored, and a timer is stopped; neither looks at the other.',
+  },
+  {
+    id: 'storage-fs/wal/segment-allocator:bound:cf82e5ed',
+    why: 'The additional round writes no bytes, and neither syncs nor rests.',
+  },
+  {
+    id: 'kv-server/http/encode-in-turns:order:bbdb2578',
+    why: 'Both write to the same header, but to different bytes of it.',
+  },
+  {
+    id: 'transport-ws/connection/connection:order:352b6718',
+    why: 'A flag is set, and a timer is started that does not read it.',
+  },
+  {
+    id: 'client/connection/channel:order:61adbec2',
+    why: 'Leaving a link does not look at those that drain, and listeners hear of it in a later turn.',
+  },
 ];

@@ -9,7 +9,12 @@ import { EXPLAINED } from './explained.test.support.ts';
 import { readOptions, USAGE, type MutantOptions } from './options.test.support.ts';
 import { describeSummary, ENOUGH, lineOf, nameOf, summarize, type Outcome } from './report.test.support.ts';
 import { Simulator } from './simulator.test.support.ts';
-import { UnitTests } from './unit-tests.test.support.ts';
+import { UnitTests, type Changed } from './unit-tests.test.support.ts';
+
+/** These few catch most of what the simulator catches at all. */
+const FIRST_SEEDS = 4;
+
+type Hunter = (changed: Changed) => Promise<Outcome['caught']>;
 
 /** Runs the command and returns its exit code. `packages` is the directory of all packages. */
 export async function runMutants(
@@ -45,7 +50,7 @@ async function runInCopy(
     }
     const simulator = await Simulator.of(copy, options.seeds, signal);
     const tests = new UnitTests(copy, signal);
-    const hunters = options.tests ? [simulator, tests] : [simulator];
+    const hunters = huntersFor(options, simulator, tests);
     const outcomes: Outcome[] = [];
     const isNamed = options.only.length > 0;
     for (const each of drawn) {
@@ -66,6 +71,14 @@ async function runInCopy(
   }
 }
 
+/** Those that take seconds come before those that take minutes. */
+function huntersFor(options: MutantOptions, simulator: Simulator, tests: UnitTests): readonly Hunter[] {
+  const ifWanted = (hunter: Hunter): Hunter[] => (options.tests ? [hunter] : []);
+  const first = [...ifWanted((changed) => tests.huntNearby(changed)), () => simulator.hunt(1, FIRST_SEEDS)];
+  if (options.quick) return first;
+  return [...first, ...ifWanted((changed) => tests.hunt(changed)), () => simulator.hunt(FIRST_SEEDS + 1)];
+}
+
 /** Those that are named are tried even so. */
 function explain({ mutant }: Drawn, isNamed: boolean): Outcome | null {
   const explained = EXPLAINED.find(({ id }) => id === mutant.id);
@@ -76,14 +89,14 @@ function explain({ mutant }: Drawn, isNamed: boolean): Outcome | null {
 async function hunt(
   { mutant, sound, text }: Drawn,
   copy: Copy,
-  hunters: readonly (Simulator | UnitTests)[],
+  hunters: readonly Hunter[],
 ): Promise<Outcome> {
   const { file } = mutant;
   const beganMs = performance.now();
   await copy.write(file, text);
   try {
     let caught: Outcome['caught'] = null;
-    for (const hunter of hunters) caught ??= await hunter.hunt({ file, sound, text });
+    for (const hunter of hunters) caught ??= await hunter({ file, sound, text });
     return { mutant, explained: null, caught, wallMs: performance.now() - beganMs };
   } finally {
     await copy.write(file, sound);

@@ -13,6 +13,7 @@ Changes the sources by rule, one place at a time, and tells whether the simulato
   --only ID       only this mutant; may be repeated
   --seeds N       how many seeds the simulator runs for each, 0 for none (default 300)
   --no-tests      only the simulator hunts
+  --quick         only the first seeds hunt, and the tests in the directory of the change
   --json FILE     write all results to a file
   --list          print the mutants, and try none
   --help          print this`;
@@ -26,6 +27,7 @@ export interface MutantOptions {
   readonly seeds: number;
   /** Whether unit tests hunt for what the simulator does not notice. */
   readonly tests: boolean;
+  readonly quick: boolean;
   readonly json: string | null;
   readonly list: boolean;
   readonly help: boolean;
@@ -38,6 +40,7 @@ const FLAGS = {
   only: { type: 'string', multiple: true },
   seeds: { type: 'string' },
   'no-tests': { type: 'boolean', default: false },
+  quick: { type: 'boolean', default: false },
   json: { type: 'string' },
   list: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -62,6 +65,7 @@ export function readOptions(args: readonly string[]): MutantOptions {
     packages: packages.length === 0 ? names : names.filter((name) => packages.includes(name)),
     only,
     json,
+    quick: flags.quick,
     list: flags.list,
     help: flags.help,
   };

@@ -14,6 +14,7 @@ describe('the options', () => {
       only: [],
       seeds: 300,
       json: null,
+      quick: false,
       list: false,
       help: false,
       tests: true,
@@ -30,6 +31,7 @@ describe('the options', () => {
       '--package=core',
       '--seeds',
       '0',
+      '--quick',
       '--list',
     ];
     expect(readOptions(args)).toMatchObject({
@@ -37,6 +39,7 @@ describe('the options', () => {
       each: 4,
       packages: ['core', 'client'],
       seeds: 0,
+      quick: true,
       list: true,
     });
   });

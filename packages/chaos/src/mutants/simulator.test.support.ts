@@ -17,7 +17,7 @@ export interface SimulatorCatch {
   readonly seed: number;
   readonly property: string;
   readonly message: string;
-  /** Virtual time of all runs together until then. */
+  /** Virtual time of all runs of that hunt together until then. */
   readonly virtualMs: number;
 }
 
@@ -45,25 +45,25 @@ export class Simulator {
     return new Simulator(copy, seeds, sound, signal);
   }
 
-  /** Hunts for what was changed in the copy. Null if no seed fails, or none runs what was changed. */
-  async hunt(): Promise<SimulatorCatch | null> {
+  /** Hunts for what was changed in the copy, with seeds `from` and up `to`. Null if no seed fails, or none runs what was changed. */
+  async hunt(from = 1, to = Infinity): Promise<SimulatorCatch | null> {
     const program = join(this.#copy.root, 'mutant.mjs');
     await bundle({ packages: this.#copy.packages, entry: WORKER, outfile: program, bug: null });
     if ((await readFile(program)).equals(await readFile(this.#sound))) return null;
     for (;;) {
-      const caught = await this.#run(program);
+      const caught = await this.#run(program, from, Math.min(to, this.#seeds));
       if (caught === null || (await this.#isQuiet(caught.seed))) return caught;
     }
   }
 
   /** Finds the lowest seed that fails: each process takes the next one, and finishes it. */
-  async #run(program: string): Promise<SimulatorCatch | null> {
+  async #run(program: string, from: number, to: number): Promise<SimulatorCatch | null> {
     const took = new Map<number, number>();
     const found: Omit<SimulatorCatch, 'virtualMs'>[] = [];
-    let next = 1;
+    let next = from;
     await withPool(program, this.#signal, async (pool) => {
       const hunt = async (): Promise<void> => {
-        while (found.length === 0 && next <= this.#seeds) {
+        while (found.length === 0 && next <= to) {
           const seed = next++;
           if (this.alarms.has(seed)) continue;
           const outcome = await runSeed(pool, seed);

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 
 import type { Copy } from './copy.test.support.ts';
 import { runTests, type TestCatch, type TestRun } from './run-tests.test.support.ts';
@@ -40,20 +40,31 @@ export class UnitTests {
     const [owner = ''] = changed.file.split('/');
     const usedBy = PACKAGES.find(({ name }) => name === owner)?.usedBy ?? [];
     for (const name of [owner, ...usedBy]) {
-      const caught = await this.#huntIn(name, changed.file, changed);
+      const caught = await this.#huntIn(name, this.#leadingTo(changed.file), changed);
       if (caught !== null) return caught;
     }
-    return await this.#huntIn('kv-server', SERVER, changed);
+    return await this.#huntIn('kv-server', this.#leadingTo(SERVER), changed);
   }
 
-  /** Runs the tests of a package that lead to `file`. What fails has to fail again, and to pass without the mutant. */
-  async #huntIn(owner: string, file: string, changed: Changed): Promise<TestCatch | null> {
-    const related = ['related', join(this.#copy.packages, ...file.split('/'))] as const;
+  /** Hunts with the tests of the changed file itself, and then with those of its directory. */
+  async huntNearby(changed: Changed): Promise<TestCatch | null> {
+    const [owner = '', ...parts] = changed.file.split('/');
+    const { dir, name } = posix.parse(parts.join('/'));
+    const own = await this.#huntIn(owner, ['run', `${dir}/${name}.test.ts`], changed);
+    return own ?? (await this.#huntIn(owner, ['run', `${dir}/`], changed));
+  }
+
+  #leadingTo(file: string): TestRun['command'] {
+    return ['related', join(this.#copy.packages, ...file.split('/'))];
+  }
+
+  /** Runs tests of a package. What fails has to fail again, and to pass without the mutant. */
+  async #huntIn(owner: string, all: TestRun['command'], changed: Changed): Promise<TestCatch | null> {
     const doubtful: string[] = [];
     for (;;) {
-      const caught = await this.#run(owner, related, doubtful);
+      const caught = await this.#run(owner, all, doubtful);
       if (caught === null) return null;
-      const alone = caught.file === null ? related : (['run', caught.file] as const);
+      const alone = caught.file === null ? all : (['run', caught.file] as const);
       if (!(await this.#isSound(caught, alone, changed))) continue;
       const again = await this.#run(owner, alone);
       if (again !== null) return again;
