@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { connect, createClient } from './client.ts';
 import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { World } from './testing/world.test.support.ts';
+import { decodeWatch } from './wire/watch.ts';
 
 describe('a client', () => {
   it('writes and reads', async () => {
@@ -343,4 +344,33 @@ describe('SeaworthyError', () => {
     expect(new SeaworthyError('timeout', '', { outcome: 'unknown' }).retryable).toBe(false);
     expect(new SeaworthyError('value_too_large', '').retryable).toBe(false);
   });
+});
+
+it('stays with a server whose watched keys do not change, and leaves one that has fallen silent', async () => {
+  const world = new World();
+  const server = world.server(1);
+  server.onRequest = (received) => {
+    const { request } = received.command;
+    if (request.op !== 'watch') return;
+    const { waitMs, stays = false } = decodeWatch(request.body);
+    const answer = { succeeded: stays, revision: 1, current: null, session: 0, result: new Uint8Array(0) };
+    world.clock.schedule(waitMs, () => {
+      received.reply({ ok: true, answer });
+    });
+  };
+  const client = world.client({ attemptTimeoutMs: 1_000, timeoutMs: 60_000 });
+  const next = client
+    .watch({ prefix: 'a', since: 1 })
+    .revisions()
+    .next()
+    .catch(() => undefined);
+  await world.clock.advance(100);
+  const before = server.connections;
+  await world.clock.advance(4_000);
+  expect(server.connections).toBe(before);
+  server.onRequest = () => undefined;
+  await world.clock.advance(4_000);
+  expect(server.connections).toBeGreaterThan(before);
+  await client.close();
+  await next;
 });

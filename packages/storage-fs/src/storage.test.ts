@@ -34,6 +34,20 @@ describe('openStorage', () => {
     expect(lastOf((await load(fileSystem)).log).index).toBe(1);
   });
 
+  it('keeps its lock until the last note is written', async () => {
+    const fileSystem = new SimulatedFileSystem();
+    const lock = fileSystem.lock.bind(fileSystem);
+    let [written, writtenAtRelease] = [0, 0];
+    fileSystem.lock = async (path) => {
+      const held = await lock(path);
+      return { ...held, release: () => ((writtenAtRelease = written), held.release()) };
+    };
+    const { note, close } = await load(fileSystem);
+    for (let count = 0; count < 50; count++) void note.write(Uint8Array.of(count)).then(() => written++);
+    await close();
+    expect(writtenAtRelease).toBe(50);
+  });
+
   it('refuses a newer format', async () => {
     const fileSystem = await used();
     fileSystem.put(IDENTITY, Buffer.from('seaworthy storage format 12\nwhatever that means\n'));

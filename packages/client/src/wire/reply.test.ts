@@ -20,6 +20,11 @@ const answers: fc.Arbitrary<Answer> = fc.record({
 });
 
 describe('an answer', () => {
+  it('is refused where its end is missing', () => {
+    const whole = encodeAnswer({ succeeded: true, revision: 5, current: null, session: 0 });
+    expect(() => decodeReply(whole.subarray(0, -1))).toThrow(/an answer has at least/);
+  });
+
   it('has its golden form', () => {
     const current = { value: new Uint8Array([0x76]), createRevision: 2, modRevision: 3, version: 4 };
     expect(hex(encodeAnswer({ succeeded: true, revision: 5, current, session: 6 }))).toBe(

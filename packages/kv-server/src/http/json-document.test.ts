@@ -14,6 +14,12 @@ const text = fc.string({
 });
 
 describe('a large document', () => {
+  it('may have 1,024 blanks in a row, and no more', async () => {
+    const withBlanks = (count: number): string => `["${'x'.repeat(LONG)}",${' '.repeat(count)}1]`;
+    expect((await read(withBlanks(1_024))).root).toHaveLength(2);
+    await expect(read(withBlanks(1_025))).rejects.toThrow('too much whitespace');
+  });
+
   it('is read as JSON.parse reads it', async () => {
     const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme' }).filter((each) => each !== undefined);
     await fc.assert(

@@ -6,6 +6,7 @@ import {
   encodeItems,
   FRAME_REPLIES,
   FRAME_REQUESTS,
+  replyBytes,
   type Request,
 } from '@seaworthy/client/wire';
 import { expect, it } from 'vitest';
@@ -69,7 +70,7 @@ class LazySocket implements ClientSocket {
   }
 }
 
-it('what a client does not take is not even made ready, and follows when it does', () => {
+function connect(): { clock: VirtualClock; socket: LazySocket } {
   const clock = new VirtualClock();
   const stateMachine = new KvStateMachine();
   const service = new KvService({
@@ -94,6 +95,23 @@ it('what a client does not take is not even made ready, and follows when it does
     onOffence: () => undefined,
     onClose: () => undefined,
   });
+  return { clock, socket };
+}
+
+it('gives a client up that has left more than 64 MiB unread', () => {
+  const answer = { succeeded: true, revision: 1, current: null, session: 0 };
+  const putWith = (unreadBytes: number) => (): void => {
+    const { clock, socket } = connect();
+    socket.bufferedAmount = unreadBytes - replyBytes({ id: 0, answer });
+    socket.ask({ op: 'put', key, value: key });
+    clock.runDeferred();
+  };
+  expect(putWith(64 * MIB)).not.toThrow();
+  expect(putWith(64 * MIB + 1)).toThrow('the connection was closed');
+});
+
+it('what a client does not take is not even made ready, and follows when it does', () => {
+  const { clock, socket } = connect();
   socket.ask({ op: 'put', key, value: new Uint8Array(MIB) });
   clock.runDeferred();
   socket.takeAll();

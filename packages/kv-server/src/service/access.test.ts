@@ -6,12 +6,13 @@ import {
   type Request,
   type SessionMark,
 } from '@seaworthy/client/wire';
-import { VirtualClock } from '@seaworthy/core/testing';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import type { AccessChange, PermissionText } from '../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
 import { get, NEEDS, put, query, txn, watch } from './access-needs.test.support.ts';
 import { FakeNode } from './fake-node.test.support.ts';
@@ -196,6 +197,9 @@ describe('access control', () => {
     expect(await who(right)).toBeNull();
     const hash = 'Kw0iIWKdaWMLD3UoMwt3HcXjPhLrNyQ3YsBrFVcFzlk=';
     await change({ do: 'add-token', id: 't', user: 'u', hash, ttlMs: 1_000, note: '' });
+    const listed = new Accounts(service.privileges, machine, new SeededRandom(1)).tokens(visitor('root'));
+    clock.runDeferred();
+    expect(await listed).toEqual([{ id: 't', user: 'u', note: '', leftMs: 1_000 }]);
     const token = { ...HOST, authorization: 'Bearer t.wrong' };
     expect(await who(token)).toBeNull();
     clock.advance(2_000);

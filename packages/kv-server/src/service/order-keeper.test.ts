@@ -127,6 +127,7 @@ describe('work on many keys', () => {
     expect(answered.length).toBeLessThan(5);
     clock.runDeferred();
     expect(answered).toHaveLength(31);
+    expect(service.requests.get('query')).toBe(32);
     expect(answered.indexOf('polite')).toBeLessThan(6);
   });
 

@@ -1,0 +1,18 @@
+import { term } from '@seaworthy/core';
+import { expect, it } from 'vitest';
+
+import type { FileSystem } from '../file-system/file-system.ts';
+import { WatermarkFile } from './watermark.ts';
+
+it('closes its file only when a write that nobody waits for is over', async () => {
+  const done: string[] = [];
+  const file = {
+    write: () => new Promise((resolve) => setImmediate(resolve)).then(() => done.push('write')),
+    close: () => Promise.resolve(done.push('close')),
+  };
+  const fileSystem = { open: () => Promise.resolve(file) } as unknown as FileSystem;
+  const watermark = await WatermarkFile.open(fileSystem, '/wal', { clusterId: 'harbour', nodeId: 'n1' }, 1);
+  void watermark.note({ sequence: 1, durable: 64, hardState: { term: term(1), votedFor: null } });
+  await watermark.close();
+  expect(done).toEqual(['write', 'close']);
+});
