@@ -131,3 +131,7 @@ describe('the simulation finds no more that', () => {
     expect(violation).toBeNull();
   });
 });
+
+it('promoting a voter whose disk was emptied does not remove its successor (seed 62)', async () => {
+  expect((await simulate(choosePlan(62))).violation).toBeNull();
+});

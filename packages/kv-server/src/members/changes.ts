@@ -252,7 +252,10 @@ export class Changes {
   /** Makes a learner a voter; its predecessors, and the one that it replaces, leave in the same step. */
   async #promote({ id: wanted, replaces }: Extract<Change, { type: 'promote' }>): Promise<MemberList> {
     const id = this.#find(wanted);
-    if (!this.#configuration().voters.includes(id) && !(await this.#answers(id)))
+    const answers = await this.#answers(id);
+    // A voter that is gone takes nobody's place: whoever has its name is its successor.
+    if (!answers && this.#configuration().voters.includes(id)) return this.#list();
+    if (!answers)
       throw new MembershipError(
         'node_unreachable',
         `${id} does not respond; an unresponsive voter would endanger the majority`,
