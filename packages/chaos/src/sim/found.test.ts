@@ -123,6 +123,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     },
   ],
   ['the judge took a lock for held twice, as nobody told when its holder had let go of it', 20_019, {}],
+  ['promoting a voter whose disk was emptied removed its successor', 62, {}],
 ];
 
 describe('the simulation finds no more that', () => {
@@ -130,8 +131,4 @@ describe('the simulation finds no more that', () => {
     const { violation } = await simulate(choosePlan(seed, plan));
     expect(violation).toBeNull();
   });
-});
-
-it('promoting a voter whose disk was emptied does not remove its successor (seed 62)', async () => {
-  expect((await simulate(choosePlan(62))).violation).toBeNull();
 });

@@ -299,6 +299,7 @@ export class KvService {
       return;
     }
     const { transaction, usesOrder } = request;
+    if (usesOrder) visitor?.usage?.scans();
     if (op === 'txn') {
       const write = (breadth = 0): void =>
         this.#takeWrite(op, encoded, settle, passOn, isModest, visitor, breadth);

@@ -14,6 +14,7 @@ import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from './fake-node.test.support.ts';
 import type { InTurn } from './in-turn.ts';
 import { KvService } from './kv-service.ts';
+import { Usage } from './usage.ts';
 
 const KEYS = 20_000;
 const EVERYTHING: KeyRange = { key: new Uint8Array(0), end: new Uint8Array(0) };
@@ -161,6 +162,21 @@ describe('work on many keys', () => {
     expect(node.proposals - before).toBe(2);
     clock.runDeferred();
     expect(replies.flat().filter(({ ok }) => ok)).toHaveLength(500 - refused);
+  });
+
+  it('does not give way to itself', () => {
+    const { clock, service } = setUp();
+    let now = clock.monotonicNow();
+    clock.monotonicNow = () => now;
+    const visitor = { door: 'websocket', from: '', usage: new Usage() } as const;
+    for (let page = 0; page < 20; page++) {
+      now += 100;
+      const query = encodeCommand({ op: 'query', body: countAll, serializable: false });
+      service.handle(query, () => undefined, false, true, undefined, visitor);
+      now += page < 10 ? 1 : 30;
+      clock.runDeferred();
+    }
+    expect([visitor.usage.isLight, service.rightOfWay.share]).toEqual([true, 1]);
   });
 
   it('is counted beforehand', () => {

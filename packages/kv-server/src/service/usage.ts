@@ -16,6 +16,7 @@ export class Usage {
   #isOccupied = false;
   /** What was asked for since the request that is being timed came; 0: none is. */
   #load = 0;
+  #hasScanned = false;
   #savedMs = 0;
   #countedAt: number | null = null;
 
@@ -30,13 +31,20 @@ export class Usage {
     return isFirst;
   }
 
+  /** It has asked for a range. That takes long by itself, and would give way to itself. */
+  scans(): void {
+    this.#hasScanned = true;
+  }
+
   /** Says whether the time of that request tells how light clients fare. */
   timed(now: number): boolean {
     const load = this.#load;
+    const isSmall = load <= FEW_REQUESTS && !this.#hasScanned;
     this.#load = 0;
+    this.#hasScanned = false;
     this.#count(now);
     this.#save(-load * MS_PER_REQUEST);
-    return this.isLight && load <= FEW_REQUESTS;
+    return this.isLight && isSmall;
   }
 
   /**
