@@ -97,7 +97,6 @@ export function handleAppendRejected(
   const { hint } = response;
   const compacted = hint.index < state.log.base.index;
   const agree = compacted ? hint.index : state.log.lastIndexOfTermAtMost(hint.index, hint.term).index;
-  progress.distrust();
   progress.becomeProbe(Math.min(response.previous, agree + 1));
   replicate(state, leadership, peer, progress);
   if (!progress.probing && progress.state === 'probe') probe(state, leadership, peer, progress);

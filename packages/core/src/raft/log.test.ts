@@ -137,25 +137,6 @@ describe('progress', () => {
     expect([progress.hasInflight, progress.match, progress.next]).toEqual([false, 3, 4]);
   });
 
-  it('sends little ahead once an append was rejected, and more with each that is accepted', () => {
-    const progress = new Progress(1);
-    const sendAll = (): number => {
-      while (!progress.isPaused(256, Infinity)) progress.sent(logIndex(progress.next), 1);
-      return progress.next - 1 - progress.match;
-    };
-    progress.becomeReplicate();
-    expect(sendAll()).toBe(256);
-    progress.distrust();
-    progress.becomeProbe(1);
-    progress.becomeReplicate();
-    const ahead: number[] = [];
-    for (let round = 0; round < 10; round++) {
-      ahead.push(sendAll());
-      progress.acknowledge(logIndex(progress.next - 1));
-    }
-    expect(ahead).toEqual([1, 2, 4, 8, 16, 32, 64, 128, 256, 256]);
-  });
-
   it('never looks before what is known to match', () => {
     const progress = new Progress(9);
     progress.acknowledge(logIndex(5));

@@ -34,8 +34,6 @@ export class Progress {
   loading: number | null = null;
   #inflight: Inflight[] = [];
   #inflightBytes = 0;
-  /** So many appends may be on their way, if that is less than the usual limit; one more for each that is accepted. */
-  #trusted = Infinity;
 
   constructor(next: number) {
     this.next = next;
@@ -46,11 +44,6 @@ export class Progress {
     this.next = Math.max(next, this.match + 1);
     this.probing = false;
     this.#clearInflight();
-  }
-
-  /** An append that was sent ahead did not fit the follower's log, and all behind it were sent in vain. */
-  distrust(): void {
-    if (this.state === 'replicate') this.#trusted = 1;
   }
 
   becomeReplicate(): void {
@@ -70,7 +63,6 @@ export class Progress {
   acknowledge(index: LogIndex): boolean {
     while (this.#inflight[0] !== undefined && this.#inflight[0].last <= index) {
       this.#inflightBytes -= (this.#inflight.shift() as Inflight).bytes;
-      this.#trusted++;
     }
     if (index <= this.match) return false;
     this.match = index;
@@ -93,9 +85,7 @@ export class Progress {
       case 'probe':
         return this.probing;
       case 'replicate':
-        return (
-          this.#inflight.length >= Math.min(maxAppends, this.#trusted) || this.#inflightBytes >= maxBytes
-        );
+        return this.#inflight.length >= maxAppends || this.#inflightBytes >= maxBytes;
       case 'snapshot':
         return true;
     }
