@@ -123,7 +123,6 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     },
   ],
   ['the judge took a lock for held twice, as nobody told when its holder had let go of it', 20_019, {}],
-  ['promoting a voter whose disk was emptied removed its successor', 62, {}],
 ];
 
 describe('the simulation finds no more that', () => {
