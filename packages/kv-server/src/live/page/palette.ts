@@ -20,6 +20,15 @@ function show(dialog: HTMLDialogElement | null): void {
   if (dialog?.open === false) dialog.showModal();
 }
 
+/** The event `close` comes a frame later; a key that is pressed until then would be lost. */
+function close({ currentTarget }: Event): void {
+  const dialog = (currentTarget as Element).closest('dialog');
+  // Another one may be open by now.
+  if (dialog?.isConnected !== true) return;
+  dialog.close();
+  opened.value = null;
+}
+
 /** The dialog that is open, if any. */
 export function palette(commands: () => readonly Command[]): VNode | null {
   if (opened.value === null) return null;
@@ -30,10 +39,11 @@ export function palette(commands: () => readonly Command[]): VNode | null {
       ref: show,
       class: 'palette',
       'aria-label': isKeys ? 'Keys' : 'Commands',
-      onClose: () => (opened.value = null),
+      onCancel: close,
+      onClose: close,
       // The dialog itself is hit only beside what it holds.
-      onClick: ({ target, currentTarget }: MouseEvent) => {
-        if (target === currentTarget) (currentTarget as HTMLDialogElement).close();
+      onClick: (event: MouseEvent) => {
+        if (event.target === event.currentTarget) close(event);
       },
     },
     isKeys ? keys(commands()) : choice(commands()),
@@ -73,9 +83,9 @@ function matching(commands: readonly Command[]): readonly Command[] {
 function choice(all: readonly Command[]): VNode {
   const commands = matching(all);
   const at = Math.min(position.value, commands.length - 1);
-  const run = (command: Command | undefined, { currentTarget }: Event): void => {
+  const run = (command: Command | undefined, event: Event): void => {
     if (command === undefined) return;
-    (currentTarget as Element).closest('dialog')?.close();
+    close(event);
     command.act();
   };
   const onKeyDown = (event: KeyboardEvent): void => {
