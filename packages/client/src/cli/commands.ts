@@ -220,7 +220,9 @@ async function del(context: CommandContext, key: string | undefined, flags: Dele
   if (prefix === '')
     throw new UsageError('an empty prefix is that of every key; to delete them all: del --all');
   const range = prefix === undefined ? {} : { prefix };
-  const { deleted, revision } = await context.client().deleteRange(range, callOptions(context));
+  const { deleted, revision } = await context
+    .client()
+    .deleteRange({ prefix: prefix ?? '' }, callOptions(context));
   const words = `deleted ${deleted} ${deleted === 1 ? 'key' : 'keys'}, revision ${revision}`;
   printer.result(words, { ...range, deleted, revision });
 }

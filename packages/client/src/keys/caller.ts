@@ -8,6 +8,7 @@ import {
   type PlainTransaction,
 } from '../wire/index.ts';
 import { keyBytes, valueBytes, type Bytes } from '../bytes.ts';
+import { checkPlan } from './check-plan.ts';
 
 /** A watch that is under way. */
 export interface Following {
@@ -53,6 +54,7 @@ export function encodingOf(scope: Uint8Array): Encoding<Bytes> {
 }
 
 export function bodyOf(plan: TransactionPlan, encoding: Encoding<Bytes>): Uint8Array {
+  checkPlan(plan);
   return encodeTransaction(toTransaction(plan, encoding));
 }
 

@@ -3,6 +3,7 @@ import type { CallOptions, GetOptions } from '../options.ts';
 import type { CasResult, DeleteResult, StoredValue, WriteResult } from '../results.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Caller, type TransactionPlan } from './caller.ts';
+import { checkDeletion, checkPlan } from './check-plan.ts';
 import type { Draft } from './draft.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
@@ -75,6 +76,7 @@ export abstract class Keyspace {
    * Deletes all keys of a range: at one revision if there are no more than 10,000, otherwise in parts.
    */
   async deleteRange(range: RangeOptions, options: CallOptions = {}): Promise<DeleteRangeResult> {
+    checkDeletion(range);
     return await deleteAll(this.#caller(), toRange(keysIn(range), this.#encoding), options);
   }
 
@@ -94,6 +96,7 @@ export abstract class Keyspace {
     const caller = this.#caller();
     if (typeof what === 'function')
       return await transactOptimistically(caller, this.#encoding, what, options);
+    checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
     const body = encodeTransaction(transaction);
     // What changes nothing need not go through the log.

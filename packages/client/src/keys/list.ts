@@ -2,6 +2,7 @@ import type { Bytes } from '../bytes.ts';
 import type { GetOptions } from '../options.ts';
 import { toRange, encodeTransaction, type Encoding, type KeyRange, type Keys } from '../wire/index.ts';
 import type { Caller } from './caller.ts';
+import { checkList } from './check-plan.ts';
 import { toKeyValue, type KeyValue } from './key-value.ts';
 import { onlyOutcome } from './results.ts';
 
@@ -33,6 +34,7 @@ export async function* list(
   encoding: Encoding<Bytes>,
   options: ListOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
+  checkList(options);
   const { limit = Infinity, reverse = false, keysOnly = false } = options;
   let range: KeyRange | null = toRange(keysIn(options), encoding);
   let revision = options.revision ?? 0;
@@ -56,6 +58,7 @@ export async function count(
   encoding: Encoding<Bytes>,
   options: ListOptions,
 ): Promise<number> {
+  checkList(options);
   let range: KeyRange | null = toRange(keysIn(options), encoding);
   let revision = options.revision ?? 0;
   let sum = 0;

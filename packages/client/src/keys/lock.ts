@@ -94,7 +94,11 @@ async function* queueOf(
   options: ListOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
   const prefix = `${name}/`;
-  for await (const each of list(caller, encoding, { ...options, prefix }))
+  for await (const each of list(caller, encoding, {
+    prefix,
+    timeoutMs: options.timeoutMs,
+    signal: options.signal,
+  }))
     if (each.lease !== 0 && LEASE_ID.test(each.key.slice(prefix.length))) yield each;
 }
 

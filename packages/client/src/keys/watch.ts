@@ -12,6 +12,7 @@ import {
   type WatchRequest,
 } from '../wire/index.ts';
 import { pause, type Caller, type Following } from './caller.ts';
+import { checkWatch } from './check-plan.ts';
 import { toKeyValue, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue } from './page-queue.ts';
@@ -64,6 +65,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
 
   /** @internal */
   constructor(caller: Caller, encoding: Encoding<Bytes>, options: WatchOptions) {
+    checkWatch(options);
     this.#caller = caller;
     this.#options = options;
     this.#scopeBytes = encoding.scope.length;

@@ -70,8 +70,10 @@ const ASPECTS = ['version', 'createRevision', 'modRevision', 'lease'] as const s
 export function toTransaction<Text>(plain: PlainTransaction<Text>, encoding: Encoding<Text>): Transaction {
   const actions = (list: readonly PlainAction<Text>[] = []): readonly Action[] =>
     list.map((action) => toAction(action, encoding));
+  const comparisons: Comparison[] = [];
+  for (const condition of plain.if ?? []) comparisons.push(...toComparisons(condition, encoding));
   return {
-    if: (plain.if ?? []).flatMap((condition) => toComparisons(condition, encoding)),
+    if: comparisons,
     then: actions(plain.then),
     else: actions(plain.else),
   };
@@ -132,8 +134,8 @@ function toAction<Text>(action: PlainAction<Text>, encoding: Encoding<Text>): Ac
 export function toRange<Text>(keys: Keys<Text>, { key, scope }: Encoding<Text>): KeyRange {
   const plain = keys as unknown;
   if (typeof plain === 'string' || plain instanceof Uint8Array) return { key: key(keys as Text), end: null };
-  const range = keys as Exclude<Keys<Text>, Text>;
-  if ('prefix' in range) {
+  const range = keys as Partial<Record<'prefix' | 'from' | 'to', Text>>;
+  if (range.prefix !== undefined) {
     const prefix = key(range.prefix);
     return { key: prefix, end: endOf(prefix) };
   }

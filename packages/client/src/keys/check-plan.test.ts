@@ -1,0 +1,45 @@
+import { describe, expect, it } from 'vitest';
+
+import { createClient, type Client } from '../client.ts';
+import { toRange } from '../wire/index.ts';
+import { PLAIN } from './scripted-caller.test.support.ts';
+
+/** What plain JavaScript may pass. */
+const untyped = (value: unknown): never => value as never;
+const doing = (action: unknown) => (kv: Client) => kv.transaction(untyped({ then: [action] }));
+
+const MISTAKES: readonly (readonly [string, (kv: Client) => unknown, string])[] = [
+  ['a deletion of a prefix that is not set', (kv) => kv.deleteRange({ prefix: undefined }), 'needs a prefix'],
+  ['a deletion of a misspelt prefix', (kv) => kv.deleteRange(untyped({ prefx: 'a' })), 'no field "prefx"'],
+  ['a deletion of a string', (kv) => kv.deleteRange(untyped('a/')), 'a range to be an object'],
+  ['a deletion of { key }', doing({ delete: { key: 'a' } }), 'no field "key"'],
+  ['a deletion of a list', doing({ delete: ['a'] }), 'a range to be an object'],
+  ['a deletion of a number', doing({ delete: 7 }), 'a range to be an object'],
+  ['a deletion of a key that is not set', doing({ delete: undefined }), 'needs a value for delete'],
+  ['a prefix with a bound', (kv) => kv.deleteRange({ prefix: 'a', to: 'ab' }), 'either'],
+  ['a cas that expects nothing', (kv) => kv.cas('a', { modRevision: undefined }, 'v'), 'a condition needs'],
+  ['a misspelt condition', (kv) => kv.cas('a', untyped({ revision: 3 }), 'v'), 'no field "revision"'],
+  ['a misspelt if', (kv) => kv.transaction(untyped({ when: [], then: [] })), 'no field "when"'],
+  ['an unknown action', doing({ set: 'a', value: 'v' }), 'one of get, put'],
+  ['a mistake further in', doing({ else: [{ put: 'a', value: 'v', ttl: 5 }] }), 'no field "ttl"'],
+  ['a lease that is no number', (kv) => kv.put('a', 'v', { lease: NaN }), 'lease to be a whole number'],
+  ['a fraction', (kv) => kv.increment('a', 0.5), 'by to be a whole number'],
+  ['a negative revision', (kv) => kv.list({ revision: -1 }).next(), 'revision to be a whole number'],
+  ['a reversed range', (kv) => kv.count({ from: 'b', to: 'a' }), 'from comes after to'],
+  ['a misspelt watch', (kv) => kv.watch(untyped({ revision: 3 })), 'no field "revision"'],
+];
+
+describe('the client', () => {
+  it.each(MISTAKES)('refuses %s, and sends nothing', async (_what, call, cause) => {
+    const connectSocket = (): never => expect.unreachable('something was sent');
+    const kv = createClient({ endpoints: ['127.0.0.1:1'], connectSocket });
+    const done = Promise.resolve().then(() => call(kv));
+    await expect(done).rejects.toThrow(cause);
+    await expect(done).rejects.toMatchObject({ code: 'invalid_argument', outcome: 'none' });
+    await kv.close();
+  });
+
+  it('takes a field that is undefined for one that is absent', () => {
+    expect(toRange(untyped({ prefix: undefined, from: 'a' }), PLAIN)).toEqual(toRange({ from: 'a' }, PLAIN));
+  });
+});
