@@ -149,3 +149,23 @@ describe('a watch', () => {
     expect(told(replies)).toBe('shutting_down');
   });
 });
+
+describe('a watch that has kept up', () => {
+  it.each([false, true])(
+    'hears of a change that is compacted in the same turn (after a snapshot: %s)',
+    async (isRestored) => {
+      const { clock, machine, service, put, watch } = setUp();
+      if (isRestored) await machine.restore(machine.snapshot());
+      const replies = watch();
+      service.together(() => {
+        for (const action of [put('a1', 'x'), { do: 'compact', revision: 1 } as const]) {
+          const body = encodeTransaction({ if: [], then: [action], else: [] });
+          service.handle(encodeCommand({ op: 'txn', body }), () => undefined);
+        }
+      });
+      clock.runDeferred();
+      expect(machine.store.since).toBe(1);
+      expect(told(replies)).toBe('1: a1=x@1');
+    },
+  );
+});

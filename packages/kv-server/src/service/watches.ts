@@ -2,8 +2,9 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
 import { keyToString } from '../machine/bytes.ts';
+import type { RecordLocation } from '../machine/keys/record-pages.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { changedKeys, isIn, readChanges } from '../machine/transactions/changes.ts';
+import { readChanges } from '../machine/transactions/changes.ts';
 import { compacted } from '../machine/transactions/transactions.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import { refusal } from './refusals.ts';
@@ -82,6 +83,10 @@ export class Watches {
     // They give way to nobody: history would be gone before they have caught up.
     this.#scans = new Scans(clock);
     machine.onChange = () => this.#lookSoon();
+    // A change and its compaction may be applied in one turn. Who has kept up is not too late for it.
+    machine.store.onForget = (revision) => {
+      if (this.#waiting > 0 && revision > this.#seen) this.#look();
+    };
   }
 
   /** How many wait for a change. */
@@ -212,6 +217,7 @@ export class Watches {
   /** Finds whom the changes since the last look concern. */
   #look(): void {
     const { store, revision } = this.#machine;
+    const { journal } = store;
     const touched = new Set<Group>();
     let [left, through] = [COMPARED_AT_ONCE, revision];
     // Up to here nobody lacks anything that was not put in their turn, however long they have waited.
@@ -219,13 +225,18 @@ export class Watches {
     // A snapshot may have taken the place of more than is remembered: then nobody knows who is concerned.
     if (this.#seen < store.since) for (const group of this.#groups.values()) touched.add(group);
     else
-      for (const { key, revision: changed } of changedKeys(store, this.#seen + 1)) {
+      for (
+        let at = journal.find(this.#seen + 1);
+        at < journal.end && touched.size < this.#groups.size;
+        at++
+      ) {
+        const changed = journal.revisionAt(at);
         if (left <= 0 && changed > this.#seen + 1) {
           through = changed - 1;
           break;
         }
         left -= 1 + this.#ranges.size;
-        this.#addTouched(key, touched);
+        this.#addTouched(journal.locationAt(at), touched);
       }
     this.#seen = through;
     for (const group of touched)
@@ -236,10 +247,12 @@ export class Watches {
     if (through < revision) this.#lookSoon();
   }
 
-  #addTouched(key: Uint8Array, touched: Set<Group>): void {
-    if (this.#byKey.size > 0) for (const group of this.#byKey.get(keyToString(key)) ?? []) touched.add(group);
+  #addTouched(location: RecordLocation, touched: Set<Group>): void {
+    const { store } = this.#machine;
+    if (this.#byKey.size > 0)
+      for (const group of this.#byKey.get(keyToString(store.keyAt(location))) ?? []) touched.add(group);
     for (const group of this.#ranges)
-      if (!touched.has(group) && isIn(key, group.request.range)) touched.add(group);
+      if (!touched.has(group) && store.isIn(location, group.request.range)) touched.add(group);
   }
 
   /** Tells what has changed, when it is this one's turn. */

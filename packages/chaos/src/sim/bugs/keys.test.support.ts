@@ -263,7 +263,7 @@ const WATCH_BUGS: readonly PlantedBug[] = [
     'watch-wakes-late',
     'the first change after a look wakes nobody',
     'lost wake-ups',
-    edit('watches', 'changedKeys(store, this.#seen + 1)', 'changedKeys(store, this.#seen + 2)'),
+    edit('watches', 'journal.find(this.#seen + 1)', 'journal.find(this.#seen + 2)'),
   ),
   bug(
     'torn-revisions',

@@ -53,6 +53,8 @@ export class KeyValueStore {
   readonly #leases: LeasedKeys;
   /** More bytes of keys and values are refused; 0: none are. */
   quotaBytes = 0;
+  /** Called, between transactions, while the changes up to a revision can be read for the last time. */
+  onForget: (revision: number) => void = () => undefined;
   /** What the newest change that needs room asked for in vain; 0 if it found some. Only for showing it, and no part of the state. */
   #lackingBytes = 0;
 
@@ -228,6 +230,7 @@ export class KeyValueStore {
 
   /** Nobody can read any more what was before `revision`. */
   forgetBefore(revision: number): void {
+    this.onForget(revision);
     const journal = this.#journal;
     while (journal.horizon < journal.end && journal.revisionAt(journal.horizon) <= revision) journal.pass();
     this.#since = Math.max(this.#since, revision);
@@ -263,7 +266,8 @@ export class KeyValueStore {
   itemAt(location: RecordLocation, withValue = true): KeyItem {
     const [page, place] = [this.#records.pageAt(location), placeOf(location)];
     const value = withValue ? page.valueAt(place) : NOTHING;
-    return { key: page.keyAt(place), value, ...page.historyAt(place) };
+    const { createRevision, modRevision, version, lease } = page.historyAt(place);
+    return { key: page.keyAt(place), value, createRevision, modRevision, version, lease };
   }
 
   /** The same, written down with others. */

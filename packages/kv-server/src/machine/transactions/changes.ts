@@ -1,4 +1,4 @@
-import { encodeChange, type KeyRange, type WatchRequest } from '@seaworthy/client/wire';
+import { encodeChange, type WatchRequest } from '@seaworthy/client/wire';
 
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 
@@ -13,21 +13,6 @@ export interface ChangePage {
 const PAGE_BYTES = 524_288;
 /** Changes that are looked at before others have their turn. */
 const LOOKED_AT = 20_000;
-
-export function isIn(key: Uint8Array, { key: from, end }: KeyRange): boolean {
-  if (end === null) return Buffer.compare(key, from) === 0;
-  return Buffer.compare(key, from) >= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);
-}
-
-/** The keys that changed from revision `since` on, with those revisions, as far as they are remembered. */
-export function* changedKeys(
-  store: KeyValueStore,
-  since: number,
-): Generator<{ readonly key: Uint8Array; readonly revision: number }, void, undefined> {
-  const { journal } = store;
-  for (let at = journal.find(since); at < journal.end; at++)
-    yield { key: store.keyAt(journal.locationAt(at)), revision: journal.revisionAt(at) };
-}
 
 /** Reads changes from `since` on, all of a revision or none. */
 export function readChanges(
