@@ -397,7 +397,8 @@ function detached(answer: Answer): Answer {
   const { result } = answer;
   // What is most of its frame keeps little else alive.
   if (result === undefined || 2 * result.length > result.buffer.byteLength) return answer;
-  return { ...answer, result: new Uint8Array(result) };
+  const { succeeded, revision, current, session } = answer;
+  return { succeeded, revision, current, session, result: new Uint8Array(result) };
 }
 
 /** A call, and what it comes to. */

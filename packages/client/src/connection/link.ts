@@ -2,6 +2,7 @@ import type { Endpoint } from '../endpoint.ts';
 import { socketUrl } from '../endpoint.ts';
 import { messageOf, SeaworthyError } from '../errors.ts';
 import type { Cancel, ClientPorts, Socket } from '../ports.ts';
+import { Slab } from '../slab.ts';
 import {
   decodeReply,
   decodeWelcome,
@@ -37,6 +38,9 @@ const MAX_UNSENT_BYTES = 8_388_608;
 /** A timer this late means that the process stood still; answers may wait unread. */
 const LATE_MS = 100;
 const NOTHING = new Uint8Array(0);
+
+const slab = new Slab();
+const frameMemory = (length: number): Uint8Array => slab.take(length);
 
 /** One connection to one server. */
 export class Link {
@@ -124,7 +128,7 @@ export class Link {
     });
     if (traces.length > 0 && this.#welcome?.traces === true)
       this.#transmit(encodeItems(FRAME_TRACES, traces));
-    this.#transmit(encodeItems(FRAME_REQUESTS, items));
+    this.#transmit(encodeItems(FRAME_REQUESTS, items, frameMemory));
     const last = calls.at(-1);
     if (this.#timed === undefined && last?.changes === true) this.#timed = { call: last, since: now };
     if (this.#timer === undefined) this.#watch(this.#attemptTimeoutMs);

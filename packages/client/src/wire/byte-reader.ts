@@ -6,6 +6,7 @@ const CONTINUES = 0x80;
 /** Reads what {@link ByteWriter} wrote. Throws {@link WireError} where there is something else. Byte strings are views. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
+  #buffer: ArrayBufferLike | null = null;
   #at = 0;
 
   constructor(bytes: Uint8Array) {
@@ -24,14 +25,16 @@ export class ByteReader {
   }
 
   uint(): number {
-    let value = 0;
-    for (let factor = 1; ; factor *= CONTINUES) {
+    const first = this.byte();
+    if (first < CONTINUES) return first;
+    let value = first - CONTINUES;
+    for (let factor = CONTINUES; ; factor *= CONTINUES) {
       const byte = this.byte();
       value += (byte % CONTINUES) * factor;
       if (value > Number.MAX_SAFE_INTEGER) throw new WireError('invalid_request', 'a number is too large');
       if (byte < CONTINUES) {
         // Every number has one form only.
-        if (byte === 0 && factor > 1) throw new WireError('invalid_request', 'a number ends with a zero');
+        if (byte === 0) throw new WireError('invalid_request', 'a number ends with a zero');
         return value;
       }
     }
@@ -53,7 +56,9 @@ export class ByteReader {
     const start = this.#at;
     if (length > this.#bytes.length - start) throw tooShort();
     this.#at += length;
-    return this.#bytes.subarray(start, this.#at);
+    // Faster than `subarray`, and never a Node buffer, whose `slice` does not copy.
+    this.#buffer ??= this.#bytes.buffer;
+    return new Uint8Array(this.#buffer, this.#bytes.byteOffset + start, length);
   }
 
   /** Asserts that nothing is left over. */

@@ -1,3 +1,4 @@
+import { Slab } from '../slab.ts';
 import { writeFloat64 } from './numbers.ts';
 
 const SHARED_BYTES = 4_096;
@@ -11,6 +12,11 @@ const NOTHING = new Uint8Array(0);
 
 /** Memory that no writer has. Most of what is written is short, and new memory for it would cost more than all else. */
 const shared: Uint8Array<ArrayBuffer>[] = [];
+
+/** V8 keeps arrays of up to so many bytes in its heap, where they cost little. */
+const HEAP_BYTES = 64;
+/** Small, as each piece may be the only one that is kept. */
+const slab = new Slab(SHARED_BYTES);
 
 /** The same for a page of keys, which is copied elsewhere as soon as it is complete. */
 let spare: Uint8Array<ArrayBuffer> | null = null;
@@ -84,10 +90,10 @@ export class ByteWriter {
     this.#length += end - start;
   }
 
-  /** What was written. It may be kept for long, so it takes little more memory than it needs. */
+  /** What was written. It may be kept for long, so it takes little more memory than it needs, or 4 KiB. */
   finish(): Uint8Array {
     if (this.#isShared) {
-      const written = this.#bytes.slice(0, this.#length);
+      const written = this.#copy();
       this.#moveTo(written);
       return written;
     }
@@ -102,6 +108,13 @@ export class ByteWriter {
     // Whoever writes or reads on here would otherwise do so in memory that is another's.
     this.#moveTo(NOTHING);
     this.#length = 0;
+  }
+
+  #copy(): Uint8Array<ArrayBuffer> {
+    if (this.#length <= HEAP_BYTES) return this.#bytes.slice(0, this.#length);
+    const copy = slab.take(this.#length);
+    copy.set(this.#bytes.subarray(0, this.#length));
+    return copy;
   }
 
   #reserve(more: number): void {

@@ -29,6 +29,8 @@ export class CommandReader implements SessionMark {
   time = 0;
   keyLength = 0;
   #bytes: Uint8Array = NOTHING;
+  /** The memory of the bytes, once it was needed: to ask them for it costs as much as a view. */
+  #buffer: ArrayBufferLike | null = null;
   #flags = 0;
   #keyStart = 0;
   /** Of a `cas`, the expected value stands between the key and there. */
@@ -43,6 +45,7 @@ export class CommandReader implements SessionMark {
     const op = OPERATIONS.get(number);
     if (op === undefined) throw new WireError('unknown_operation', `no operation has number ${number}`);
     this.op = op;
+    if (bytes !== this.#bytes) this.#buffer = null;
     this.#bytes = bytes;
     this.#keyStart = start + COMMAND_HEADER_BYTES;
     this.#end = end;
@@ -117,7 +120,8 @@ export class CommandReader implements SessionMark {
   }
 
   #view(start: number, end: number): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + start, end - start);
+    this.#buffer ??= this.#bytes.buffer;
+    return new Uint8Array(this.#buffer, this.#bytes.byteOffset + start, end - start);
   }
 
   #readNumbers(start: number): void {

@@ -45,14 +45,15 @@ export interface Item {
 
 const ITEM_HEADER_BYTES = 8;
 
-/** Puts requests or replies into one frame. */
+/** Puts requests or replies into one frame, which `memory` gives. */
 export function encodeItems(
   kind: typeof FRAME_REQUESTS | typeof FRAME_TRACES | typeof FRAME_REPLIES,
   items: readonly Item[],
+  memory?: (length: number) => Uint8Array,
 ): Uint8Array {
   let length = 1;
   for (const item of items) length += ITEM_HEADER_BYTES + item.bytes.length;
-  const frame = new Uint8Array(length);
+  const frame = memory?.(length) ?? new Uint8Array(length);
   frame[0] = kind;
   let at = 1;
   for (const { id, bytes } of items) {
@@ -77,11 +78,14 @@ function contentBytes(reply: OutgoingReply): number {
   return reply.answer === null ? reply.refusal.length : answerBytes(reply.answer);
 }
 
-/** Puts replies into one frame, each written where it stands there. */
-export function encodeReplies(replies: readonly OutgoingReply[]): Uint8Array {
+/** Puts replies into one frame, each written where it stands there. `memory` gives the frame, which may hold anything. */
+export function encodeReplies(
+  replies: readonly OutgoingReply[],
+  memory?: (length: number) => Uint8Array,
+): Uint8Array {
   let length = 1;
   for (const reply of replies) length += replyBytes(reply);
-  const frame = new Uint8Array(length);
+  const frame = memory?.(length).fill(0) ?? new Uint8Array(length);
   frame[0] = FRAME_REPLIES;
   let at = 1;
   for (const reply of replies) {
@@ -104,9 +108,11 @@ function writeHeader(frame: Uint8Array, at: number, id: number, length: number):
 /** Takes a frame of {@link FRAME_REQUESTS} or {@link FRAME_REPLIES} apart. Throws {@link WireError} if it is malformed. */
 export function decodeItems(frame: Uint8Array): Item[] {
   // Views of a plain array cost less than those of a Node buffer.
-  const bytes = new Uint8Array(frame.buffer, frame.byteOffset, frame.byteLength);
+  const { buffer, byteOffset } = frame;
   const items: Item[] = [];
-  forEachItem(bytes, (id, start, end) => items.push({ id, bytes: bytes.subarray(start, end) }));
+  forEachItem(frame, (id, start, end) =>
+    items.push({ id, bytes: new Uint8Array(buffer, byteOffset + start, end - start) }),
+  );
   return items;
 }
 

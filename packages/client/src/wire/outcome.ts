@@ -92,10 +92,14 @@ function writeHead(
 
 /** @internal */
 export function readItem(reader: ByteReader): KeyItem {
-  const [keyLength, valueLength] = [reader.uint(), reader.uint()];
-  const [createRevision, modRevision] = [reader.uint(), reader.uint()];
-  const [version, lease] = [reader.uint(), reader.uint()];
-  const [key, value] = [reader.raw(keyLength), reader.raw(valueLength)];
+  const keyLength = reader.uint();
+  const valueLength = reader.uint();
+  const createRevision = reader.uint();
+  const modRevision = reader.uint();
+  const version = reader.uint();
+  const lease = reader.uint();
+  const key = reader.raw(keyLength);
+  const value = reader.raw(valueLength);
   return { key, value, createRevision, modRevision, version, lease };
 }
 

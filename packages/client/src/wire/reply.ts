@@ -120,13 +120,12 @@ function decodeAnswer(bytes: Uint8Array, start: number, end: number): Answer {
   const found = (flags & FLAG_CURRENT) !== 0;
   if (!found && !hasResult && length > ANSWER_HEADER_BYTES)
     throw new WireError('invalid_request', 'an answer without a current value ends with its header');
-  return {
-    succeeded: (flags & FLAG_SUCCEEDED) !== 0,
-    revision: wholeAt(bytes, start + 8),
-    current: found ? decodeKeyState(bytes, start, end) : null,
-    session: wholeAt(bytes, start + 32),
-    ...(hasResult ? { result: bytes.subarray(start + ANSWER_HEADER_BYTES, end) } : {}),
-  };
+  const succeeded = (flags & FLAG_SUCCEEDED) !== 0;
+  const revision = wholeAt(bytes, start + 8);
+  const current = found ? decodeKeyState(bytes, start, end) : null;
+  const session = wholeAt(bytes, start + 32);
+  if (!hasResult) return { succeeded, revision, current, session };
+  return { succeeded, revision, current, session, result: bytes.subarray(start + ANSWER_HEADER_BYTES, end) };
 }
 
 function decodeKeyState(bytes: Uint8Array, start: number, end: number): KeyState {

@@ -1,3 +1,5 @@
+import type { OutgoingReply } from '@seaworthy/client/wire';
+
 /** What a {@link ClientSocket} reports. */
 export interface ClientSocketHandlers {
   onMessage(data: Uint8Array, isBinary: boolean): void;
@@ -19,6 +21,8 @@ export interface ClientSocket {
   readonly bufferedAmount: number;
   listen(handlers: ClientSocketHandlers): void;
   send(frame: Uint8Array): void;
+  /** Sends replies as one frame, where the socket can do that at less cost than {@link send}. */
+  sendReplies?(replies: readonly OutgoingReply[]): void;
   /** Asks for a sign of life. */
   ping(): void;
   /** Reports no more messages until {@link resume}. */

@@ -3,7 +3,6 @@ import {
   encodeReplies,
   encodeWelcome,
   decodeItems,
-  forEachItem,
   FRAME_PASS_ON,
   FRAME_REQUESTS,
   FRAME_TRACES,
@@ -27,6 +26,7 @@ import type { Pace } from '../service/pace.ts';
 import { refusal, tooFast } from '../service/refusals.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
+import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
 import { QueryTurns } from './query-turns.ts';
 
@@ -52,10 +52,8 @@ const SILENCE_MS = 45_000;
 const CLOSE_MS = 2000;
 /** Of an idle client whose place somebody else has already. */
 const DISMISSED_CLOSE_MS = 100;
-/** Requests that are taken in one turn of the event loop, and those of a frame that are taken together. */
+/** Requests that are taken in one turn of the event loop. */
 export const REQUESTS_PER_TURN = 1_024;
-const REQUESTS_PER_PART = 512;
-const MIN_REQUEST_BYTES = 40;
 /** The memory of requests up to this size is not counted, which would cost reads a tenth: that so few may wait bounds it. */
 const UNCOUNTED_BYTES = 256;
 /** A connection with no more requests in flight does not keep others waiting. */
@@ -380,7 +378,9 @@ export class NativeConnection {
     let start = 0;
     while (start < replies.length && bytes < maxBytes && !this.#closing) {
       const [end, length] = endOfFrame(replies, start, frameBytes);
-      socket.send(encodeReplies(start === 0 && end === replies.length ? replies : replies.slice(start, end)));
+      const some = start === 0 && end === replies.length ? replies : replies.slice(start, end);
+      if (socket.sendReplies === undefined) socket.send(encodeReplies(some));
+      else socket.sendReplies(some);
       bytes += length;
       start = end;
     }
@@ -445,39 +445,4 @@ export class NativeConnection {
     socket.close(code, reason);
     clock.schedule(withinMs, () => socket.terminate());
   }
-}
-
-/** Where the frame ends that begins with the reply at `start`, and its bytes: at most `maxBytes`, unless a single reply has more. */
-function endOfFrame(
-  replies: readonly OutgoingReply[],
-  start: number,
-  maxBytes: number,
-): readonly [end: number, bytes: number] {
-  let bytes = 0;
-  for (let end = start; end < replies.length; end++) {
-    const more = replyBytes(replies[end] as OutgoingReply);
-    if (end > start && 1 + bytes + more > maxBytes) return [end, bytes];
-    bytes += more;
-  }
-  return [replies.length, bytes];
-}
-
-/**
- * A frame of requests in parts, each of which {@link decodeItems} takes for a frame. Throws {@link WireError} if it is malformed or
- * has more than `most` requests.
- */
-function partsOf(frame: Uint8Array, most: number): readonly [Uint8Array, ...Uint8Array[]] {
-  // It cannot have many, unless they are malformed.
-  if (frame.length <= REQUESTS_PER_PART * MIN_REQUEST_BYTES) return [frame];
-  const parts: Uint8Array[] = [];
-  let count = 0;
-  let begin = 0;
-  forEachItem(frame, (_id, _start, end) => {
-    if (++count > most) throw new WireError('invalid_request', `more than ${most} requests in a frame`);
-    if (count % REQUESTS_PER_PART > 0 && end < frame.length) return;
-    parts.push(frame.subarray(begin, end));
-    begin = end - 1;
-  });
-  const [first = frame, ...others] = parts;
-  return [first, ...others];
 }

@@ -1,15 +1,19 @@
 import type { Duplex } from 'node:stream';
 
+import { encodeReplies } from '@seaworthy/client/wire';
 import type { WebSocket } from 'ws';
 
 import type { RequestMemory } from '../service/request-memory.ts';
 import type { Backlog } from '../service/right-of-way.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
 import { FrameMemory } from './frame-memory.ts';
+import { FramePool } from './frame-pool.ts';
 
 const MAX_REASON_BYTES = 123;
 const TRY_AGAIN_LATER = 1013;
 const CONTROL_HEADER_BYTES = 6;
+
+const pool = new FramePool();
 
 /** Where a WebSocket comes from, and what it may send. */
 export interface WebClient {
@@ -53,6 +57,12 @@ export function webClientSocket(
       stream.on('drain', () => handlers.onDrain());
     },
     send: (frame) => webSocket.send(frame),
+    sendReplies: (replies) => {
+      const frame = encodeReplies(replies, pool.take);
+      webSocket.send(frame, (error) => {
+        if (!error) pool.give(frame);
+      });
+    },
     ping: () => webSocket.ping(),
     pause: () => pauses.begin('replies'),
     resume: () => pauses.end('replies'),

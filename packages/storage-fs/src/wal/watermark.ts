@@ -38,8 +38,9 @@ interface Slot {
 }
 
 function encodeSlot({ generation, watermark }: Slot, identity: StorageIdentity): Buffer {
-  const bytes = Buffer.alloc(SLOT_BYTES);
-  MAGIC.copy(bytes, 0);
+  // From Node's pool: there is one of these for each sync.
+  const bytes = Buffer.allocUnsafe(SLOT_BYTES).fill(0);
+  bytes.set(MAGIC);
   bytes.writeUInt32LE(FORMAT, 8);
   writeUint53(bytes, generation, 16);
   writeUint53(bytes, watermark.sequence, 24);

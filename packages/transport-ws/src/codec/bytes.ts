@@ -16,7 +16,6 @@ export class ByteWriter {
   readonly bytes: Uint8Array;
   #offset = 0;
 
-  /** `memory` is not from the shared pool, which a queued frame would keep alive as a whole. */
   constructor(size: number, memory: Uint8Array = new Uint8Array(size)) {
     this.bytes = memory;
   }

@@ -52,7 +52,9 @@ export function recordBytes(keyLength: number, valueLength: number): number {
  * whoever holds a view of a value, or a page as it was, goes on seeing the same.
  */
 export class RecordPage {
-  readonly #bytes: Buffer;
+  /** To ask the bytes for it would cost as much as a view. */
+  readonly #memory: ArrayBuffer;
+  readonly #bytes: Uint8Array;
   readonly #numbers: Float64Array;
   readonly #words: Uint32Array;
   #filled = 0;
@@ -61,9 +63,10 @@ export class RecordPage {
   #oldest = Infinity;
 
   constructor(capacity: number) {
-    this.#bytes = Buffer.allocUnsafeSlow(capacity);
-    this.#numbers = new Float64Array(this.#bytes.buffer);
-    this.#words = new Uint32Array(this.#bytes.buffer);
+    this.#memory = Buffer.allocUnsafeSlow(capacity).buffer;
+    this.#bytes = new Uint8Array(this.#memory);
+    this.#numbers = new Float64Array(this.#memory);
+    this.#words = new Uint32Array(this.#memory);
   }
 
   get capacity(): number {
@@ -121,7 +124,7 @@ export class RecordPage {
   copy(from: RecordPage, place: number): number {
     const copied = this.#filled;
     const bytes = from.bytesAt(place);
-    this.#bytes.set(new Uint8Array(from.#bytes.buffer, place, bytes), copied);
+    this.#bytes.set(new Uint8Array(from.#memory, place, bytes), copied);
     this.#filled += bytes;
     this.#needed += bytes;
     this.#oldest = Math.min(this.#oldest, from.modRevisionAt(place));
@@ -210,24 +213,25 @@ export class RecordPage {
   /** A view of the value at `place`. */
   valueAt(place: number): Uint8Array {
     const start = place + HEADER_BYTES + this.keyLengthAt(place);
-    return new Uint8Array(this.#bytes.buffer, start, this.valueLengthAt(place));
+    return new Uint8Array(this.#memory, start, this.valueLengthAt(place));
   }
 
   /** A view of the key at `place`. */
   keyAt(place: number): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, place + HEADER_BYTES, this.keyLengthAt(place));
+    return new Uint8Array(this.#memory, place + HEADER_BYTES, this.keyLengthAt(place));
   }
 
   /** Adds the key at `place` to `items`, with its value or without. */
   addTo(items: ItemList, place: number, withValue: boolean): void {
     const valueLength = withValue ? this.valueLengthAt(place) : 0;
-    const start = place + HEADER_BYTES;
-    items.add(this.#bytes, start, this.keyLengthAt(place), valueLength, this.historyAt(place));
+    const keyLength = this.keyLengthAt(place);
+    const content = new Uint8Array(this.#memory, place + HEADER_BYTES, keyLength + valueLength);
+    items.add(content, 0, keyLength, valueLength, this.historyAt(place));
   }
 
   /** A view of the key and the value at `place`. */
   contentAt(place: number): Uint8Array {
-    return new Uint8Array(this.#bytes.buffer, place + HEADER_BYTES, this.contentBytesAt(place));
+    return new Uint8Array(this.#memory, place + HEADER_BYTES, this.contentBytesAt(place));
   }
 
   /** The place of the first record from `place` on that is, or was after `since`, current; `end` if there is none before that. */

@@ -40,10 +40,15 @@ export function numbersIn(
 }
 
 /** The keys of a range that exist now, with their records. */
-export function* locationsIn(
-  store: KeyValueStore,
-  range: KeyRange,
-): Generator<RecordLocation, void, undefined> {
+export function locationsIn(store: KeyValueStore, range: KeyRange): Iterable<RecordLocation> {
+  if (range.end !== null) return walk(store, range);
+  // A generator would cost a single key more than finding it.
+  const [number] = numbersIn(store, range);
+  const location = number === undefined ? null : store.locationAt(number, Infinity);
+  return location === null ? [] : [location];
+}
+
+function* walk(store: KeyValueStore, range: KeyRange): Generator<RecordLocation, void, undefined> {
   for (const number of numbersIn(store, range)) {
     const location = store.locationAt(number, Infinity);
     if (location !== null) yield location;

@@ -1,0 +1,45 @@
+import { encodeRefusal, encodeReplies, type OutgoingReply } from '@seaworthy/client/wire';
+import { describe, expect, it } from 'vitest';
+
+import { refusal } from '../service/refusals.ts';
+import { FramePool } from './frame-pool.ts';
+
+describe('memory for frames', () => {
+  it.each([1, 256, 257, 65_536, 1_048_576])(
+    'of %i bytes is used again, but not before it is given back',
+    (length) => {
+      const pool = new FramePool();
+      const first = pool.take(length);
+      expect(first.length).toBe(length);
+      expect(pool.take(length).buffer === first.buffer).toBe(false);
+      pool.give(first);
+      expect(pool.take(length).buffer === first.buffer).toBe(true);
+      expect(pool.take(length).buffer === first.buffer).toBe(false);
+    },
+  );
+
+  it('is kept up to 4 MiB', () => {
+    const pool = new FramePool();
+    const takeMany = (): Uint8Array[] => Array.from({ length: 128 }, () => pool.take(65_536));
+    const sent = takeMany();
+    for (const frame of sent) pool.give(frame);
+    const known = new Set(sent.map(({ buffer }) => buffer));
+    expect(takeMany().filter(({ buffer }) => known.has(buffer)).length).toBe(64);
+  });
+
+  it('shows nothing of what another client was sent', () => {
+    const plain = { succeeded: true, revision: 3, current: null, session: 0 };
+    const current = { value: Uint8Array.of(1, 2), createRevision: 1, modRevision: 2, version: 2 };
+    const replies: OutgoingReply[] = [
+      { id: 1, answer: plain },
+      { id: 2, answer: { ...plain, current } },
+      { id: 3, answer: { ...plain, session: 7 } },
+      { id: 4, answer: { ...plain, result: Uint8Array.of(9) } },
+      { id: 5, answer: null, refusal: encodeRefusal(refusal('busy', 'later')) },
+    ];
+    const fresh = encodeReplies(replies);
+    const pool = new FramePool();
+    pool.give(pool.take(fresh.length).fill(0xff));
+    expect([...encodeReplies(replies, pool.take)]).toEqual([...fresh]);
+  });
+});
