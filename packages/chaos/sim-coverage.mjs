@@ -6,6 +6,8 @@ import { Session } from 'node:inspector/promises';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
+import { PHASES } from './dist/sim/world/phase.js';
+
 const PACKAGES = ['core', 'storage-fs', 'kv-server', 'client', 'transport-ws'];
 const SCRIPT = /\/packages\/([\w-]+)\/dist\/(?!.*testing\/)(.*\.js)$/;
 
@@ -19,10 +21,15 @@ async function simulateAll({ from, to, step }) {
   await session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: true });
   const { simulate } = await import('./dist/sim/world/simulate.js');
   const { choosePlan } = await import('./dist/sim/world/choose-plan.js');
-  for (let seed = from; seed <= to; seed += step) await simulate(choosePlan(seed));
+  const runs = [];
+  for (let seed = from; seed <= to; seed += step) {
+    const { verdict, violation, met } = await simulate(choosePlan(seed));
+    if (violation !== null) console.log(`seed ${seed}: ${violation.property}: ${violation.message}`);
+    runs.push({ verdict, met });
+  }
   const { result } = await session.post('Profiler.takePreciseCoverage');
   const scripts = result.filter(({ url }) => SCRIPT.test(url));
-  process.send(scripts, () => process.exit());
+  process.send({ scripts, runs }, () => process.exit());
 }
 
 async function measure(args) {
@@ -33,7 +40,8 @@ async function measure(args) {
     Array.from({ length: workers }, (_, place) => report({ from: place + 1, to: count, step: workers })),
   );
   const files = new Map();
-  for (const { url, functions } of reports.flat()) files.set(url, [...(files.get(url) ?? []), functions]);
+  for (const { url, functions } of reports.flatMap(({ scripts }) => scripts))
+    files.set(url, [...(files.get(url) ?? []), functions]);
   const totals = new Map(PACKAGES.map((name) => [name, { lines: 0, reached: 0, branches: 0, taken: 0 }]));
   for (const [url, runs] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const [, name, path] = SCRIPT.exec(url);
@@ -62,10 +70,27 @@ async function measure(args) {
     console.log(
       `${name.padEnd(13)} ${share(reached, lines)} of ${lines} lines, ${share(taken, branches)} of ${branches} branches`,
     );
+  tellRuns(reports.flatMap(({ runs }) => runs));
+}
+
+function tellRuns(runs) {
+  const pairs = new Set(runs.flatMap(({ met }) => met));
+  const faults = new Set([...pairs].map((pair) => pair.split(' × ')[0]));
+  console.log(`and ${pairs.size} of ${faults.size * PHASES.length} pairs of a fault and a phase`);
+  const count = (wanted) => runs.filter(({ verdict }) => verdict === wanted).length;
+  console.log(`${count('valid')} valid, ${count('invalid')} invalid, ${count('unknown')} unknown`);
+  if (count('invalid') > 0) process.exitCode = 1;
 }
 
 function report(seeds) {
-  const child = fork(fileURLToPath(import.meta.url), { execArgv: ['--max-old-space-size=2048'] });
+  const child = fork(fileURLToPath(import.meta.url), {
+    execArgv: [
+      '--max-old-space-size=2048',
+      '--max-semi-space-size=32',
+      '--heap-growing-percent=400',
+      '--single-threaded-gc',
+    ],
+  });
   return new Promise((resolve, reject) => {
     child.once('message', resolve);
     child.once('exit', (code) => reject(new Error(`a worker ended with ${code}`)));

@@ -199,6 +199,7 @@ function addRun(program: Command, io: CliIo, exit: (code: number) => void): void
     )
     .option('--from <file>', 'with --operators: server program of an older release to begin with')
     .option('--seeds <range>', 'sim: seeds, such as 7 or 1..1000 (default: 1..100)')
+    .option('--steer <number>', 'sim: of every so many seeds, run the most promising one (default: 1)')
     .option('--duration <duration>', 'sim: virtual time of each run (default: 60s)')
     .option('--workers <number>', 'sim: number of parallel runs (default: one per core)')
     .option('--json', 'sim: print the results as JSON')

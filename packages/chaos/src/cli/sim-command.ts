@@ -55,6 +55,7 @@ export async function simCommand(
         folder: folder.path,
         ...(settings.workers === undefined ? {} : { workers: settings.workers }),
         ...(settings.shrinkRuns === undefined ? {} : { shrinkRuns: settings.shrinkRuns }),
+        ...(settings.steer === undefined ? {} : { steer: settings.steer }),
         ...(traceFile === null ? {} : { traceFile }),
         signal: interrupt.signal,
         onProgress: (progress) => {
@@ -83,11 +84,12 @@ export async function simCommand(
   }
 }
 
-function describe(what: SeedRange | Plan, { workers }: SimSettings): string {
+function describe(what: SeedRange | Plan, { workers, steer = 1 }: SimSettings): string {
   const by = workers === undefined ? '' : `, ${workers} at a time`;
   if ('faults' in what) return `Simulating a plan of ${what.faults.length} faults.`;
   if (what.first === what.last) return `Simulating seed ${what.first}.`;
-  return `Simulating seeds ${what.first} to ${what.last}${by}.`;
+  const share = steer === 1 ? '' : `one in ${steer} of the `;
+  return `Simulating ${share}seeds ${what.first} to ${what.last}${by}.`;
 }
 
 function overridesOf({ duration, nodes }: SimSettings): Partial<Plan> {
@@ -98,9 +100,9 @@ function overridesOf({ duration, nodes }: SimSettings): Partial<Plan> {
 }
 
 function commandOf(settings: SimSettings): string {
-  const { seeds, plan } = settings;
+  const { seeds, plan, steer } = settings;
   const what = plan === undefined ? `--seeds ${seeds.first}..${seeds.last}` : `--plan ${plan}`;
-  return `seaworthy-chaos run --env sim ${what}${replayFlags(settings)}`;
+  return `seaworthy-chaos run --env sim ${what}${steer === undefined ? '' : ` --steer ${steer}`}${replayFlags(settings)}`;
 }
 
 /** What a seed needs besides itself to give the same plan. */

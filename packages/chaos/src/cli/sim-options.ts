@@ -5,7 +5,16 @@ import { parseSeeds, type SeedRange } from '../sim/seed-range.ts';
 import { parseDuration } from '../temporal.ts';
 
 /** Flags that only the simulation has. */
-export const SIM_FLAGS = ['seeds', 'duration', 'workers', 'json', 'plan', 'trace', 'shrinkRuns'] as const;
+export const SIM_FLAGS = [
+  'seeds',
+  'duration',
+  'workers',
+  'json',
+  'plan',
+  'trace',
+  'shrinkRuns',
+  'steer',
+] as const;
 
 /** Flags of `run` that the simulation shares with other environments. */
 const SHARED = ['env', 'nodes', 'seed', 'store', 'name'] as const;
@@ -45,6 +54,7 @@ const schema = z
     nodes: whole(1, 9),
     workers: whole(1, 1_000),
     shrinkRuns: whole(0, 100_000),
+    steer: whole(1, 100),
     json: z.boolean(),
     plan: z.string().min(1, 'expected a file'),
     trace: z.string().min(1, 'expected a file, or - for standard output'),
@@ -67,6 +77,7 @@ export interface SimSettings {
   readonly nodes?: number;
   readonly workers?: number;
   readonly shrinkRuns?: number;
+  readonly steer?: number;
   readonly json: boolean;
   readonly trace?: string;
   readonly store?: string;
@@ -83,6 +94,8 @@ export function readSimSettings(flags: Readonly<Record<string, unknown>>): SimSe
   const drawn = ['nodes', 'duration'].filter((name) => flags[name] !== undefined);
   if (rest.plan !== undefined && drawn.length > 0)
     throw refusal([`${drawn.map(flagOf).join(', ')}: this is part of the plan`]);
+  if (rest.plan !== undefined && rest.steer !== undefined)
+    throw refusal(['--steer: expected seeds to choose from, found --plan']);
   return { ...(rest as Partial<SimSettings>), seeds, json };
 }
 

@@ -122,7 +122,11 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
       ],
     },
   ],
-  ['the judge took a lock for held twice, as nobody told when its holder had let go of it', 20_019, {}],
+  [
+    'the judge took a lock for held twice, as nobody told when its holder had let go of it',
+    20_019,
+    { lulls: 1 },
+  ],
 ];
 
 describe('the simulation finds no more that', () => {

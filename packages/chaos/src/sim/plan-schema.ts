@@ -141,6 +141,7 @@ const plan = z.strictObject({
   limits: limits.exactOptional(),
   load: load.exactOptional(),
   keysLoad: keysLoad.exactOptional(),
+  lulls: z.number().min(1).max(1_000).exactOptional(),
   hasConnections: z.boolean().exactOptional(),
 }) satisfies z.ZodType<Plan>;
 

@@ -213,6 +213,8 @@ export interface Plan {
    * of a simulated network: it takes several times as long. Default false.
    */
   readonly hasConnections?: boolean;
+  /** How many times slower clients are, except around faults and changes of leaders. Default 1. */
+  readonly lulls?: number;
 }
 
 /** What a run went through. A run that met nothing proves nothing. */

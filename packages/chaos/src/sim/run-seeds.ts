@@ -2,17 +2,19 @@ import { availableParallelism } from 'node:os';
 
 import type { Exercised, Plan, RunResult, Violation } from './plan.ts';
 import { FailureFolder, type KeptFailure } from './failure-folder.ts';
+import { drawPlans, type Drawn } from './plan-source.ts';
 import { WorkerPool, type Outcome, type WorkerPoolOptions } from './pool/worker-pool.ts';
 import { countSeeds, type SeedRange } from './seed-range.ts';
 import { shrink, type Shrunk } from './shrink.ts';
 import { Tally, type Failure, type Remark } from './tally.ts';
-import { choosePlan } from './world/choose-plan.ts';
 
 export interface RunSeedsOptions {
   /** The seeds to draw plans from, or one plan to run as it is. */
   readonly what: SeedRange | Plan;
   /** What is not to be drawn. Without meaning for a plan. */
   readonly overrides?: Partial<Plan>;
+  /** Of every so many seeds, only the one is run that is most likely to reach something rare. Default 1. */
+  readonly steer?: number;
   /** Where schedules and traces of failures are kept; null keeps none. */
   readonly folder: string | null;
   /** How many processes work at a time. Default: one for each core. */
@@ -98,9 +100,9 @@ class SeedsRun {
   #shrinking: { schedules: number; runs: number } | null = null;
 
   constructor(options: RunSeedsOptions) {
-    const { what, workers = availableParallelism(), pool } = options;
+    const { what, workers = availableParallelism(), pool, steer = 1 } = options;
     this.#options = options;
-    this.#total = isPlan(what) ? 1 : countSeeds(what);
+    this.#total = isPlan(what) ? 1 : Math.ceil(countSeeds(what) / steer);
     this.#workers = Math.min(workers, this.#total);
     this.#pool = new WorkerPool({ ...pool, size: workers });
   }
@@ -125,19 +127,20 @@ class SeedsRun {
     }
   }
 
-  *#plans(): Generator<Plan> {
-    const { what, overrides = {} } = this.#options;
-    if (isPlan(what)) yield what;
-    else for (let seed = what.first; seed <= what.last; seed++) yield choosePlan(seed, overrides);
+  async *#plans(): AsyncGenerator<Drawn> {
+    const { what, overrides = {}, steer = 1 } = this.#options;
+    if (isPlan(what)) yield { plan: what };
+    else yield* drawPlans(what, overrides, steer);
   }
 
   /** Several of these share `plans`: each takes the next one when it is done with the last. */
-  async #runAll(plans: Iterator<Plan>): Promise<void> {
+  async #runAll(plans: AsyncIterator<Drawn>): Promise<void> {
     while (!this.#isInterrupted) {
-      const next = plans.next();
+      const next = await plans.next();
       if (next.done === true) return;
-      const { value: plan } = next;
+      const { plan, tell } = next.value;
       const outcome = await this.#pool.run(plan, { traceFile: this.#options.traceFile ?? null });
+      tell?.(outcome.type === 'result' ? outcome.result : null);
       this.#take(plan.seed, outcome);
       this.#tell();
     }

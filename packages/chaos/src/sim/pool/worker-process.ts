@@ -49,6 +49,9 @@ export class WorkerProcess<Job extends object, Answer> {
         `--max-old-space-size=${heapMib}`,
         // Most of what a run makes is soon forgotten.
         '--max-semi-space-size=32',
+        // Buffers come and go, and would have V8 mark the whole heap, and forget code that the next run needs.
+        '--heap-growing-percent=400',
+        '--no-flush-bytecode',
         // There are as many workers as cores: threads that collect garbage would only take turns with them.
         '--single-threaded-gc',
         ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source', '--import', 'tsx'] : []),

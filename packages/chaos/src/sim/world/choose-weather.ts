@@ -38,12 +38,14 @@ export function roughen(plan: Plan): Plan {
   // What people do is said over messages alone.
   const mayConnect = plan.changedBy !== 'operators' && plan.isOld !== true && plan.byName !== true;
   const hasConnections = mayConnect && random.chance(0.15);
+  const lulls = random.chance(0.05) ? 1 : 20;
   return {
     ...plan,
     ...pace,
     ...(limits && { limits }),
     ...(load && { load }),
     keysLoad,
+    lulls,
     ...(hasConnections && { hasConnections }),
     faults,
   };

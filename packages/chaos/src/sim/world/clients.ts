@@ -26,6 +26,8 @@ const IMPATIENCE_MS = 30;
 const BURST_MS = 1_000;
 const BURST_EVERY_MS = 15_000;
 const BURST_RATE = 20;
+/** Where there are lulls, bursts come with faults instead. */
+const BURST_EVERY_RUSHES = 6;
 
 /** One call at a time. Several may share a client. */
 interface Process {
@@ -110,6 +112,12 @@ export class Clients {
     this.#keys?.stop();
   }
 
+  /** Node holds the signals of open watches, and through them the whole run. */
+  close(): void {
+    this.stop();
+    this.#keys?.close();
+  }
+
   /** Lets leases end and watches catch up. */
   comeToRest(onRest: () => void): void {
     if (this.#keys === null) onRest();
@@ -177,13 +185,19 @@ export class Clients {
   }
 
   #next(process: Process): void {
-    const { scheduler } = this.#world;
-    const restMs = BURST_EVERY_MS - (scheduler.nowMs % BURST_EVERY_MS);
-    const waitMs = process.inBursts && restMs > BURST_MS ? restMs - BURST_MS : 0;
-    scheduler.schedule(waitMs + process.pace.next(scheduler.nowMs + waitMs), () => {
-      if (this.#stopped) return;
-      this.#carryOut(process, this.#chooseFor(process), () => this.#next(process));
-    });
+    const { scheduler, lulls, plan } = this.#world;
+    const { nowMs } = scheduler;
+    const { pace, inBursts } = process;
+    const call = (): void => {
+      if (!this.#stopped) this.#carryOut(process, this.#chooseFor(process), () => this.#next(process));
+    };
+    if (!inBursts) lulls.after(pace.next(nowMs), call);
+    else if ((plan.lulls ?? 1) === 1) {
+      const waitMs = Math.max(0, BURST_EVERY_MS - (nowMs % BURST_EVERY_MS) - BURST_MS);
+      scheduler.schedule(waitMs + pace.next(nowMs + waitMs), call);
+    } else if (lulls.rush !== null && lulls.rush % BURST_EVERY_RUSHES === 0)
+      scheduler.schedule(pace.next(nowMs), call);
+    else lulls.whenStirred(() => this.#next(process));
   }
 
   #chooseFor({ number, reads }: Process): Invocation {

@@ -1,10 +1,8 @@
 import net, { Server, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-import type { Cancel } from '@seaworthy/core';
-
 import { Gate } from './gate.ts';
-import type { Scheduler } from './scheduler.ts';
+import { breathe, type Scheduler } from './scheduler.ts';
 
 /** While a way is cut, what is on it is sent again so often, as TCP does. */
 const AGAIN_MS = 50;
@@ -103,6 +101,9 @@ class End extends Duplex {
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #listening = new Map<string, Listening>();
+  readonly #servers: Server[] = [];
+  /** Ends of processes that are gone. */
+  readonly #abandoned: End[] = [];
   readonly #ends = new Set<End>();
 
   constructor(options: ConnectionsOptions) {
@@ -110,7 +111,7 @@ export class Connections {
   }
 
   /** Takes the place of the network until the returned function is called. */
-  install(): Cancel {
+  install(): () => Promise<void> {
     // eslint-disable-next-line @typescript-eslint/unbound-method -- It is put back where it was.
     const before = { connect: net.connect, listen: Server.prototype.listen };
     net.connect = ((options: { host: string; port: number }) => this.connect(options)) as typeof net.connect;
@@ -118,7 +119,8 @@ export class Connections {
     Server.prototype.listen = function (this: Server, ...at: unknown[]) {
       return listen(this, at);
     } as typeof before.listen;
-    return () => {
+    return async () => {
+      await this.#closeAll();
       net.connect = before.connect;
       Server.prototype.listen = before.listen;
     };
@@ -149,7 +151,17 @@ export class Connections {
     for (const end of [...this.#ends]) {
       if (end.gate !== gate) continue;
       this.#ends.delete(end);
+      this.#abandoned.push(end);
       end.hangUp();
+    }
+  }
+
+  /** Node holds the timers and parsers of what is open, and through them the whole run. */
+  async #closeAll(): Promise<void> {
+    for (const server of this.#servers) server.close();
+    while (this.#ends.size + this.#abandoned.length > 0) {
+      for (const end of [...this.#ends, ...this.#abandoned.splice(0)]) end.destroy();
+      await breathe();
     }
   }
 
@@ -164,9 +176,14 @@ export class Connections {
     const { scheduler, delayMs, isCut } = this.#options;
     const queue: (() => void)[] = [];
     let lastMs = 0;
+    let stuck = 0;
+    const again = (): void => {
+      if (isCut(from, to)) scheduler.schedule(AGAIN_MS, again);
+      else for (; stuck > 0; stuck--) scheduler.schedule(0, next);
+    };
     const next = (): void => {
-      if (isCut(from, to)) scheduler.schedule(AGAIN_MS, next);
-      else to.pass('connections', queue.shift() as () => void);
+      if (!isCut(from, to)) to.pass('connections', queue.shift() as () => void);
+      else if (stuck++ === 0) scheduler.schedule(AGAIN_MS, again);
     };
     return (arrive) => {
       queue.push(arrive);
@@ -184,6 +201,7 @@ export class Connections {
     if (gate === null) throw new Error('nobody runs who could listen');
     if (onceListening !== undefined) server.once('listening', onceListening);
     this.#listening.set(address, { server, gate });
+    this.#servers.push(server);
     const handle = {
       getsockname: (out: Record<string, unknown>) => {
         Object.assign(out, { address: host, port, family: 'IPv4' });

@@ -3,6 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault } from '../plan.ts';
 import { INSTANT } from './instant.ts';
+import { LEAD_MS } from './lulls.ts';
 import { Operators } from './operators.ts';
 import { phaseOf } from './phase.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -49,8 +50,9 @@ export class Faults {
   }
 
   schedule(faults: readonly Fault[]): void {
-    const { scheduler } = this.#world;
+    const { scheduler, lulls } = this.#world;
     for (const fault of faults) {
+      if (DISTURBING.has(fault.type)) scheduler.schedule(fault.atMs - LEAD_MS, () => lulls.stir());
       if (fault.type === 'old-disk')
         scheduler.schedule(fault.copiedMs, () => this.#operators?.oldDisks.keepCopy(fault));
       else scheduler.schedule(fault.atMs, () => this.#await(fault));

@@ -32,6 +32,7 @@ interface Process {
   readonly number: number;
   readonly client: TestClient;
   readonly gate: Gate;
+  readonly signal: AbortSignal;
 }
 
 /** Makes a client and its process; see `Clients`. */
@@ -55,7 +56,7 @@ export class KeysClients {
     this.#workload = new KeysWorkload({ ...load, seed: world.plan.seed, roles, first: FIRST });
     this.#processes = roles.map((_, place) => {
       const [client, gate] = make(FIRST + place);
-      return { number: FIRST + place, client, gate };
+      return { number: FIRST + place, client, gate, signal: new AbortController().signal };
     });
   }
 
@@ -64,13 +65,13 @@ export class KeysClients {
   }
 
   start(context: Omit<Parameters<TestClient['open']>[0], 'process'>): void {
-    const { plan, scheduler } = this.#world;
+    const { plan, scheduler, lulls } = this.#world;
     const rate = this.#load.operationsPerSecond / this.#load.clients;
     for (const process of this.#processes) {
       void process.client.open({ ...context, process: process.number });
       const pace = new Pace(plan.seed + process.number, rate, 0);
       const next = (): void => {
-        scheduler.schedule(pace.next(scheduler.nowMs), () => {
+        lulls.after(pace.next(scheduler.nowMs), () => {
           if (!this.#stopped) this.#carryOut(process, this.#workload.next(process.number), next);
         });
       };
@@ -81,6 +82,10 @@ export class KeysClients {
   /** Begins nothing new. */
   stop(): void {
     this.#stopped = true;
+  }
+
+  close(): void {
+    for (const { client } of this.#processes) void client.close();
   }
 
   /** Lets leases end and watches catch up. */
@@ -99,12 +104,11 @@ export class KeysClients {
     else done();
   }
 
-  #carryOut({ number, client, gate }: Process, invocation: KeysInvocation, then: () => void): void {
+  #carryOut({ number, client, gate, signal }: Process, invocation: KeysInvocation, then: () => void): void {
     gate.enter();
     this.#open++;
     this.#recorder.invoke(number, invocation);
     this.#world.note(`client ${number} ${invocation.f} ${invocation.key} ${String(invocation.value)}`);
-    const { signal } = new AbortController();
     const end = (completion: KeysCompletion): void => {
       this.#open--;
       this.#recorder.complete(number, completionOf(completion));

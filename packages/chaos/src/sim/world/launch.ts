@@ -39,6 +39,13 @@ export function launchOptions(launch: Launch, name: NodeId): Partial<KvServerOpt
   }
 }
 
+/** Whom a server is told of. */
+export function hostsIn(launch: Launch): readonly NodeId[] {
+  if ('members' in launch) return launch.members;
+  if (launch.type === 'found') return launch.at;
+  return launch.type === 'joins' ? launch.by : [];
+}
+
 function listOf(names: readonly NodeId[]): ReadonlyMap<string, Address> {
   return new Map(names.map((name) => [name as string, { host: name, port: PORT }]));
 }

@@ -5,7 +5,7 @@ import type { MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Fault } from '../plan.ts';
 import { canLose } from './keepers.ts';
-import { addressOf, type Launch } from './launch.ts';
+import { addressOf, hostsIn, type Launch } from './launch.ts';
 import { membersOf } from './members.ts';
 import { OldDisks, type Hands } from './old-disks.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -233,12 +233,29 @@ export class Operators implements Hands {
     const members = this.#world.leader?.configuration?.configuration;
     if (members === undefined) return;
     const wanted = [...this.#posts].filter(([, post]) => post.wanted);
+    for (const [node] of wanted) this.#showTheWay(node);
     // Whoever votes takes the place of those who had its name.
     const left = membersOf(members).find((id) =>
       wanted.every(([node, { usual }]) => node.id !== id && !(id.startsWith(node.host) && votes(usual))),
     );
     if (left !== undefined) this.#ask({ type: 'remove', id: left }, `remove ${left}, which is left over`);
     this.#world.scheduler.schedule(READING_MS, () => this.tidy());
+  }
+
+  /** A node without data waits for ever, and says so, if all whom it was told of have left. People name another member then. */
+  #showTheWay(node: SimulatedNode): void {
+    const { nodes, leader } = this.#world;
+    const { usual } = this.#post(node);
+    if (leader === undefined || node.configuration !== null || isInvited(usual)) return;
+    const known = hostsIn(usual);
+    const isWayIn = (other: SimulatedNode): boolean =>
+      this.#post(other).wanted && other.configuration !== null;
+    if (nodes.some((other) => known.includes(other.host) && isWayIn(other))) return;
+    this.#world.note(`${node.id} is told to join by ${leader.id}`);
+    node.launch = { type: 'joins', by: [leader.host], as: votes(usual) ? 'voter' : 'learner' };
+    this.#note(node, { usual: node.launch });
+    this.kill(node);
+    node.start();
   }
 
   /** Whom the cluster lacks, or has too many: null when everybody who should be a member is one. */

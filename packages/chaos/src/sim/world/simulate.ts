@@ -8,6 +8,7 @@ import { SafetyWatch } from '../safety/safety-watch.ts';
 import { Clients } from './clients.ts';
 import { Faults } from './faults.ts';
 import { finish } from './finish.ts';
+import { breathe } from './scheduler.ts';
 import { Witnesses } from './witnesses.ts';
 import { World, type Watch } from './world.ts';
 
@@ -55,12 +56,19 @@ async function play(
     faults.schedule(plan.faults);
     await world.run(plan.durationMs);
     if (world.violation === null) await finish(world, faults, clients);
+    return resultOf(world, recorder, witnesses);
   } finally {
-    leave?.();
+    world.endTrace();
+    clients.close();
+    await breathe();
+    await leave?.();
   }
+}
+
+function resultOf(world: World, recorder: Recorder, witnesses: Witnesses): RunResult {
   const unknown = world.violation === null ? judge(world, recorder, witnesses) : null;
   return {
-    plan,
+    plan: world.plan,
     verdict: world.violation !== null ? 'invalid' : unknown === null ? 'valid' : 'unknown',
     reason: unknown,
     violation: world.violation,

@@ -7,8 +7,7 @@ import { changesOf } from '../../workload/keys/wire-calls.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 
-/** How often it is looked for nodes that have started, and whether a node has something to tell where it waits. */
-const LOOK_MS = 50;
+/** How often a node tells how far it has come where nothing changes. */
 const WAIT_MS = 1_000;
 
 interface Witness {
@@ -40,13 +39,10 @@ export class Witnesses {
   }
 
   start(): void {
-    for (const witness of this.#witnesses) this.#look(witness);
-    this.#world.scheduler.schedule(LOOK_MS, () => this.start());
-  }
-
-  /** Whether somebody has told everything up to a revision. */
-  hasTold(revision: number): boolean {
-    return this.#witnesses.some(({ next }) => next > revision);
+    this.#world.onChanged = ({ number }) => {
+      const witness = this.#witnesses[number - 1];
+      if (witness !== undefined) this.#look(witness);
+    };
   }
 
   #look(witness: Witness): void {
@@ -55,21 +51,22 @@ export class Witnesses {
       witness.incarnation = node.incarnation;
       witness.isAsking = false;
     }
-    if (!witness.isAsking && (node.server?.node ?? null) !== null) this.#ask(witness);
+    if (!witness.isAsking && (node.server?.service.leader ?? null) !== null) this.#ask(witness);
   }
 
   #ask(witness: Witness): void {
     const { node, incarnation, next: since } = witness;
     const range = { key: Buffer.from(SCOPE), end: Buffer.from(END) };
-    const body = encodeWatch({ range, since, waitMs: WAIT_MS, previous: true, only: 'all' });
+    const body = encodeWatch({ range, since, waitMs: WAIT_MS, previous: true, only: 'all', stays: true });
     witness.isAsking = true;
-    node.gate.pass('witness', () =>
-      node.server?.service.handle(encodeCommand({ op: 'watch', body }), (reply) => {
-        if (witness.incarnation !== incarnation || node.gate.isClosed) return;
-        witness.isAsking = false;
-        // What comes next may be forgotten soon.
-        if (this.#take(witness, reply)) this.#world.scheduler.defer(() => this.#look(witness));
-      }),
+    const hear = (reply: Reply, goesOn: boolean): void => {
+      if (witness.incarnation !== incarnation || node.gate.isClosed) return;
+      witness.isAsking = goesOn;
+      // What comes next may be forgotten soon.
+      if (this.#take(witness, reply) && !goesOn) this.#world.scheduler.defer(() => this.#look(witness));
+    };
+    node.gate.schedule('witness', 0, () =>
+      node.server?.service.watch(encodeCommand({ op: 'watch', body }), hear, (run) => run(true)),
     );
   }
 

@@ -11,6 +11,7 @@ import type { Ask } from './direct-client.ts';
 import { Connections } from './connections.ts';
 import { Gate } from './gate.ts';
 import { hostsTo, type Launch } from './launch.ts';
+import { Lulls } from './lulls.ts';
 import { hasSameMembers } from './members.ts';
 import { Moments } from './moments.ts';
 import { describe, observe } from './observe.ts';
@@ -83,7 +84,10 @@ export class World {
   readonly founders: readonly NodeId[];
   /** Who sees to nodes that ended by themselves. */
   crew: Crew | null = null;
+  /** Called when a node looks different after a step. */
+  onChanged: (node: SimulatedNode) => void = () => undefined;
   readonly moments: Moments;
+  readonly lulls: Lulls;
   /** Null where messages take the place of connections. */
   readonly connections: Connections | null;
   /** Ways that a partition has cut, by the names of the computers. */
@@ -94,7 +98,7 @@ export class World {
   readonly met = new Set<string>();
   readonly exercised: Counts;
   readonly #watch: Watch;
-  readonly #trace: ((line: string) => void) | undefined;
+  #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
   #breathedAtMs = 0;
   readonly #hash = createHash('sha256');
@@ -140,6 +144,7 @@ export class World {
     };
     const { scheduler } = this;
     this.moments = new Moments(scheduler);
+    this.lulls = new Lulls(scheduler, plan.lulls ?? 1);
     this.connections = plan.hasConnections === true ? this.#connect() : null;
     const clock = {
       monotonicNow: () => scheduler.nowMs,
@@ -260,6 +265,11 @@ export class World {
       this.#unhashed = '';
     }
     this.#trace?.(stamped);
+  }
+
+  /** Clearing up is no part of the run. */
+  endTrace(): void {
+    this.#trace = undefined;
   }
 
   violate(property: string, message: string): void {
@@ -401,6 +411,7 @@ export class World {
       const line = describe(observation);
       if (line !== this.#told.get(node)) this.note(line);
       this.#told.set(node, line);
+      this.onChanged(node);
     }
     this.#check(() => this.#watch.observe([observation]));
   }
@@ -438,7 +449,10 @@ export class World {
         if (event.votedFor !== null && !node.isUnjudged) this.#voted(node, event.term, event.votedFor);
         break;
       case 'role':
-        if (event.role === 'leader') this.exercised.elections++;
+        if (event.role === 'leader') {
+          this.exercised.elections++;
+          this.lulls.stir();
+        }
         if (event.role === 'candidate') this.moments.come('election', node);
         break;
       case 'voted':

@@ -1,0 +1,27 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+import { expect, it } from 'vitest';
+
+import type { Plan } from './plan.ts';
+import { choosePlan } from './world/choose-plan.ts';
+import { simulate } from './world/simulate.ts';
+
+/** All of a run holds its plan. */
+async function run(hasConnections: boolean): Promise<WeakRef<Plan>> {
+  const plan = choosePlan(27, { durationMs: 8_000, size: 3, hasConnections });
+  expect((await simulate(plan)).exercised.keysOperations).toBeGreaterThan(0);
+  return new WeakRef(plan);
+}
+
+it('keeps no run in memory but the last', async () => {
+  const runs = [await run(false), await run(true)];
+  await run(false);
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  const kept = (): boolean[] => {
+    collect();
+    return runs.map((each) => each.deref() !== undefined);
+  };
+  await expect.poll(kept, { timeout: 45_000 }).toEqual([false, false]);
+}, 120_000);

@@ -1,0 +1,36 @@
+import type { Plan, RunResult } from './plan.ts';
+import type { SeedRange } from './seed-range.ts';
+import { Steering } from './steering.ts';
+import { choosePlan } from './world/choose-plan.ts';
+
+/** A plan to run, and whom to tell what came of it: null where nothing did. */
+export interface Drawn {
+  readonly plan: Plan;
+  readonly tell?: (result: RunResult | null) => void;
+}
+
+/** A choice rests on all runs but so many before it, whichever of those have ended: then it is the same with any number of workers. */
+const RUNS_AHEAD = 32;
+
+/** The plans of seeds; of every `steer` seeds, the most promising one. */
+export async function* drawPlans(
+  { first, last }: SeedRange,
+  overrides: Partial<Plan>,
+  steer: number,
+): AsyncGenerator<Drawn, void, undefined> {
+  if (steer === 1) {
+    for (let seed = first; seed <= last; seed++) yield { plan: choosePlan(seed, overrides) };
+    return;
+  }
+  const steering = new Steering();
+  const ahead: Promise<RunResult | null>[] = [];
+  for (let seed = first; seed <= last; seed += steer) {
+    const result = ahead.length === RUNS_AHEAD ? await ahead.shift() : null;
+    if (result) steering.learn(result);
+    const length = Math.min(steer, last - seed + 1);
+    const plan = steering.choose(Array.from({ length }, (_, place) => choosePlan(seed + place, overrides)));
+    let tell: Drawn['tell'] = () => undefined;
+    ahead.push(new Promise((resolve) => (tell = resolve)));
+    yield { plan, tell };
+  }
+}
