@@ -2,6 +2,14 @@ import type { Clock, Configuration, NodeId, PeerFacts, Random, RaftNode } from '
 
 import type { Address } from '../address.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import {
+  acknowledgedBy,
+  committedOn,
+  formatStanding,
+  lacks,
+  parseStanding,
+  type Standing,
+} from './acknowledged.ts';
 import { Awaited } from './awaited.ts';
 import { Changes } from './changes.ts';
 import { Chores, membersOf } from './chores.ts';
@@ -32,6 +40,7 @@ import type { RecordKeeper } from './record-keeper.ts';
 import { isHalfRecovered, type Place } from './record.ts';
 import { callRoll, checkWay, outdated } from './roll-call.ts';
 import { Search, type Party } from './search.ts';
+import type { Stored } from './stored.ts';
 import { Whereabouts } from './whereabouts.ts';
 
 export interface MembershipOptions {
@@ -61,17 +70,6 @@ export interface MembershipOptions {
   readonly onRemoved: (() => void) | null;
 }
 
-/** What was in the data directory before this start. */
-export interface Stored {
-  /** Whether there is anything: a term, a log or a snapshot. */
-  readonly isBlank: boolean;
-  /** The newest configuration in log or snapshot; null where neither has one. */
-  readonly configuration: Configuration | null;
-  readonly votedFor: NodeId | null;
-  /** Where the log ends; null where some of it was lost to damage, which the node knows and mends. */
-  readonly last: number | null;
-}
-
 /** The place of this node in a cluster: how it comes to it, what it tells others about it, and what it does for it. */
 export class Membership implements PeerHooks {
   readonly #options: MembershipOptions;
@@ -85,7 +83,8 @@ export class Membership implements PeerHooks {
   #awaited: Awaited | null = null;
   /** Whether it is known by now if this node has a place. */
   #isDecided = false;
-  #reached: number | null = null;
+  /** At this start. */
+  #standing: Standing | undefined;
   readonly #whereabouts: Whereabouts;
   /** Members of some cluster that take this node for one of theirs, although it is alone. */
   readonly #knocks = new Set<string>();
@@ -118,19 +117,20 @@ export class Membership implements PeerHooks {
   readonly facts = (): PeerFacts => {
     const { clientUrl, address } = this.#options;
     const { place, starts } = this.#record;
+    const standing = this.#standing;
     return {
       clientUrl: clientUrl(),
       peerAddress: address(),
       level: String(NEWEST_LEVEL),
       ...(place === null ? {} : { identity: place.identity }),
       ...(starts.count === 0 ? {} : { starts: formatLineage(starts) }),
-      ...(this.#reached === null ? {} : { reached: String(this.#reached) }),
+      ...(standing && { reached: String(standing.lastIndex), standing: formatStanding(standing) }),
     };
   };
 
   /** Whether a peer belongs to the same cluster, and still has what it had. */
   readonly judge = (peer: NodeId, facts: PeerFacts): Objection | null => {
-    const { identity, starts, peerAddress, reached } = factsFrom(facts);
+    const { identity, starts, peerAddress, reached = Infinity, standing } = factsFrom(facts);
     const own = this.#record.place?.identity;
     // It waits for a program to add it; whoever knows it as a member wants it.
     const isUndecided = identity === undefined && peerAddress !== undefined;
@@ -149,17 +149,13 @@ export class Membership implements PeerHooks {
     const lineage = starts === undefined ? null : parseLineage(starts);
     if (lineage === null) return null;
     const isNews = this.#record.isNews(peer, lineage);
-    const holdsAll = !isNews || reached === undefined || Number(reached) >= this.#committedOn(peer);
+    const node = isNews ? this.#node?.inspect() : undefined;
+    const holdsAll =
+      Number(reached) >= committedOn(peer, node) &&
+      !lacks(parseStanding(standing), acknowledgedBy(peer, node));
     if (holdsAll && this.#record.recognises(peer, lineage)) return null;
     return { code: 'outdated', message: `${peer} has lost data that it had before` };
   };
-
-  /** Up to where a peer is known to have had what is committed; only a leader knows. */
-  #committedOn(peer: NodeId): number {
-    const view = this.#node?.inspect().view;
-    const match = view?.peers.find(({ id }) => id === peer)?.match ?? 0;
-    return Math.min(match, view?.commit ?? 0);
-  }
 
   /** Another node refused this one. */
   readonly onObjection = (peer: NodeId, { code }: Objection): void => {
@@ -183,7 +179,7 @@ export class Membership implements PeerHooks {
 
   /** The place that the data directory tells. Null where it has none yet. Fails with a {@link MembershipError}. */
   async recall(stored: Stored): Promise<Place | null> {
-    this.#reached = stored.last;
+    this.#standing = stored.standing;
     const place = await this.#recall(stored);
     this.#isDecided = true;
     return place;
@@ -192,7 +188,8 @@ export class Membership implements PeerHooks {
   async #recall(stored: Stored): Promise<Place | null> {
     const { place } = this.#record;
     if (place === null) {
-      if (stored.isBlank) return null;
+      // Repair gives a term to an empty log, too. Taken for data of release 0.1.0, it would vote as the member that had its name.
+      if (stored.isBlank || (stored.isRepairedToNothing && this.#record.hasWaited)) return null;
       return await this.#takeOver(stored);
     }
     if (place.removed)
@@ -200,7 +197,7 @@ export class Membership implements PeerHooks {
         'removed',
         `this node, ${place.id}, was removed from its cluster. To add it again, start it with an empty directory and --join HOST:PORT`,
       );
-    if (stored.last !== null && isHalfRecovered(place, stored.last, stored.configuration))
+    if (stored.standing && isHalfRecovered(place, stored.standing.lastIndex, stored.configuration))
       throw new MembershipError(
         'contradiction',
         'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
@@ -247,7 +244,7 @@ export class Membership implements PeerHooks {
       identity,
       life: this.#record.life,
       starts: this.#record.starts,
-      reached: this.#reached,
+      standing: this.#standing,
       others: this.#everybody(members.filter((member) => member !== id).flatMap(whereIs), addresses),
       own: whereIs(id),
       ask,
@@ -441,7 +438,8 @@ export class Membership implements PeerHooks {
       name: place.id,
       identity: place.identity,
       seen: this.#record.sightOf(id),
-      committed: this.#committedOn(id),
+      committed: committedOn(id, this.#node?.inspect()),
+      acknowledged: acknowledgedBy(id, this.#node?.inspect()),
       address: this.#network?.addressOf(id) ?? null,
     };
   }

@@ -41,6 +41,8 @@ export interface MemberFacts {
   readonly starts: string;
   /** Where its log ended when it started; not told where some of it was lost to damage. */
   readonly reached: string;
+  /** The same with its terms, see `formatStanding`. */
+  readonly standing: string;
   /** The newest feature level that it knows; those before the second tell none. */
   readonly level: string;
 }

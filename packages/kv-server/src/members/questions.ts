@@ -107,6 +107,8 @@ const memory = z.object({
   seen: z.object({ count: z.int(), start: z.string() }).nullable(),
   /** Up to where the member is known to have had what is committed. */
   committed: z.int(),
+  /** What it has acknowledged to this leader. */
+  acknowledged: z.object({ term: z.int(), lastIndex: z.int(), lastTerm: z.int() }).optional(),
   /** Where it is reached. */
   address: z.string().nullable(),
 });

@@ -15,8 +15,11 @@ export interface Note {
 export class RecordKeeper {
   readonly #note: Note;
   #record: MemberRecord;
+  /** Whether the node was started on this directory before, and never took part. */
+  readonly hasWaited: boolean;
 
-  private constructor(note: Note, record: MemberRecord) {
+  private constructor(note: Note, record: MemberRecord, wasStored: boolean) {
+    this.hasWaited = wasStored && record.starts.count === 0;
     this.#note = note;
     this.#record = record;
   }
@@ -24,8 +27,8 @@ export class RecordKeeper {
   /** Reads the record, or makes one that is durable before anybody can hear of it. */
   static async open(note: Note, random: Random): Promise<RecordKeeper> {
     const stored = await note.read();
-    if (stored !== null) return new RecordKeeper(note, decodeRecord(stored));
-    const keeper = new RecordKeeper(note, newRecord(drawLife(random)));
+    if (stored !== null) return new RecordKeeper(note, decodeRecord(stored), true);
+    const keeper = new RecordKeeper(note, newRecord(drawLife(random)), false);
     await keeper.#save({});
     return keeper;
   }

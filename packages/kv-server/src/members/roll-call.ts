@@ -1,3 +1,4 @@
+import { lacks, type Standing } from './acknowledged.ts';
 import type { NodeId } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
@@ -9,8 +10,8 @@ export interface RollCallOptions {
   readonly identity: string;
   readonly life: string;
   readonly starts: Lineage;
-  /** Where the log ends; null where some of it was lost to damage. */
-  readonly reached: number | null;
+  /** Undefined where some of the log was lost to damage. */
+  readonly standing: Standing | undefined;
   /** Where the other members may be. */
   readonly others: readonly string[];
   /** Where this one was reached until now. */
@@ -29,7 +30,7 @@ const MEMORY_PATIENCE_MS = 3000;
  * refuse the right one. Fails with a {@link MembershipError}.
  */
 export async function callRoll(options: RollCallOptions): Promise<void> {
-  const { id, identity, starts, reached, others, own } = options;
+  const { id, identity, starts, standing, others, own } = options;
   const answers = await Promise.all(others.map((address) => remember(options, address)));
   const memories = answers.filter((memory): memory is Memory => memory?.identity === identity);
   const told = memories.flatMap(({ address }) => (address === null ? [] : [address]));
@@ -42,9 +43,10 @@ export async function callRoll(options: RollCallOptions): Promise<void> {
       `${id} is already running at ${twin}, and this directory is a copy. To move the node here, stop the other process and copy the directory again. ` +
         'To add a member, start with an empty directory and another --node-id',
     );
-  for (const { name, seen, committed } of memories)
-    if ((reached !== null && committed > reached) || (seen !== null && !descends(starts, seen)))
-      throw outdated(name);
+  for (const { name, seen, committed, acknowledged } of memories) {
+    const isBehind = committed > (standing?.lastIndex ?? Infinity) || lacks(standing, acknowledged);
+    if (isBehind || (seen !== null && !descends(starts, seen))) throw outdated(name);
+  }
 }
 
 /** Refuses to go on as what a node is where it was told to join something else. Fails with a {@link MembershipError}. */

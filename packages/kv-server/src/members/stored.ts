@@ -2,11 +2,25 @@ import {
   decodeConfiguration,
   type Configuration,
   type LogIndex,
+  type NodeId,
   type SnapshotStore,
   type StoredLog,
 } from '@seaworthy/core';
 
-import type { Stored } from './membership.ts';
+import type { Standing } from './acknowledged.ts';
+
+/** What was in the data directory before this start. */
+export interface Stored {
+  /** Whether there never was anything: a term, a log or a snapshot. */
+  readonly isBlank: boolean;
+  /** Whether there is nothing but what a repair of the log has left. */
+  readonly isRepairedToNothing: boolean;
+  /** The newest configuration in log or snapshot; null where neither has one. */
+  readonly configuration: Configuration | null;
+  readonly votedFor: NodeId | null;
+  /** Undefined where some of the log was lost to damage, which the node knows and mends. */
+  readonly standing: Standing | undefined;
+}
 
 /** Looks at what a data directory holds before a node is made of it. */
 export async function lookAtStored(
@@ -20,19 +34,17 @@ export async function lookAtStored(
     .map(({ data }) => decodeConfiguration(data))
     .findLast((decoded): decoded is Configuration => typeof decoded !== 'string');
   const newest = found ?? snapshot?.configuration ?? null;
-  const isBlank =
-    snapshot === null &&
-    hardState.term === 0 &&
-    base.index === 0 &&
-    entries.length === 0 &&
-    lost === undefined;
+  const isEmpty = snapshot === null && base.index === 0 && entries.length === 0;
+  const standing = {
+    term: Math.max(hardState.term, snapshot?.term ?? 0),
+    lastIndex: Math.max(entries.at(-1)?.index ?? omitted?.through ?? base.index, snapshot?.index ?? 0),
+    lastTerm: Math.max(entries.at(-1)?.term ?? base.term, snapshot?.term ?? 0),
+  };
   return {
-    isBlank,
+    isBlank: isEmpty && (lost?.term ?? hardState.term) === 0,
+    isRepairedToNothing: isEmpty && lost !== undefined,
     configuration: newest !== null && newest.voters.length > 0 ? newest : null,
     votedFor: hardState.votedFor,
-    last:
-      lost === undefined
-        ? Math.max(entries.at(-1)?.index ?? omitted?.through ?? base.index, snapshot?.index ?? 0)
-        : null,
+    standing: lost === undefined ? standing : undefined,
   };
 }
