@@ -127,6 +127,16 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     20_019,
     { lulls: 1 },
   ],
+  [
+    'an old copy of a disk was let in, as its log was longer, and applied entries that had been replaced',
+    15_661,
+    {},
+  ],
+  ['a node without data took the place of a founder, when its empty log had been repaired', 1_517, {}],
+  ['the same, where the founder was still a voter', 14_674, {}],
+  ['the judge forgot what a node had acknowledged before its disk was damaged', 1_218, {}],
+  ['operators let a node wait for members that had all left', 171, {}],
+  ['operators gave up removing a member, as nobody led just then', 1_248, {}],
 ];
 
 describe('the simulation finds no more that', () => {

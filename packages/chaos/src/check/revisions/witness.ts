@@ -37,14 +37,16 @@ export function witnessOf(tellings: readonly Telling[], scope: string): Witness 
 
 /** The longest span from the first revision on that somebody was told of without a gap. */
 function spanOf(tellings: readonly Telling[]): { readonly since: number; readonly through: number } {
-  const spans = tellings
+  const all = tellings
+    .filter(({ parts }) => parts.length > 0)
     .map(({ since, parts }) => ({
       since,
       through: Math.max(since - 1, ...parts.map((part) => part.through)),
     }))
-    .filter((span) => span.through >= span.since)
     .sort((a, b) => a.since - b.since);
-  const since = spans[0]?.since ?? 0;
+  const spans = all.filter((span) => span.through >= span.since);
+  // Nothing may have changed since anybody could watch.
+  const since = (spans[0] ?? all.at(-1))?.since ?? 0;
   let through = since - 1;
   for (const span of spans) if (span.since <= through + 1) through = Math.max(through, span.through);
   return { since, through };

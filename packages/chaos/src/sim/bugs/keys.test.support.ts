@@ -242,7 +242,7 @@ const LEASE_BUGS: readonly PlantedBug[] = [
     edit(
       'writeSnapshot',
       '  for (const location of records.changes) {',
-      '  for (const location of records.changes.slice(1)) {',
+      '  for (const location of [...records.changes].slice(1)) {',
     ),
     edit(
       'writeSnapshot',
@@ -267,10 +267,11 @@ const WATCH_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'torn-revisions',
-    'changes of one revision come in two pieces',
+    'a page ends in the middle of a revision',
     'etcd, atomic events',
     edit('changes', 'const PAGE_BYTES = 524_288;', 'const PAGE_BYTES = 1;'),
     edit('changes', '    if (isFull && revision > journal.revisionAt(at - 1)) {', '    if (isFull) {'),
+    edit('changes', 'through = revision - 1;', 'through = journal.revisionAt(at - 1);'),
   ),
   bug(
     'progress-ahead',

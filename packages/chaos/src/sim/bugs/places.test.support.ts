@@ -154,13 +154,13 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
       },
       {
         file: MEMBERSHIP,
-        find: '    const holdsAll = !isNews || reached === undefined || Number(reached) >= this.#committedOn(peer);',
-        replace: '    const holdsAll = !isNews || reached !== null;',
+        find: 'if (holdsAll && ',
+        replace: 'if (',
       },
       {
         file: 'kv-server/src/members/roll-call.ts',
-        find: '(reached !== null && committed > reached) ||',
-        replace: '(reached !== null && committed < 0) ||',
+        find: 'if (isBehind || ',
+        replace: 'if (',
       },
     ],
     overrides: COPIED,

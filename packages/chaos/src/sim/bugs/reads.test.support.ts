@@ -182,6 +182,8 @@ export const READ_BUGS: readonly PlantedBug[] = [
       operationsPerSecond: 60,
       keys: 2,
       clients: 12,
+      // Without a roll call, a node is back while answers to its last life are still on their way.
+      isOld: true,
       link: { minDelayMs: 1, maxDelayMs: 600, loss: 0, duplication: 0.1, reordering: 1 },
       faults: Array.from({ length: 60 }, (_, round) => ({
         type: 'crash',

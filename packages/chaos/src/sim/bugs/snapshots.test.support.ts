@@ -145,7 +145,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         replace: '  if (meta.index < 0) {',
       },
     ],
-    overrides: UNHEARD_FOLLOWERS,
+    overrides: { ...UNHEARD_FOLLOWERS, isOld: true },
   },
   {
     id: 'snapshot-resumed-anywhere',

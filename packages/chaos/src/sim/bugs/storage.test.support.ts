@@ -91,6 +91,8 @@ export const STORAGE_BUGS: readonly PlantedBug[] = [
     overrides: {
       ...POWER_CUTS,
       operationsPerSecond: 200,
+      // Nothing but the checksum tells of a wrong bit in a value.
+      load: { pipeline: 1, impatience: 0, valueBytes: 6_000, operationsPerKey: 12 },
       snapshotEveryEntries: 100_000,
       durationMs: 20_000,
       faults: Array.from({ length: 10 }, (_, round) => ({

@@ -13,6 +13,8 @@ export class Commits {
   readonly #committedIn: number[] = [0];
   /** The highest index up to which each node was seen to hold what is committed, durably. */
   readonly #held = new Map<string, number>();
+  /** Nodes as they were before their disks lost something: what they acknowledged then may still be on its way. */
+  readonly #beforeLoss = new Map<string, Seen[]>();
   readonly #onCommitted: (index: number, term: number, id: string) => void;
 
   /** `onCommitted` hears of every entry that nobody was seen to have committed before. */
@@ -30,7 +32,7 @@ export class Commits {
     if (node.role === 'leader') this.#leaderCompleteness(node, last);
     if (reigns(last, node) && node.commit > last.observation.commit) {
       ofOwnTerm(node, log);
-      onQuorum(node, last, log, seen);
+      onQuorum(node, last, log, (voter) => [seen.get(voter), ...(this.#beforeLoss.get(voter) ?? [])]);
     }
     this.staysDurable(node, log);
   }
@@ -104,7 +106,8 @@ export class Commits {
   }
 
   /** What was durable on a node may not be any more. */
-  lost(id: string): void {
+  lost(id: string, before: Seen | undefined): void {
+    if (before !== undefined) this.#beforeLoss.set(id, [...(this.#beforeLoss.get(id) ?? []), before]);
     this.#held.delete(id);
   }
 
@@ -146,13 +149,19 @@ function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
  * followed this leader, and whoever was elected since has the entry too, so nobody has removed it (Raft §5.4.3).
  * A node that is down keeps what it made durable; one whose log begins later holds the entry in a snapshot.
  */
-function onQuorum(node: Observation, last: Seen, log: ObservedLog, seen: SeenNodes): void {
+function onQuorum(
+  node: Observation,
+  last: Seen,
+  log: ObservedLog,
+  statesOf: (voter: string) => readonly (Seen | undefined)[],
+): void {
   const { id, commit, configuration, term } = node;
-  const holds = (voter: string): boolean => {
-    const found = voter === id ? { observation: node, log } : seen.get(voter);
+  const has = (found: Seen | undefined): boolean => {
     if (found === undefined) return false;
     return found.log.first > commit || (found.observation.durable >= commit && found.log.at(commit) === term);
   };
+  const holds = (voter: string): boolean =>
+    voter === id ? has({ observation: node, log }) : statesOf(voter).some(has);
   // Its newest configuration may have taken effect by this very commit; then the one before decided.
   const decided = [configuration, last.observation.configuration].some((deciders) =>
     decides(deciders, holds),

@@ -71,8 +71,8 @@ export class SafetyWatch implements Watch {
 
   /** What a damaged disk lost is not held against the node: it knows, and promises nothing by it. */
   lost(id: string): void {
+    this.#commits.lost(id, this.#seen.get(id));
     this.#seen.delete(id);
-    this.#commits.lost(id);
     this.#newcomers.lost(id);
   }
 

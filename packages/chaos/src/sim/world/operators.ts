@@ -230,6 +230,7 @@ export class Operators implements Hands {
 
   /** Removes members whose computers are to have none any more: a node that was emptied before its removal leaves one behind. */
   tidy(): void {
+    this.#world.scheduler.schedule(READING_MS, () => this.tidy());
     const members = this.#world.leader?.configuration?.configuration;
     if (members === undefined) return;
     const wanted = [...this.#posts].filter(([, post]) => post.wanted);
@@ -239,7 +240,6 @@ export class Operators implements Hands {
       wanted.every(([node, { usual }]) => node.id !== id && !(id.startsWith(node.host) && votes(usual))),
     );
     if (left !== undefined) this.#ask({ type: 'remove', id: left }, `remove ${left}, which is left over`);
-    this.#world.scheduler.schedule(READING_MS, () => this.tidy());
   }
 
   /** A node without data waits for ever, and says so, if all whom it was told of have left. People name another member then. */

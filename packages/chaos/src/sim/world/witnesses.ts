@@ -16,6 +16,9 @@ interface Witness {
   isAsking: boolean;
   /** The first revision that it has not told. */
   next: number;
+  watch: { readonly told: number | null } | null;
+  /** Up to here nothing else changed: the node would have said so at its next mark, but may end before. */
+  quietThrough: number;
   telling: (Telling & { readonly parts: TellingPart[] }) | null;
 }
 
@@ -34,6 +37,8 @@ export class Witnesses {
       incarnation: 0,
       isAsking: false,
       next: 1,
+      watch: null,
+      quietThrough: 0,
       telling: null,
     }));
   }
@@ -50,11 +55,15 @@ export class Witnesses {
     if (node.incarnation !== witness.incarnation) {
       witness.incarnation = node.incarnation;
       witness.isAsking = false;
+      witness.watch = null;
     }
+    witness.quietThrough = witness.watch?.told ?? witness.quietThrough;
     if (!witness.isAsking && (node.server?.service.leader ?? null) !== null) this.#ask(witness);
   }
 
   #ask(witness: Witness): void {
+    if (witness.quietThrough >= witness.next)
+      this.#keep(witness, { told: [], through: witness.quietThrough });
     const { node, incarnation, next: since } = witness;
     const range = { key: Buffer.from(SCOPE), end: Buffer.from(END) };
     const body = encodeWatch({ range, since, waitMs: WAIT_MS, previous: true, only: 'all', stays: true });
@@ -65,9 +74,10 @@ export class Witnesses {
       // What comes next may be forgotten soon.
       if (this.#take(witness, reply) && !goesOn) this.#world.scheduler.defer(() => this.#look(witness));
     };
-    node.gate.schedule('witness', 0, () =>
-      node.server?.service.watch(encodeCommand({ op: 'watch', body }), hear, (run) => run(true)),
-    );
+    node.gate.schedule('witness', 0, () => {
+      witness.watch =
+        node.server?.service.watch(encodeCommand({ op: 'watch', body }), hear, (run) => run(true)) ?? null;
+    });
   }
 
   /** Keeps what was told; says whether there may be more at once. */
@@ -79,7 +89,10 @@ export class Witnesses {
       witness.telling = null;
       return true;
     }
-    const { told, through } = changesOf(reply.answer);
+    return this.#keep(witness, changesOf(reply.answer));
+  }
+
+  #keep(witness: Witness, { told, through }: Pick<TellingPart, 'told' | 'through'>): boolean {
     const { nowMs } = this.#world.scheduler;
     // Whatever is recorded from now on comes later.
     const at = this.#recorder.events.length - 0.5;
