@@ -22,3 +22,22 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
   await changes.carryOut({ type: 'promote', id: 'n2', replaces: null });
   expect(asked).toEqual([]);
 });
+
+it('brings no member back that is removed while its promotion waits', async () => {
+  const clock = new VirtualClock();
+  const status = {
+    ...new FakeNode(new KvStateMachine(), clock).status(),
+    configuration: configuration(['n1', 'n2'].map(nodeId)),
+    peers: [{ id: 'n2', recentlyActive: true }],
+  };
+  const changes = new Changes({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    addressOf: () => 'n2:1',
+    // As a member of the first release answers.
+    ask: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+  } as unknown as ChangesOptions);
+  const promotion = changes.carryOut({ type: 'promote', id: 'n2', replaces: null });
+  status.configuration = configuration([nodeId('n1')]);
+  await expect(promotion).rejects.toMatchObject({ code: 'member_not_found' });
+});

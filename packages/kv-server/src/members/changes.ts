@@ -163,6 +163,12 @@ export class Changes {
     return [...after.voters, ...after.learners];
   }
 
+  /** A change that has waited must not bring back a member that was removed meanwhile: it stops, and its vote would be missed. */
+  #assertStays(id: NodeId): void {
+    if (!this.#staying().includes(id))
+      throw new MembershipError('member_not_found', `${id} was removed, or is about to be`);
+  }
+
   /** The member that was added for the node at `address` before it was started. */
   #unstartedAt(address: string, wanted: NodeId | null): NodeId | null {
     if (wanted !== null && roleOfUnstarted(wanted) !== null) return wanted;
@@ -241,6 +247,7 @@ export class Changes {
   /** Lets all look for a member elsewhere. What a running member says itself counts for more: it is not there yet. */
   async #move(id: NodeId, address: string): Promise<MemberList> {
     await this.#apply(() => {
+      this.#assertStays(id);
       this.#assertFree(address, id);
       const { voters, addresses } = this.#configuration();
       if (id === this.#options.node.id || this.#isActive(id) || addresses[id] === address) return [];
@@ -261,6 +268,7 @@ export class Changes {
         `${id} does not respond; an unresponsive voter would endanger the majority`,
       );
     await this.#apply(() => {
+      this.#assertStays(id);
       const { voters } = this.#configuration();
       // Whoever had its name before was found to be gone when this one was taken in.
       const leaving = this.#staying().filter(
