@@ -137,6 +137,27 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['the judge forgot what a node had acknowledged before its disk was damaged', 1_218, {}],
   ['operators let a node wait for members that had all left', 171, {}],
   ['operators gave up removing a member, as nobody led just then', 1_248, {}],
+  ['a promotion brought back a member that had just been removed, and the majority was lost', 207_491, {}],
+  [
+    'a node that a program added again had forgotten the member that led by then',
+    1,
+    {
+      size: 3,
+      spares: 1,
+      durationMs: 20_000,
+      faults: [
+        { type: 'membership', atMs: 2_000, add: [4], addLearners: [], remove: [2] },
+        { type: 'membership', atMs: 7_000, add: [], addLearners: [], remove: [4] },
+        { type: 'membership', atMs: 11_000, add: [2], addLearners: [], remove: [] },
+        { type: 'transfer', atMs: 15_000, to: 2 },
+        { type: 'membership', atMs: 17_000, add: [4], addLearners: [], remove: [] },
+      ],
+    },
+  ],
+  ['operators started the only founder on an empty disk as if it were still alone', 203_532, {}],
+  ['a cluster was upgraded before it had ever had a leader', 201_711, {}],
+  ['connections of clients went on breaking after everything was healed', 104_950, {}],
+  ['the judge took the first identity of an old cluster for a second birth', 211_991, {}],
 ];
 
 describe('the simulation finds no more that', () => {

@@ -6,9 +6,13 @@ export class Births {
   /** Drawn at the birth of the cluster, as whoever committed first tells it. */
   #identity: string | null = null;
 
-  look({ id, identity, commit }: Observation): void {
+  look({ id, identity, commit, configuration, configurationIndex }: Observation): void {
     if (identity === undefined || commit === 0) return;
     this.#identity ??= identity;
+    // A cluster of release 0.1.0 has none, until its last member is upgraded alone. Those who left before never hear of it.
+    if (identity === '') return;
+    if (this.#identity === '' && configurationIndex > 0 && configuration.voters.join() === id)
+      this.#identity = identity;
     demand(
       identity === this.#identity,
       'one-birth',

@@ -80,6 +80,7 @@ export class Faults {
     moments.clear();
     this.#cuts.clear();
     this.#world.cuts.clear();
+    this.#world.clientLoss = 0;
     network.heal();
     network.setConditions({ minDelayMs: 0.5, maxDelayMs: 1, lossRate: 0, duplicateRate: 0, reorder: false });
     for (const node of nodes) {
@@ -266,9 +267,14 @@ export class Faults {
     }
   }
 
-  #upgrade({ nodes }: Fault & { readonly type: 'upgrade' }): void {
+  #upgrade(fault: Fault & { readonly type: 'upgrade' }): void {
     const world = this.#world;
-    for (const node of nodes.flatMap((target) => world.find(target) ?? [])) {
+    // Before the first election a member may have stored nothing, and would rightly be taken for one whose disk was emptied.
+    if (world.exercised.elections === 0) {
+      world.scheduler.schedule(UPGRADE_MS, () => this.#upgrade(fault));
+      return;
+    }
+    for (const node of fault.nodes.flatMap((target) => world.find(target) ?? [])) {
       if (!node.isOld) continue;
       world.note(`${node.id} is upgraded`);
       if (node.state !== 'down') node.crash(null);

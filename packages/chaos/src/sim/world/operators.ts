@@ -287,6 +287,11 @@ export class Operators implements Hands {
 
   /** Starts the server on an empty disk. */
   #renew(node: SimulatedNode, afterMs: number, replaced?: SimulatedNode): void {
+    // Who began the cluster alone would begin another one.
+    if (this.#world.founders.join() === node.host && this.#post(node).usual.type !== 'joins')
+      this.#note(node, {
+        usual: { type: 'joins', by: this.#world.nodes.slice(1).map(({ host }) => host), as: 'voter' },
+      });
     const { usual } = this.#post(node);
     node.replaceDisk(null);
     // People take the newest release for a new node.

@@ -56,6 +56,7 @@ async function play(
     faults.schedule(plan.faults);
     await world.run(plan.durationMs);
     if (world.violation === null) await finish(world, faults, clients);
+    witnesses.end();
     return resultOf(world, recorder, witnesses);
   } finally {
     world.endTrace();

@@ -50,6 +50,14 @@ export class Witnesses {
     };
   }
 
+  /** The run is over before the next marks have come. */
+  end(): void {
+    for (const witness of this.#witnesses) {
+      const through = witness.watch?.told ?? -1;
+      if (through >= witness.next - 1) this.#keep(witness, { told: [], through });
+    }
+  }
+
   #look(witness: Witness): void {
     const { node } = witness;
     if (node.incarnation !== witness.incarnation) {

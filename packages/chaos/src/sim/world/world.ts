@@ -86,6 +86,8 @@ export class World {
   crew: Crew | null = null;
   /** Called when a node looks different after a step. */
   onChanged: (node: SimulatedNode) => void = () => undefined;
+  /** The chance that an answer to a client is lost. */
+  clientLoss: number;
   readonly moments: Moments;
   readonly lulls: Lulls;
   /** Null where messages take the place of connections. */
@@ -117,6 +119,7 @@ export class World {
 
   constructor({ plan, watch, trace, onProgress }: WorldOptions) {
     this.plan = plan;
+    this.clientLoss = plan.link.loss;
     this.#watch = watch;
     this.#trace = trace;
     this.#onProgress = onProgress;
@@ -359,7 +362,7 @@ export class World {
         }
         gate.pass('operator', () =>
           server.service.handle(command, (reply) => {
-            if (gate.isClosed || this.random.chance(this.plan.link.loss)) return;
+            if (gate.isClosed || this.random.chance(this.clientLoss)) return;
             this.scheduler.schedule(this.#clientDelayMs(), () => settle(reply));
           }),
         );
@@ -374,7 +377,7 @@ export class World {
   /** Now and then, a connection of a client breaks in the middle of things. */
   #breaks(entry: OpenConnection): boolean {
     if (!this.#connections.has(entry)) return true;
-    if (!this.random.chance(this.plan.link.loss / 10)) return false;
+    if (!this.random.chance(this.clientLoss / 10)) return false;
     this.#connections.delete(entry);
     entry.connection.break('the connection broke');
     return true;
