@@ -40,14 +40,18 @@ export const EXERCISED: Readonly<Record<keyof Exercised, string>> = {
 
 export const EXERCISED_NAMES = Object.keys(EXERCISED) as readonly (keyof Exercised)[];
 
+export type Counts = Record<keyof Exercised, number>;
+
+export function nothingExercised(): Counts {
+  return Object.fromEntries(EXERCISED_NAMES.map((name) => [name, 0])) as Counts;
+}
+
 /** Adds up what came of many runs. */
 export class Tally {
   readonly failures: Failure[] = [];
   readonly unknown: Remark[] = [];
   readonly crashed: Remark[] = [];
-  readonly exercised = Object.fromEntries(EXERCISED_NAMES.map((name) => [name, 0])) as {
-    -readonly [Name in keyof Exercised]: number;
-  };
+  readonly exercised: Counts = nothingExercised();
   /** In how many runs each thing happened at all. */
   readonly runsWith = { ...this.exercised };
   /** In how many runs each fault met each phase of the protocol. */

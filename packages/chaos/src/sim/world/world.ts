@@ -6,7 +6,8 @@ import type { MembershipError } from '@seaworthy/kv-server';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
-import type { Exercised, Observation, Plan, Target, Violation } from '../plan.ts';
+import type { Observation, Plan, Target, Violation } from '../plan.ts';
+import { nothingExercised, type Counts } from '../tally.ts';
 import type { Ask } from './direct-client.ts';
 import { Connections } from './connections.ts';
 import { Gate } from './gate.ts';
@@ -71,8 +72,6 @@ export interface Crew {
   admitted(node: SimulatedNode): void;
 }
 
-type Counts = { -readonly [Name in keyof Exercised]: number };
-
 /** A cluster with its network, disks and clocks, in virtual time. Nothing happens but by its scheduler, in its order. */
 export class World {
   readonly plan: Plan;
@@ -98,7 +97,7 @@ export class World {
   here: SimulatedNode | null = null;
   /** Each kind of fault with each phase of the protocol in which it came. */
   readonly met = new Set<string>();
-  readonly exercised: Counts;
+  readonly exercised: Counts = nothingExercised();
   readonly #watch: Watch;
   #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
@@ -124,27 +123,6 @@ export class World {
     this.#trace = trace;
     this.#onProgress = onProgress;
     this.random = new SeededRandom(plan.seed ^ 0x5ea);
-    this.exercised = {
-      elections: 0,
-      truncations: 0,
-      snapshotsTaken: 0,
-      snapshotsInstalled: 0,
-      configurations: 0,
-      recoveries: 0,
-      crashes: 0,
-      partitions: 0,
-      pauses: 0,
-      clockFaults: 0,
-      diskFaults: 0,
-      repairs: 0,
-      transfers: 0,
-      mistakes: 0,
-      refusals: 0,
-      operations: 0,
-      unknownOperations: 0,
-      keysOperations: 0,
-      leaseEnds: 0,
-    };
     const { scheduler } = this;
     this.moments = new Moments(scheduler);
     this.lulls = new Lulls(scheduler, plan.lulls ?? 1);
