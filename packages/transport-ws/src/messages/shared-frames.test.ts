@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { encodeMessages } from '../codec/frame.ts';
 import { SharedFrames } from './shared-frames.ts';
 
-const entry: Entry = { index: logIndex(1), term: term(1), kind: 'command', data: new Uint8Array(9) };
+const entry: Entry = { index: logIndex(1), term: term(1), kind: 'command', data: new Uint8Array(5_000) };
 
 function append(change: Partial<AppendRequest> = {}): AppendRequest {
   const previous = { index: logIndex(0), term: term(0) };
@@ -31,7 +31,7 @@ it('encodes anew what differs in anything', () => {
     append({ commit: logIndex(1) }),
     append({ round: 2 }),
     append({ entries: [] }),
-    append({ entries: [{ ...entry, data: new Uint8Array(8) }] }),
+    append({ entries: [{ ...entry, data: new Uint8Array(4_999) }] }),
   ];
   for (const message of [...messages, ...messages.toReversed()])
     expect(frames.encode([message])).toEqual(encodeMessages([message]));

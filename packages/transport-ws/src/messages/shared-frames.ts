@@ -2,6 +2,9 @@ import type { AppendRequest, Clock, Message } from '@seaworthy/core';
 
 import { encodeMessages } from '../codec/frame.ts';
 
+/** To encode less a second time costs less than the turn of the event loop in which it would be forgotten. */
+const SHARED_FROM_BYTES = 4_096;
+
 /** Encodes once what leaves to several peers alike in one turn, as new entries do. */
 export class SharedFrames {
   readonly #clock: Clock;
@@ -14,9 +17,10 @@ export class SharedFrames {
   /** The frame of these messages. Nobody may change it. */
   encode(messages: readonly Message[]): Uint8Array {
     if (this.#last !== null && areAlike(messages, this.#last.messages)) return this.#last.frame;
+    const frame = encodeMessages(messages);
+    if (frame.byteLength < SHARED_FROM_BYTES) return frame;
     // It would keep its memory for nothing after this turn.
     if (this.#last === null) this.#clock.defer(() => (this.#last = null));
-    const frame = encodeMessages(messages);
     this.#last = { messages, frame };
     return frame;
   }
