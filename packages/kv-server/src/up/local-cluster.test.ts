@@ -16,6 +16,7 @@ import { formatTable, leaderAmong, type Row } from './table.ts';
 let directory: string;
 let program: string;
 let cluster: LocalCluster;
+let lastTable = '';
 const started: string[] = [];
 
 beforeEach(async () => {
@@ -32,7 +33,9 @@ beforeEach(async () => {
   });
 });
 
-afterEach(async () => {
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail')
+    process.stderr.write(`after starts of ${started.join()}:\n${lastTable}\n`);
   cluster.killAll();
   await rm(directory, { recursive: true });
 });
@@ -41,7 +44,8 @@ afterEach(async () => {
 async function until(isWanted: (table: string, rows: readonly Row[]) => boolean): Promise<readonly Row[]> {
   for (;;) {
     const rows = await cluster.look();
-    if (isWanted(formatTable(rows, 200).join('\n'), rows)) return rows;
+    lastTable = formatTable(rows, 200).join('\n');
+    if (isWanted(lastTable, rows)) return rows;
     await new Promise((resolve) => systemClock.schedule(20, () => resolve(null)));
   }
 }

@@ -178,7 +178,8 @@ export class Operators implements Hands {
       case 'removed':
         return removable ? 'none' : null;
       case 'outdated':
-        return node.doubtful ? 'disk' : null;
+        // A damaged disk may have lost the last entry that it acknowledged, which only the leader can tell.
+        return node.doubtful || node.damaged ? 'disk' : null;
       case 'contradiction':
         if (isStrange(node.launched)) return 'command';
         return removable ? 'none' : null;
