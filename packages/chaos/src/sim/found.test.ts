@@ -158,7 +158,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['a cluster was upgraded before it had ever had a leader', 201_711, {}],
   ['connections of clients went on breaking after everything was healed', 104_950, {}],
   ['the judge took the first identity of an old cluster for a second birth', 211_991, {}],
-  ['the judge blamed a leader for refusing a disk that had lost what it acknowledged', 407_063, {}],
+  ['the judge blamed a leader for refusing a disk that had lost what it acknowledged', 407_197, {}],
 ];
 
 describe('the simulation finds no more that', () => {

@@ -178,8 +178,7 @@ export class Operators implements Hands {
       case 'removed':
         return removable ? 'none' : null;
       case 'outdated':
-        // A damaged disk may have lost the last entry that it acknowledged, which only the leader can tell.
-        return node.doubtful || node.damaged ? 'disk' : null;
+        return node.doubtful ? 'disk' : null;
       case 'contradiction':
         if (isStrange(node.launched)) return 'command';
         return removable ? 'none' : null;

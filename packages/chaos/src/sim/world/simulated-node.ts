@@ -454,7 +454,11 @@ export class SimulatedNode {
 
   #onFailure(error: Error): void {
     this.#hasEnded = true;
-    if (error instanceof MembershipError) return this.#refuse(error);
+    // A damaged disk may have lost the last entry that it acknowledged, which only the leader can tell.
+    if (error instanceof MembershipError)
+      return error.code === 'outdated' && this.damaged && !this.doubtful
+        ? this.#giveUp()
+        : this.#refuse(error);
     const expected = this.damaged || this.#expectsFailure;
     this.#end();
     if (!expected) {
