@@ -159,6 +159,22 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['connections of clients went on breaking after everything was healed', 104_950, {}],
   ['the judge took the first identity of an old cluster for a second birth', 211_991, {}],
   ['the judge blamed a leader for refusing a disk that had lost what it acknowledged', 407_197, {}],
+  [
+    'a node that waited for a program refused a leader that its options did not name',
+    1,
+    {
+      size: 3,
+      spares: 2,
+      durationMs: 12_000,
+      faults: [
+        { type: 'membership', atMs: 3_000, add: [4], addLearners: [], remove: [] },
+        { type: 'transfer', atMs: 6_000, to: 4 },
+        { type: 'membership', atMs: 9_000, add: [5], addLearners: [], remove: [] },
+      ],
+    },
+  ],
+  ['a program added a node that had left before its cluster got an identity', 308_613, {}],
+  ['a node that had died while it asked to join was taken in after its successor', 407_328, {}],
 ];
 
 describe('the simulation finds no more that', () => {

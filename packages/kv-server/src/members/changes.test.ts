@@ -1,10 +1,11 @@
 import { configuration, nodeId, type MembershipChange } from '@seaworthy/core';
-import { VirtualClock } from '@seaworthy/core/testing';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { Changes, type ChangesOptions } from './changes.ts';
+import { drawLife } from './member-id.ts';
 
 it('removes no successor where the voter is promoted whose disk was emptied', async () => {
   const clock = new VirtualClock();
@@ -40,4 +41,23 @@ it('brings no member back that is removed while its promotion waits', async () =
   const promotion = changes.carryOut({ type: 'promote', id: 'n2', replaces: null });
   status.configuration = configuration([nodeId('n1')]);
   await expect(promotion).rejects.toMatchObject({ code: 'member_not_found' });
+});
+
+it('takes no node in when another of its name was taken in while it waited', async () => {
+  const clock = new VirtualClock();
+  const status = {
+    ...new FakeNode(new KvStateMachine(), clock).status(),
+    configuration: configuration([nodeId('n1')]),
+  };
+  const newcomer = { name: nodeId('n2'), life: drawLife(new SeededRandom(1)), address: 'n2:1' };
+  const who = { ...newcomer, release: '1', place: null, party: null, sees: {}, members: null, leader: null };
+  const changes = new Changes({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    addressOf: () => null,
+    ask: () => Promise.resolve(who),
+  } as unknown as ChangesOptions);
+  const admission = changes.carryOut({ type: 'admit', ...newcomer, role: 'voter', replaces: null });
+  status.configuration = configuration(['n1', 'n2..1id4rl21'].map(nodeId));
+  await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });

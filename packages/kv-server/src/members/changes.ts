@@ -109,6 +109,8 @@ export class Changes {
     role,
     replaces,
   }: Extract<Change, { type: 'admit' }>): Promise<Admission> {
+    const namesakes = (): NodeId[] => this.#members().filter((id) => isNamed(id, name));
+    const predecessors = namesakes();
     const who = await this.#meet(address);
     if (who.life !== life || who.name !== name)
       throw new MembershipError(
@@ -119,7 +121,6 @@ export class Changes {
     const wanted = replaces === null ? null : findMember(this.#members(), replaces);
     const unstarted = this.#unstartedAt(address, wanted);
     const replaced = wanted === unstarted ? null : wanted;
-    const predecessors = this.#members().filter((id) => isNamed(id, name));
     for (const id of predecessors) if (id !== replaced) await this.#assertGone(id, name, life);
     // Nobody can know for certain whether a node of this name was a member before: only founders have their plain name.
     const id = unstarted === null ? laterId(name, life) : startedId(name, unstarted);
@@ -138,6 +139,8 @@ export class Changes {
       const isThere = learners.includes(id) && addresses[id] === address;
       // Its node asked twice, and the other time took the place.
       if (unstarted !== null && !learners.includes(unstarted)) return [];
+      // This node may have died while it waited, and the other be its successor. If it lives, it asks again.
+      if (namesakes().some((other) => other !== id && !predecessors.includes(other))) return [];
       if (unstarted !== null) useless.push(unstarted);
       return [
         ...(isThere ? [] : [{ type: 'add-learner', id, address } as const]),

@@ -109,12 +109,12 @@ export class Chores {
   #look(): void {
     const { node, record } = this.#options;
     const { place } = record;
-    if (place === null) return;
     const view = node.inspect().view;
-    if (view.configurationIndex <= view.commit) this.#onCommitted(view, place);
+    if (place !== null && view.configurationIndex <= view.commit) this.#onCommitted(view, place);
     if (this.#stopped) return;
     this.#periodsWithoutLeader = view.leader === null ? this.#periodsWithoutLeader + 1 : 0;
     if (this.#periodsWithoutLeader >= PATIENCE) void this.#askForNews(view);
+    if (place === null) return;
     if (!this.#isCaughtUp && place.since > 0 && ++this.#periods % PROGRESS === 0) void this.#showProgress();
     if (view.role === 'leader') void this.#correctAddresses(view.configuration);
     else if (
@@ -211,13 +211,13 @@ export class Chores {
 
   /**
    * Who was away when it was removed is refused by the others, and would never hear why. Who was away when all the others changed
-   * would refuse them.
+   * would refuse them. Who waits for a program to add it would refuse a leader that its options do not name.
    */
   async #askForNews({ configurationIndex, configuration }: RaftView): Promise<void> {
     const { node, network, record, listed, address: own } = this.#options;
     if (this.#asking) return;
     this.#asking = true;
-    const past = record.place?.addresses ?? {};
+    const past = record.place?.addresses ?? Object.fromEntries(listed);
     const others = membersOf(configuration).filter((id) => id !== node.id);
     const now = others.map((id) => network.addressOf(id) ?? listed.get(nameOf(id)) ?? past[id]);
     // Who was removed before it had received anything knows only those who took it in.
@@ -225,7 +225,8 @@ export class Chores {
     const answers = await Promise.all([...addresses].map((address) => this.#meet(address)));
     this.#asking = false;
     const { place } = record;
-    const told = answers.flatMap((who) => (who?.place?.identity === place?.identity && who?.members) || []);
+    const ours = answers.filter((who) => place === null || who?.place?.identity === place.identity);
+    const told = ours.flatMap((who) => who?.members ?? []);
     const [news] = told.sort((a, b) => b.index - a.index);
     // What this node has at the same index may not have committed, as far as it knows; this has.
     const known = Math.max(configurationIndex, place?.since ?? 0);
@@ -233,7 +234,7 @@ export class Chores {
     // Where it may be added again, it must hear those who do.
     for (const [id, address] of Object.entries(news.addresses))
       if (id !== node.id && address !== null) network.setPeer?.(id as NodeId, address);
-    if (!Object.hasOwn(news.addresses, node.id)) this.#leave();
+    if (place !== null && !Object.hasOwn(news.addresses, node.id)) this.#leave();
   }
 
   async #meet(address: string | undefined): Promise<Who | null> {

@@ -46,7 +46,7 @@ export class Whereabouts {
   follow(configuration: Configuration, current: () => Configuration): void {
     this.#give(membersOf(configuration));
     this.#note(configuration);
-    // Whom a program has added asks nobody for news, and so must go on hearing all that its options name.
+    // Whom a program has added may be added again, and so must go on hearing all that its options name.
     if (configuration.voters.length === 0 || this.#options.record.place === null) return;
     this.#options.clock.schedule(FAREWELL_MS, () => {
       const members = membersOf(current());

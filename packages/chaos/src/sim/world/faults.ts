@@ -322,10 +322,12 @@ export class Faults {
     };
     const { voters, learners } = raft.status();
     // The last member of a cluster that release 0.1.0 began gives it an identity, which data of those who left before lack.
+    const { identity = '' } = leader.facts;
+    const isRenamed = world.plan.isOld === true && identity !== '';
     // A node that waits knows those who began the cluster, and hears nobody once none of them is a member.
     const isKnown = world.founders.some((id) => voters.includes(id) || learners.includes(id));
-    const fits = ({ facts }: SimulatedNode): boolean =>
-      isKnown && (facts['identity'] === undefined || facts['identity'] === leader.facts['identity']);
+    const fits = ({ host, facts }: SimulatedNode): boolean =>
+      isKnown && (!isRenamed || !world.founders.includes(host) || facts['identity'] === identity);
     for (const number of add) {
       const node = world.find(number);
       if (node !== undefined && !voters.includes(node.id) && fits(node)) change('add-voter', node);
