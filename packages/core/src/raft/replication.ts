@@ -151,7 +151,8 @@ export function sendHeartbeat(
   progress: Progress,
 ): void {
   // What is said to be committed never exceeds what the follower is known to hold.
-  const commit = logIndex(Math.min(progress.match, state.commit));
+  // Once the entry at `match` is compacted, nobody can check that the peer still has it, and not an old copy of its disk.
+  const commit = logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));
   const { round } = leadership.reads;
   state.out.send(peer, { type: 'heartbeat-request', term: state.term, commit, round });
 }

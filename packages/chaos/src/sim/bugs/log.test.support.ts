@@ -211,7 +211,7 @@ export const LOG_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/raft/replication.ts',
-        find: '  const commit = logIndex(Math.min(progress.match, state.commit));',
+        find: '  const commit = logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));',
         replace: '  const { commit } = state;',
       },
       {
