@@ -122,16 +122,10 @@ export class ItemList {
     return this.#writer.length;
   }
 
-  /** Adds a key and its value, which stand right behind each other from `start` on. */
-  add(
-    source: Uint8Array,
-    start: number,
-    keyLength: number,
-    valueLength: number,
-    numbers: Omit<KeyItem, 'key' | 'value'>,
-  ): void {
-    writeHead(this.#writer, keyLength, valueLength, numbers);
-    this.#writer.raw(source, start, start + keyLength + valueLength);
+  /** Adds a key and its value, which stand right behind each other. */
+  add(content: Uint8Array, keyLength: number, numbers: Omit<KeyItem, 'key' | 'value'>): void {
+    writeHead(this.#writer, keyLength, content.length - keyLength, numbers);
+    this.#writer.raw(content, 0, content.length);
     this.#length++;
   }
 
@@ -233,7 +227,8 @@ function readOutcome(reader: ByteReader): Outcome {
   if (did === undefined) throw new WireError('invalid_request', 'an unknown kind of outcome');
   switch (did) {
     case 'get': {
-      const [items, count] = [readList(reader, readItem), reader.uint()];
+      const items = readList(reader, readItem);
+      const count = reader.uint();
       return { did, items, count, next: readList(reader, (each) => each.bytes())[0] ?? null };
     }
     case 'put':

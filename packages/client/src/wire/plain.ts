@@ -106,11 +106,13 @@ function toAction<Text>(action: PlainAction<Text>, encoding: Encoding<Text>): Ac
   }
   if ('put' in action) {
     const { lease = 0, previous = false } = action;
-    const [key, value] = [encoding.key(action.put), encoding.value(action.value)];
+    const key = encoding.key(action.put);
+    const value = encoding.value(action.value);
     return { do: 'put', key, value, lease, previous };
   }
   if ('append' in action) {
-    const [key, value] = [encoding.key(action.append), encoding.value(action.value)];
+    const key = encoding.key(action.append);
+    const value = encoding.value(action.value);
     return { do: 'append', key, value, previous: action.previous ?? false };
   }
   if ('increment' in action) {

@@ -285,7 +285,8 @@ class TransactionReader {
         const want = WANTS[kind % WANTS.length] as (typeof WANTS)[number];
         if (kind >= 2 * WANTS.length) throw malformed('an unknown kind of get');
         const range = readRange(reader, this.#limits);
-        const [limit, revision] = [reader.uint(), reader.uint()];
+        const limit = reader.uint();
+        const revision = reader.uint();
         return { do: action, range, limit, revision, reverse: kind >= WANTS.length, want };
       }
       case 'put': {
@@ -308,7 +309,8 @@ class TransactionReader {
         return { do: action, previous, key: this.#key(), value: this.#value() };
       }
       case 'add': {
-        const [key, amount] = [this.#key(), reader.float()];
+        const key = this.#key();
+        const amount = reader.float();
         if (!Number.isSafeInteger(amount) || Object.is(amount, -0))
           throw malformed('expected a whole number to add');
         return { do: action, key, amount };
@@ -323,7 +325,8 @@ class TransactionReader {
         return { do: 'choose', first: true, ...this.#transaction(depth + 1) };
       case 'grant':
       case 'grant-as': {
-        const [lease, ttlMs] = [reader.uint(), reader.uint()];
+        const lease = reader.uint();
+        const ttlMs = reader.uint();
         if (ttlMs < 1) throw malformed('a lease lasts at least 1 ms');
         const grant = { do: 'grant', lease, ttlMs } as const;
         return action === 'grant' ? grant : { ...grant, alias: aliasOf(reader.bytes()) };

@@ -425,6 +425,7 @@ export class RaftNode<Result> {
   }
 
   #lookForRemoval(): void {
+    if (!this.#removal.isPending) return;
     const { commit } = this.#raft.view();
     if (this.#removal.isFinal(commit)) this.#emit({ type: 'removed', index: commit });
   }

@@ -21,6 +21,10 @@ export class RemovalWatch {
     this.#isMember = isMember;
   }
 
+  get isPending(): boolean {
+    return this.#removedAt !== null;
+  }
+
   /** Whether the removal is final, now that everything up to `index` is committed. Says so once. */
   isFinal(index: LogIndex): boolean {
     if (this.#removedAt === null || index < this.#removedAt) return false;

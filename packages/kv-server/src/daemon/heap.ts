@@ -16,6 +16,8 @@ const GROWTH_PERCENT = 400;
 /** Sets V8's heap up for a process that works with buffers. */
 export function tuneHeap(): void {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`);
+  // Requests that wait for the disk look long-lived. V8 would make the next ones old at birth, and they would keep their frames.
+  setFlagsFromString('--no-allocation-site-pretenuring');
 }
 
 const MIB = 1_048_576;

@@ -18,3 +18,10 @@ export function detached(bytes: Uint8Array): Uint8Array {
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
+
+export function lengthOf(pieces: readonly Uint8Array[]): number {
+  let length = 0;
+  // `for of`, like taking an array apart, is so much bytecode that V8 stops inlining on the way of a put.
+  for (let at = 0; at < pieces.length; at++) length += (pieces[at] as Uint8Array).length;
+  return length;
+}

@@ -2,8 +2,14 @@ const LOW = 0x1_0000_0000;
 
 /** Writes a whole number below 2^53 as 64 bits, without the cost of a BigInt. */
 export function writeUint53(target: Buffer, value: number, offset: number): void {
-  target.writeUInt32LE(value >>> 0, offset);
-  target.writeUInt32LE(Math.floor(value / LOW), offset + 4);
+  // One check for both words: those of Buffer's methods take longer than all else in a short record.
+  if (!(value >= 0 && value < LOW * LOW && offset >= 0 && offset + 8 <= target.length))
+    throw new RangeError(`cannot write ${value} at ${offset} of ${target.length} bytes`);
+  const high = Math.floor(value / LOW);
+  for (let at = 0; at < 4; at++) {
+    target[offset + at] = value >>> (8 * at);
+    target[offset + 4 + at] = high >>> (8 * at);
+  }
 }
 
 /** Reads what {@link writeUint53} wrote; NaN for a number that a safe integer cannot hold. */

@@ -40,7 +40,7 @@ export class ByteWriter {
     if (!Number.isSafeInteger(value) || value < 0)
       throw new RangeError(`not a whole number below 2^53: ${value}`);
     this.u32(Math.floor(value / TWO_TO_THE_32));
-    this.u32(value % TWO_TO_THE_32);
+    this.u32(value >>> 0);
   }
 
   raw(value: Uint8Array): void {
@@ -74,7 +74,7 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#u8At(this.#advance(1));
+    return this.#bytes[this.#advance(1)] as number;
   }
 
   boolean(): boolean {
@@ -111,12 +111,9 @@ export class ByteReader {
   }
 
   #u32At(offset: number): number {
-    const high = (this.#u8At(offset) << 24) | (this.#u8At(offset + 1) << 16);
-    return (high | (this.#u8At(offset + 2) << 8) | this.#u8At(offset + 3)) >>> 0;
-  }
-
-  #u8At(offset: number): number {
-    return this.#bytes[offset] as number;
+    const bytes = this.#bytes;
+    const high = ((bytes[offset] as number) << 24) | ((bytes[offset + 1] as number) << 16);
+    return (high | ((bytes[offset + 2] as number) << 8) | (bytes[offset + 3] as number)) >>> 0;
   }
 
   #advance(length: number): number {

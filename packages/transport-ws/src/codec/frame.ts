@@ -55,9 +55,9 @@ export function encodeMessages(messages: readonly Message[]): Uint8Array {
   const bytes = sizes.reduce((total, size) => total + PER_MESSAGE_BYTES + size, PER_FRAME_BYTES);
   const writer = new ByteWriter(bytes, frameMemory(bytes));
   writer.u8(FRAME.messages);
-  for (const [place, message] of messages.entries()) {
+  for (let place = 0; place < messages.length; place++) {
     writer.u32(sizes[place] as number);
-    writeMessage(writer, message);
+    writeMessage(writer, messages[place] as Message);
   }
   return finishFrame(writer.finish());
 }

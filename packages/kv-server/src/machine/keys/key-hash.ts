@@ -10,7 +10,7 @@ const BITS_PER_BYTE = 8;
  * and its reference implementation). Who does not know `secret` cannot choose keys that collide.
  */
 export function keyHash(bytes: Uint8Array, length: number, secret: HashSecret): number {
-  const [low, high] = secret;
+  const { 0: low, 1: high } = secret;
   const words = length >>> 2;
   let v0 = low | 0;
   let v1 = high | 0;

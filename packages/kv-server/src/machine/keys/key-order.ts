@@ -134,7 +134,8 @@ export class KeyOrder {
 
   /** The place of the first key that does not come before what is looked for; behind all blocks if there is none. */
   #search(isBefore: (number: KeyNumber) => boolean): { block: number; place: number } {
-    let [low, high] = [0, this.#blocks.length];
+    let low = 0;
+    let high = this.#blocks.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       const { numbers, length } = this.#blocks[middle] as Block;
@@ -143,7 +144,8 @@ export class KeyOrder {
     }
     const block = this.#blocks[low];
     if (block === undefined) return { block: low, place: 0 };
-    let [first, end] = [0, block.length];
+    let first = 0;
+    let end = block.length;
     while (first < end) {
       const middle = (first + end) >>> 1;
       if (isBefore(block.numbers[middle] as number)) first = middle + 1;

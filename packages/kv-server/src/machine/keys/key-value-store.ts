@@ -1,11 +1,11 @@
 import type { ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
 
-import { detached, sameBytes } from '../bytes.ts';
+import { detached, lengthOf, sameBytes } from '../bytes.ts';
 import type { HashSecret } from './key-hash.ts';
 import { Journal } from './journal.ts';
 import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
-import { keyOf, recordBytes, type KeyHistory, type KeyRecord } from './record-page.ts';
+import { bornAt, deletedAt, keyOf, recordBytes, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 
 /** What a change did, or why it was not made. */
@@ -116,7 +116,8 @@ export class KeyValueStore {
     const number = this.keys.find(this.keys.hashOf(key), key);
     if (number === undefined) return null;
     const location = this.keys.locationOf(number);
-    const [page, place] = [this.#records.pageAt(location), placeOf(location)];
+    const page = this.#records.pageAt(location);
+    const place = placeOf(location);
     const version = page.versionAt(place);
     if (version === 0) return null;
     return {
@@ -254,7 +255,8 @@ export class KeyValueStore {
   locationAt(number: KeyNumber, revision: number): RecordLocation | null {
     let location = this.keys.locationOf(number);
     for (;;) {
-      const [page, place] = [this.#records.pageAt(location), placeOf(location)];
+      const page = this.#records.pageAt(location);
+      const place = placeOf(location);
       if (page.modRevisionAt(place) <= revision) return page.versionAt(place) === 0 ? null : location;
       const previous = page.previousAt(place);
       if (previous === 0) return null;
@@ -264,7 +266,8 @@ export class KeyValueStore {
 
   /** A key as it is at `location`; byte fields are views. */
   itemAt(location: RecordLocation, withValue = true): KeyItem {
-    const [page, place] = [this.#records.pageAt(location), placeOf(location)];
+    const page = this.#records.pageAt(location);
+    const place = placeOf(location);
     const value = withValue ? page.valueAt(place) : NOTHING;
     const { createRevision, modRevision, version, lease } = page.historyAt(place);
     return { key: page.keyAt(place), value, createRevision, modRevision, version, lease };
@@ -315,7 +318,8 @@ export class KeyValueStore {
       this.#add(hash, keyLength, pieces, bornAt(revision, lease));
     } else {
       const location = this.keys.locationOf(number);
-      const [page, place] = [this.#records.pageAt(location), placeOf(location)];
+      const page = this.#records.pageAt(location);
+      const place = placeOf(location);
       if (page.modRevisionAt(place) === revision) return { changed: false, reason: 'twice' };
       const version = page.versionAt(place);
       if (this.quotaBytes > 0 && this.#isTooMuch(pieces, version === 0 ? 0 : page.contentBytesAt(place)))
@@ -369,7 +373,8 @@ export class KeyValueStore {
     const records = this.#records;
     const { modRevision, version, lease } = history;
     const before = this.keys.locationOf(number);
-    const [page, place] = [records.pageAt(before), placeOf(before)];
+    const page = records.pageAt(before);
+    const place = placeOf(before);
     const wasThere = page.versionAt(place) > 0;
     const bytesBefore = wasThere ? page.contentBytesAt(place) : 0;
     const leaseBefore = wasThere ? page.leaseAt(place) : 0;
@@ -406,7 +411,8 @@ export class KeyValueStore {
 
   /** Counts a record from now on, or, with `times` -1, no more. Returns the bytes of its key and value; 0 if it says that there is no key. */
   #count(location: RecordLocation, times: 1 | -1): number {
-    const [page, place] = [this.#records.pageAt(location), placeOf(location)];
+    const page = this.#records.pageAt(location);
+    const place = placeOf(location);
     if (page.versionAt(place) === 0) return 0;
     const bytes = page.contentBytesAt(place);
     this.#size += times;
@@ -447,9 +453,13 @@ export class KeyValueStore {
   }
 
   #forgetOldest(): void {
-    const [journal, records, { keys }] = [this.#journal, this.#records, this];
+    const journal = this.#journal;
+    const records = this.#records;
+    const { keys } = this;
     const at = journal.start;
-    const [location, previous, bytes] = [journal.locationAt(at), journal.previousAt(at), journal.bytesAt(at)];
+    const location = journal.locationAt(at);
+    const previous = journal.previousAt(at);
+    const bytes = journal.bytesAt(at);
     // A key that was deleted has no bytes, but a record.
     if (previous !== 0) records.release(previous - 1, bytes === 0 ? undefined : recordBytes(bytes, 0));
     if (journal.isDeletionAt(at)) {
@@ -466,7 +476,9 @@ export class KeyValueStore {
   }
 
   #onMoved(from: RecordLocation, to: RecordLocation): void {
-    const [records, { keys }, journal] = [this.#records, this, this.#journal];
+    const records = this.#records;
+    const { keys } = this;
+    const journal = this.#journal;
     const ended = records.pageAt(to).endedAt(placeOf(to));
     if (ended === 0) {
       const key = records.keyAt(to);
@@ -480,18 +492,4 @@ export class KeyValueStore {
     const next = journal.locationAt(at);
     records.pageAt(next).setPrevious(placeOf(next), to + 1);
   }
-}
-
-function lengthOf(pieces: readonly Uint8Array[]): number {
-  let length = 0;
-  for (const piece of pieces) length += piece.length;
-  return length;
-}
-
-function bornAt(revision: number, lease: number | null): KeyHistory {
-  return { createRevision: revision, modRevision: revision, version: 1, lease: lease ?? 0 };
-}
-
-function deletedAt(revision: number): KeyHistory {
-  return { createRevision: 0, modRevision: revision, version: 0, lease: 0 };
 }

@@ -10,6 +10,14 @@ export interface KeyHistory {
   readonly lease: number;
 }
 
+export function bornAt(revision: number, lease: number | null): KeyHistory {
+  return { createRevision: revision, modRevision: revision, version: 1, lease: lease ?? 0 };
+}
+
+export function deletedAt(revision: number): KeyHistory {
+  return { createRevision: 0, modRevision: revision, version: 0, lease: 0 };
+}
+
 /** A key, its value and its history at one revision. */
 export interface KeyRecord extends KeyHistory {
   readonly keyLength: number;
@@ -97,17 +105,18 @@ export class RecordPage {
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): number {
     const place = this.#filled;
     let end = place + HEADER_BYTES;
-    for (const piece of pieces) {
+    for (let at = 0; at < pieces.length; at++) {
+      const piece = pieces[at] as Uint8Array;
       this.#bytes.set(piece, end);
       end += piece.length;
     }
-    const numbers = place / 8;
+    const numbers = place >> 3;
     this.#numbers[numbers + ENDED] = 0;
     this.#numbers[numbers + CREATED] = history.createRevision;
     this.#numbers[numbers + MODIFIED] = history.modRevision;
     this.#numbers[numbers + LEASE] = history.lease;
     const valueLength = end - place - HEADER_BYTES - keyLength;
-    const words = place / 4;
+    const words = place >> 2;
     this.#words[words + VERSION] = history.version;
     this.#words[words + PREVIOUS] = previous;
     this.#words[words + KEY_LENGTH] = keyLength;
@@ -133,7 +142,7 @@ export class RecordPage {
 
   /** Says that the record at `place` has not been current since `revision`; 0: it is current again. */
   end(place: number, revision: number): void {
-    this.#numbers[place / 8 + ENDED] = revision;
+    this.#numbers[(place >> 3) + ENDED] = revision;
   }
 
   /** Says that the record at `place` was never current. */
@@ -147,32 +156,32 @@ export class RecordPage {
   }
 
   endedAt(place: number): number {
-    return this.#numbers[place / 8 + ENDED] as number;
+    return this.#numbers[(place >> 3) + ENDED] as number;
   }
 
   modRevisionAt(place: number): number {
-    return this.#numbers[place / 8 + MODIFIED] as number;
+    return this.#numbers[(place >> 3) + MODIFIED] as number;
   }
 
   createRevisionAt(place: number): number {
-    return this.#numbers[place / 8 + CREATED] as number;
+    return this.#numbers[(place >> 3) + CREATED] as number;
   }
 
   versionAt(place: number): number {
-    return this.#words[place / 4 + VERSION] as number;
+    return this.#words[(place >> 2) + VERSION] as number;
   }
 
   leaseAt(place: number): number {
-    return this.#numbers[place / 8 + LEASE] as number;
+    return this.#numbers[(place >> 3) + LEASE] as number;
   }
 
   /** The location, plus one, of what the record at `place` took the place of; 0 for none. */
   previousAt(place: number): number {
-    return this.#words[place / 4 + PREVIOUS] as number;
+    return this.#words[(place >> 2) + PREVIOUS] as number;
   }
 
   setPrevious(place: number, previous: number): void {
-    this.#words[place / 4 + PREVIOUS] = previous;
+    this.#words[(place >> 2) + PREVIOUS] = previous;
   }
 
   historyAt(place: number): KeyHistory {
@@ -188,7 +197,8 @@ export class RecordPage {
   isKeyAt(place: number, key: Uint8Array, length: number): boolean {
     if (this.keyLengthAt(place) !== length) return false;
     const start = place + HEADER_BYTES;
-    for (let at = 0; at < length; at++) if (this.#bytes[start + at] !== key[at]) return false;
+    const bytes = this.#bytes;
+    for (let at = 0; at < length; at++) if (bytes[start + at] !== key[at]) return false;
     return true;
   }
 
@@ -226,7 +236,7 @@ export class RecordPage {
     const valueLength = withValue ? this.valueLengthAt(place) : 0;
     const keyLength = this.keyLengthAt(place);
     const content = new Uint8Array(this.#memory, place + HEADER_BYTES, keyLength + valueLength);
-    items.add(content, 0, keyLength, valueLength, this.historyAt(place));
+    items.add(content, keyLength, this.historyAt(place));
   }
 
   /** A view of the key and the value at `place`. */
@@ -238,7 +248,7 @@ export class RecordPage {
   nextAfter(since: number, place: number, end: number): number {
     let next = place;
     while (next < end) {
-      const ended = this.#numbers[next / 8 + ENDED] as number;
+      const ended = this.#numbers[(next >> 3) + ENDED] as number;
       if (ended === 0 || ended > since) return next;
       next += this.bytesAt(next);
     }
@@ -256,10 +266,10 @@ export class RecordPage {
   }
 
   keyLengthAt(place: number): number {
-    return this.#words[place / 4 + KEY_LENGTH] as number;
+    return this.#words[(place >> 2) + KEY_LENGTH] as number;
   }
 
   valueLengthAt(place: number): number {
-    return this.#words[place / 4 + VALUE_LENGTH] as number;
+    return this.#words[(place >> 2) + VALUE_LENGTH] as number;
   }
 }

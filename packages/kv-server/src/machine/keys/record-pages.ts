@@ -1,3 +1,4 @@
+import { lengthOf } from '../bytes.ts';
 import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-page.ts';
 
 /** Where a record is: the number of its page, and its place there, in one number. */
@@ -57,9 +58,7 @@ export class RecordPages {
    * place of.
    */
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): RecordLocation {
-    let length = 0;
-    for (const piece of pieces) length += piece.length;
-    const bytes = recordBytes(keyLength, length - keyLength);
+    const bytes = recordBytes(keyLength, lengthOf(pieces) - keyLength);
     const number = this.#pageWithRoom(bytes);
     this.#needed += bytes;
     return locationOf(number, this.pageOf(number).add(history, keyLength, pieces, previous));

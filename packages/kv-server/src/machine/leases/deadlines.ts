@@ -53,7 +53,8 @@ export class Deadlines<Item> {
     const heap = this.#heap;
     for (;;) {
       const parent = entry.place === 0 ? undefined : heap[(entry.place - 1) >> 1];
-      const [left, right] = [heap[2 * entry.place + 1], heap[2 * entry.place + 2]];
+      const left = heap[2 * entry.place + 1];
+      const right = heap[2 * entry.place + 2];
       const child = left !== undefined && right !== undefined && right.at < left.at ? right : left;
       if (parent !== undefined && entry.at < parent.at) this.#swap(entry, parent);
       else if (child !== undefined && child.at < entry.at) this.#swap(entry, child);

@@ -50,6 +50,8 @@ const LAST_RECORD_BYTES = 1_024;
 export class RecordWriter {
   readonly #chunkBytes: number;
   #chunk: Buffer;
+  /** Of the chunk. */
+  #view: DataView;
   #at = 0;
   #checksum = 0;
 
@@ -57,6 +59,7 @@ export class RecordWriter {
   constructor(chunkBytes: number) {
     this.#chunkBytes = chunkBytes;
     this.#chunk = Buffer.allocUnsafeSlow(chunkBytes + LAST_RECORD_BYTES);
+    this.#view = new DataView(this.#chunk.buffer);
   }
 
   /** Whether the chunk is large enough to be taken. */
@@ -81,22 +84,23 @@ export class RecordWriter {
   addKey(type: number, page: RecordPage, place: number): void {
     const hasLease = type !== RECORD.key;
     const bytes = page.contentBytesAt(place);
-    let at = this.#begin(type, (hasLease ? 5 : 4) * NUMBER_BYTES + bytes);
-    const chunk = this.#chunk;
-    at = chunk.writeDoubleLE(page.createRevisionAt(place), at);
-    at = chunk.writeDoubleLE(page.modRevisionAt(place), at);
-    at = chunk.writeDoubleLE(page.versionAt(place), at);
-    at = chunk.writeDoubleLE(page.keyLengthAt(place), at);
-    if (hasLease) at = chunk.writeDoubleLE(page.leaseAt(place), at);
-    chunk.set(page.contentAt(place), at);
-    this.#at = at + bytes;
+    const numberBytes = (hasLease ? 5 : 4) * NUMBER_BYTES;
+    const at = this.#begin(type, numberBytes + bytes);
+    const view = this.#view;
+    view.setFloat64(at, page.createRevisionAt(place), true);
+    view.setFloat64(at + NUMBER_BYTES, page.modRevisionAt(place), true);
+    view.setFloat64(at + 2 * NUMBER_BYTES, page.versionAt(place), true);
+    view.setFloat64(at + 3 * NUMBER_BYTES, page.keyLengthAt(place), true);
+    if (hasLease) view.setFloat64(at + 4 * NUMBER_BYTES, page.leaseAt(place), true);
+    this.#chunk.set(page.contentAt(place), at + numberBytes);
+    this.#at = at + numberBytes + bytes;
   }
 
   /** What was added since the last time. */
   take(): Uint8Array {
     const taken = this.#chunk.subarray(0, this.#at);
     this.#checksum = crc32(taken, this.#checksum);
-    this.#chunk = Buffer.allocUnsafeSlow(this.#chunkBytes + LAST_RECORD_BYTES);
+    this.#goOnIn(Buffer.allocUnsafeSlow(this.#chunkBytes + LAST_RECORD_BYTES));
     this.#at = 0;
     return taken;
   }
@@ -104,7 +108,9 @@ export class RecordWriter {
   /** Makes room for a record, writes its header, and returns where its body begins. */
   #begin(type: number, bodyBytes: number): number {
     this.#reserve(RECORD_HEADER_BYTES + bodyBytes);
-    return this.#chunk.writeUInt8(type, this.#chunk.writeUInt32LE(bodyBytes, this.#at));
+    this.#view.setUint32(this.#at, bodyBytes, true);
+    this.#view.setUint8(this.#at + 4, type);
+    return this.#at + RECORD_HEADER_BYTES;
   }
 
   #reserve(bytes: number): void {
@@ -112,7 +118,12 @@ export class RecordWriter {
     if (needed <= this.#chunk.length) return;
     const larger = Buffer.allocUnsafeSlow(needed);
     larger.set(this.#chunk.subarray(0, this.#at));
-    this.#chunk = larger;
+    this.#goOnIn(larger);
+  }
+
+  #goOnIn(chunk: Buffer): void {
+    this.#chunk = chunk;
+    this.#view = new DataView(chunk.buffer);
   }
 }
 

@@ -43,7 +43,7 @@ export function numbersIn(
 export function locationsIn(store: KeyValueStore, range: KeyRange): Iterable<RecordLocation> {
   if (range.end !== null) return walk(store, range);
   // A generator would cost a single key more than finding it.
-  const [number] = numbersIn(store, range);
+  const number = store.keys.find(store.keys.hashOf(range.key), range.key);
   const location = number === undefined ? null : store.locationAt(number, Infinity);
   return location === null ? [] : [location];
 }
