@@ -1,5 +1,3 @@
-import { setMaxListeners } from 'node:events';
-
 import { keyBytes, valueBytes, type Bytes } from './bytes.ts';
 import { AddressBook } from './connection/address-book.ts';
 import { Call } from './connection/call.ts';
@@ -26,7 +24,7 @@ import { AccessControl } from './access/access-control.ts';
 import { checkTimeout, resolveOptions } from './options.ts';
 import type { CallOptions, ClientOptions, GetOptions, Settings } from './options.ts';
 import { toCasResult, toDeleteResult, toFoundValue, toWriteResult } from './results.ts';
-import type { CasResult, DeleteResult, StoredValue, WriteResult } from './results.ts';
+import type { CasResult, DeleteResult, ReadValue, WriteResult } from './results.ts';
 import { SessionKeeper } from './connection/session-keeper.ts';
 import { fetchStatus, type EndpointStatus, type ServerStatus } from './status.ts';
 import { traceCall } from './tracing.ts';
@@ -102,8 +100,6 @@ export class Client extends Keyspace {
     });
     this.#caller = this.#createCaller();
     caller.current = this.#caller;
-    // Every watch, lease and lock hears of the end.
-    setMaxListeners(0, this.#end.signal);
     const { signal } = options;
     if (signal?.aborted === true) this.#closeNow();
     signal?.addEventListener('abort', this.#closeNow, { once: true, signal: this.#end.signal });
@@ -137,7 +133,7 @@ export class Client extends Keyspace {
   }
 
   /** Reads a key; null where it does not exist. Linearizable unless told otherwise. */
-  override get(key: Bytes, options: GetOptions = NO_OPTIONS): Promise<StoredValue | null> {
+  override get(key: Bytes, options: GetOptions = NO_OPTIONS): Promise<ReadValue | null> {
     return promised(() => {
       const serializable = isSerializable(options);
       const request: Request = { op: 'get', key: keyBytes(key), serializable };

@@ -33,7 +33,7 @@ export {
 export type { ClientEvents, ClientListener } from './events.ts';
 export type { TransactionPlan } from './keys/caller.ts';
 export type { Draft } from './keys/draft.ts';
-export type { KeyValue, Schema } from './keys/key-value.ts';
+export type { KeyValue } from './keys/key-value.ts';
 export type { DeleteRangeResult } from './keys/delete-all.ts';
 export type { IncrementResult, Keyspace } from './keys/keyspace.ts';
 export type { Lease, LeaseOptions } from './keys/lease.ts';
@@ -59,7 +59,7 @@ export type {
   Socket,
   SocketHandlers,
 } from './ports.ts';
-export type { CasResult, DeleteResult, StoredValue, WriteResult } from './results.ts';
+export type { CasResult, DeleteResult, ReadValue, Schema, StoredValue, WriteResult } from './results.ts';
 export type { ClientTlsOptions, Credentials } from './system/security.ts';
 export type { EndpointStatus, ServerStatus, UnreachableServer } from './status.ts';
 export type { ClientSpan, ClientTracer } from './tracing.ts';

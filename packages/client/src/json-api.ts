@@ -44,7 +44,7 @@ export class JsonApi {
         const mayGoOn = error instanceof SeaworthyError && error.retryable;
         if (!mayGoOn || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
       }
-      if ((attempt + 1) % endpoints.length === 0) await pause(clock, backoff.maxMs, AbortSignal.any(signals));
+      if ((attempt + 1) % endpoints.length === 0) await pause(clock, backoff.maxMs, ...signals);
     }
   }
 

@@ -91,7 +91,7 @@ export interface Settings {
 }
 
 /** The longest wait of a timer of Node. */
-const MAX_TIMER_MS = 2_147_483_647;
+export const MAX_TIMER_MS = 2_147_483_647;
 
 export function resolveOptions(options: ClientOptions): Settings {
   const initialMs = checkMs('backoff.initialMs', options.backoff?.initialMs ?? 25);

@@ -15,6 +15,22 @@ export interface StoredValue {
   readonly version: number;
 }
 
+/** What a read finds. */
+export interface ReadValue extends StoredValue {
+  /** The value as JSON. With a schema, such as one of zod, what that makes of it. */
+  json<Value = unknown>(schema?: Schema<Value>): Value;
+}
+
+/** What checks, and gives a type to, something that was parsed. */
+export interface Schema<Value> {
+  parse(value: unknown): Value;
+}
+
+export function parseJson<Value>(text: string, schema: Schema<Value> | undefined): Value {
+  const parsed: unknown = JSON.parse(text);
+  return schema === undefined ? (parsed as Value) : schema.parse(parsed);
+}
+
 /** A write that was carried out. */
 export interface WriteResult {
   /** The store's revision of this change. */
@@ -40,7 +56,7 @@ export interface CasResult {
 const decoder = new TextDecoder();
 
 /** A class, for an accessor of every single object would cost more than all the rest of a read. */
-class FoundValue implements StoredValue {
+class FoundValue implements ReadValue {
   readonly value: Uint8Array;
   readonly revision: number;
   readonly createRevision: number;
@@ -59,6 +75,10 @@ class FoundValue implements StoredValue {
   get text(): string {
     return decoder.decode(this.value);
   }
+
+  json<Value = unknown>(schema?: Schema<Value>): Value {
+    return parseJson(this.text, schema);
+  }
 }
 
 export function toWriteResult({ revision }: Answer): WriteResult {
@@ -69,7 +89,7 @@ export function toDeleteResult({ succeeded, revision }: Answer): DeleteResult {
   return { existed: succeeded, revision };
 }
 
-export function toFoundValue({ current, revision }: Answer): StoredValue | null {
+export function toFoundValue({ current, revision }: Answer): ReadValue | null {
   return current === null ? null : new FoundValue(current, revision);
 }
 

@@ -1,3 +1,4 @@
+import { linkSignals } from './abort.ts';
 import type { Endpoint } from './endpoint.ts';
 import { messageOf, SeaworthyError } from './errors.ts';
 import type { Cancel, ClientClock } from './ports.ts';
@@ -30,7 +31,7 @@ export async function answerWithin<Result>(
       : clock.schedule(timeoutMs, () => {
           controller.abort(late);
         });
-  const signal = AbortSignal.any([controller.signal, ...signals]);
+  const { signal, unlink } = linkSignals(controller.signal, ...signals);
   try {
     return await untilAborted(ask(signal), signal);
   } catch (error) {
@@ -38,6 +39,7 @@ export async function answerWithin<Result>(
     throw new SeaworthyError('unavailable', `${endpoint}: ${messageOf(error)}`, { cause: error });
   } finally {
     cancel();
+    unlink();
   }
 }
 
@@ -48,8 +50,13 @@ export function abortedBy(signal: AbortSignal): SeaworthyError {
   return new SeaworthyError('aborted', 'the call was aborted', { cause: reason });
 }
 
-/** Lets `ms` milliseconds pass. Rejects as soon as `signal` is aborted. */
-export async function pause(clock: ClientClock, ms: number, signal: AbortSignal): Promise<void> {
+/** Lets `ms` milliseconds pass. Rejects as soon as a signal is aborted. */
+export async function pause(
+  clock: ClientClock,
+  ms: number,
+  ...signals: readonly AbortSignal[]
+): Promise<void> {
+  const { signal, unlink } = linkSignals(...signals);
   let cancel: Cancel | undefined;
   const passed = new Promise<void>((resolve) => {
     cancel = clock.schedule(ms, resolve);
@@ -58,6 +65,7 @@ export async function pause(clock: ClientClock, ms: number, signal: AbortSignal)
     await untilAborted(passed, signal);
   } finally {
     cancel?.();
+    unlink();
   }
 }
 

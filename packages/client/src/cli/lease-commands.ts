@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { isSeaworthyError } from '../errors.ts';
 import type { TransactionPart } from '../keys/results.ts';
+import { MAX_TIMER_MS } from '../options.ts';
 import type { CommandContext } from './commands.ts';
 import { untilInterrupted } from './interruption.ts';
 import { EXIT } from './io.ts';
@@ -111,7 +112,7 @@ async function keep(context: CommandContext, id: number): Promise<void> {
         if (!isKept) report(context, state);
         isKept = true;
         endsAt = sentAt + state.ttlMs;
-        await setTimeout(state.ttlMs / RENEWALS, undefined, { signal });
+        await setTimeout(Math.min(state.ttlMs / RENEWALS, MAX_TIMER_MS), undefined, { signal });
       } catch (error) {
         // Nobody may lead for a while; the lease lasts on, and renewing it twice does no harm.
         const mayGoOn = isSeaworthyError(error) && (error.retryable || error.outcome === 'unknown');

@@ -1,3 +1,4 @@
+import { onAbort } from '../abort.ts';
 import { SeaworthyError } from '../errors.ts';
 import type { Expiring, OpenCalls, Place } from './open-calls.ts';
 
@@ -67,13 +68,9 @@ export abstract class Pending implements Expiring {
   }
 
   #listen(signal: AbortSignal): void {
-    const onAbort = (): void => {
+    this.#stopListening = onAbort(signal, () => {
       this.abandon('aborted', 'the call was aborted', signal.reason);
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
-    this.#stopListening = () => {
-      signal.removeEventListener('abort', onAbort);
-    };
+    });
   }
 
   #end(): boolean {

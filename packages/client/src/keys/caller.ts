@@ -1,3 +1,4 @@
+import { linkSignals } from '../abort.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
 import type { ClientClock, ClientRandom } from '../ports.ts';
 import {
@@ -43,7 +44,7 @@ export function encodingOf(scope: Uint8Array): Encoding<Bytes> {
     scope,
     value: valueBytes,
     key: (key) => {
-      const bytes = key.length === 0 ? NOTHING : keyBytes(key);
+      const bytes = key === '' || (key instanceof Uint8Array && key.length === 0) ? NOTHING : keyBytes(key);
       if (scope.length === 0) return bytes;
       const scoped = new Uint8Array(scope.length + bytes.length);
       scoped.set(scope);
@@ -60,16 +61,18 @@ export function bodyOf(plan: TransactionPlan, encoding: Encoding<Bytes>): Uint8A
 
 const NOTHING = new Uint8Array(0);
 
-/** Resolves after `delayMs`, or at once when `signal` is aborted. */
-export function pause(clock: ClientClock, delayMs: number, signal: AbortSignal): Promise<void> {
+/** Resolves after `delayMs`, or at once when a signal is aborted. */
+export function pause(
+  clock: ClientClock,
+  delayMs: number,
+  ...signals: readonly (AbortSignal | undefined)[]
+): Promise<void> {
+  if (signals.some((signal) => signal?.aborted)) return Promise.resolve();
   return new Promise((resolve) => {
-    if (signal.aborted) {
-      resolve();
-      return;
-    }
+    const { signal, unlink } = linkSignals(...signals);
     const done = (): void => {
       cancel();
-      signal.removeEventListener('abort', done);
+      unlink();
       resolve();
     };
     const cancel = clock.schedule(delayMs, done);

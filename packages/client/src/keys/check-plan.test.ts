@@ -27,6 +27,12 @@ const MISTAKES: readonly (readonly [string, (kv: Client) => unknown, string])[] 
   ['a negative revision', (kv) => kv.list({ revision: -1 }).next(), 'revision to be a whole number'],
   ['a reversed range', (kv) => kv.count({ from: 'b', to: 'a' }), 'from comes after to'],
   ['a misspelt watch', (kv) => kv.watch(untyped({ revision: 3 })), 'no field "revision"'],
+  ['a misspelt life of a lease', (kv) => kv.lease(untyped({ ttl: 5 })), 'no field "ttl"'],
+  ['a number for a lease', (kv) => kv.lease(untyped(5_000)), 'to be an object'],
+  ['a lock without a name', (kv) => kv.lock(untyped(undefined)), 'the name of a lock'],
+  ['a misspelt timeout of a lock', (kv) => kv.lock('a', untyped({ timeout: 5 })), 'no field "timeout"'],
+  ['a scope that is not set', (kv) => kv.scope(untyped(undefined)), 'a key to be'],
+  ['a put of null', (kv) => kv.transaction((tx) => tx.put('a', untyped(null))), 'a value to be'],
 ];
 
 describe('the client', () => {

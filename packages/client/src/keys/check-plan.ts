@@ -1,4 +1,5 @@
 import { invalidArgument, SeaworthyError } from '../errors.ts';
+import { checkTimeout } from '../options.ts';
 import { MAX_DEPTH } from '../wire/index.ts';
 
 /*
@@ -64,6 +65,13 @@ const WATCH = shape({
   timeoutMs: option,
   signal: option,
 });
+const LEASE_FIELDS = {
+  ttlMs: expecting('a whole number from 1', (value) => Number.isSafeInteger(value) && (value as number) > 0),
+  timeoutMs: (value: unknown) => void checkTimeout(value as number),
+  signal: option,
+};
+const LEASE = shape(LEASE_FIELDS);
+const LOCK = shape({ ...LEASE_FIELDS, value: bytes });
 const ASPECTS = {
   value: bytes,
   exists: flag,
@@ -135,6 +143,16 @@ export function checkList(options: unknown): void {
 
 export function checkWatch(options: unknown): void {
   checkRange(options, 'a watch', WATCH);
+}
+
+export function checkLease(options: unknown): void {
+  fieldsOf(options, 'a lease', LEASE);
+}
+
+export function checkLock(name: unknown, options: unknown = {}): void {
+  if (typeof name !== 'string' || name === '')
+    throw invalidArgument('expected the name of a lock to be a string that is not empty');
+  fieldsOf(options, 'a lock', LOCK);
 }
 
 export function checkDeletion(range: unknown): void {

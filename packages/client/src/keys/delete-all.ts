@@ -1,4 +1,4 @@
-import { isSeaworthyError } from '../errors.ts';
+import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { WriteResult } from '../results.ts';
 import { encodeTransaction, type Action, type Answer, type KeyRange } from '../wire/index.ts';
@@ -23,17 +23,25 @@ export async function deleteAll(
   } catch (error) {
     if (!isSeaworthyError(error) || error.code !== 'transaction_too_large') throw error;
   }
-  for (let deleted = 0, rest = range; ;) {
-    const page = { do: 'get', range: rest, limit: DELETED_AT_ONCE, revision: 0, reverse: false } as const;
-    const found = await caller.query(bodyOf({ ...page, want: 'count' }), options);
-    const { next } = onlyOutcome(found, 'get');
-    const part = next === null ? rest : { key: rest.key, end: next };
-    const done = toResult(
-      await caller.transact(bodyOf({ do: 'delete', range: part, previous: false }), options),
-    );
-    deleted += done.deleted;
-    if (next === null) return { deleted, revision: done.revision };
-    rest = { key: next, end: rest.end };
+  let deleted = 0;
+  try {
+    for (let rest = range; ;) {
+      const page = { do: 'get', range: rest, limit: DELETED_AT_ONCE, revision: 0, reverse: false } as const;
+      const found = await caller.query(bodyOf({ ...page, want: 'count' }), options);
+      const { next } = onlyOutcome(found, 'get');
+      const part = next === null ? rest : { key: rest.key, end: next };
+      const done = toResult(
+        await caller.transact(bodyOf({ do: 'delete', range: part, previous: false }), options),
+      );
+      deleted += done.deleted;
+      if (next === null) return { deleted, revision: done.revision };
+      rest = { key: next, end: rest.end };
+    }
+  } catch (error) {
+    if (deleted === 0 || !isSeaworthyError(error)) throw error;
+    // That this part changed nothing is not true of the whole.
+    const message = `${error.message}; ${deleted} keys of the range were deleted before that`;
+    throw new SeaworthyError(error.code, message, { cause: error, outcome: 'unknown' });
   }
 }
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 
+import { Draft } from './draft.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { found, PLAIN, scripted } from './scripted-caller.test.support.ts';
 
@@ -16,4 +17,16 @@ it('reads at one revision, also where reads begin together', async () => {
     {},
   );
   expect(asked).toEqual([0, 7, 7]);
+});
+
+it('writes what a buffer held when it was put, and reads it back as JSON', async () => {
+  const draft = new Draft(
+    scripted(() => expect.unreachable()),
+    PLAIN,
+    {},
+  );
+  const buffer = Buffer.from('[1]');
+  draft.put('a', buffer);
+  buffer.write('[2]');
+  expect((await draft.get('a'))?.json()).toEqual([1]);
 });

@@ -1,5 +1,6 @@
 import { valueBytes, type Bytes } from '../bytes.ts';
 import type { CallOptions } from '../options.ts';
+import { parseJson } from '../results.ts';
 import type { Encoding } from '../wire/index.ts';
 import { bodyOf, type Caller, type TransactionPlan } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
@@ -35,14 +36,14 @@ export class Draft {
   }
 
   /** The value of a key, as text and as bytes; null where it does not exist. */
-  async get(key: Bytes): Promise<Pick<KeyValue, 'text' | 'value'> | null> {
+  async get(key: Bytes): Promise<Pick<KeyValue, 'text' | 'value' | 'json'> | null> {
     const written = this.#written.get(this.#nameOf(key));
     if (written !== undefined) return written.value === null ? null : asWritten(valueBytes(written.value));
     const name = this.#nameOf(key);
     const known = this.#read.get(name);
     if (known !== undefined) return known.found;
     const found = await this.#find(key);
-    this.#read.set(name, { key, found });
+    this.#read.set(name, { key: kept(key), found });
     return found;
   }
 
@@ -67,11 +68,11 @@ export class Draft {
   }
 
   put(key: Bytes, value: Bytes, { lease = 0 }: { readonly lease?: number } = {}): void {
-    this.#written.set(this.#nameOf(key), { key, value, lease });
+    this.#written.set(this.#nameOf(key), { key: kept(key), value: kept(valueBytes(value)), lease });
   }
 
   delete(key: Bytes): void {
-    this.#written.set(this.#nameOf(key), { key, value: null, lease: 0 });
+    this.#written.set(this.#nameOf(key), { key: kept(key), value: null, lease: 0 });
   }
 
   /** @internal What makes it so, if nothing that was read has changed since. */
@@ -92,10 +93,16 @@ export class Draft {
   }
 
   #nameOf(key: Bytes): string {
-    return String.fromCharCode(...this.#encoding.key(key));
+    return Buffer.from(this.#encoding.key(key)).toString('latin1');
   }
 }
 
-function asWritten(value: Uint8Array): Pick<KeyValue, 'text' | 'value'> {
-  return { value, text: new TextDecoder().decode(value) };
+/** The caller may use its memory again before the transaction is sent. */
+function kept(bytes: Bytes): Bytes {
+  return typeof bytes === 'string' ? bytes : new Uint8Array(bytes);
+}
+
+function asWritten(value: Uint8Array): Pick<KeyValue, 'text' | 'value' | 'json'> {
+  const text = new TextDecoder().decode(value);
+  return { value, text, json: (schema) => parseJson(text, schema) };
 }

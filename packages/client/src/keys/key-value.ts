@@ -1,22 +1,15 @@
-import type { StoredValue } from '../results.ts';
+import { parseJson, type ReadValue, type Schema } from '../results.ts';
 import type { KeyItem } from '../wire/index.ts';
 
 const decoder = new TextDecoder();
 
 /** A key with its value and its place in the history of the store. */
-export interface KeyValue extends StoredValue {
+export interface KeyValue extends ReadValue {
   /** The key read as UTF-8, without the scope that it was asked for in. */
   readonly key: string;
   readonly keyBytes: Uint8Array;
   /** The lease that the key ends with; 0: none. */
   readonly lease: number;
-  /** The value as JSON. With a schema, such as one of zod, what that makes of it. */
-  json<Value = unknown>(schema?: Schema<Value>): Value;
-}
-
-/** What checks, and gives a type to, something that was parsed. */
-export interface Schema<Value> {
-  parse(value: unknown): Value;
 }
 
 class Item implements KeyValue {
@@ -48,8 +41,7 @@ class Item implements KeyValue {
   }
 
   json<Value = unknown>(schema?: Schema<Value>): Value {
-    const parsed: unknown = JSON.parse(this.text);
-    return schema === undefined ? (parsed as Value) : schema.parse(parsed);
+    return parseJson(this.text, schema);
   }
 }
 

@@ -1,9 +1,9 @@
 import type { Bytes } from '../bytes.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
-import type { CasResult, DeleteResult, StoredValue, WriteResult } from '../results.ts';
+import type { CasResult, DeleteResult, ReadValue, WriteResult } from '../results.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Caller, type TransactionPlan } from './caller.ts';
-import { checkDeletion, checkPlan } from './check-plan.ts';
+import { checkDeletion, checkLease, checkLock, checkPlan } from './check-plan.ts';
 import type { Draft } from './draft.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
@@ -32,7 +32,7 @@ export abstract class Keyspace {
   }
 
   /** Reads a key; null where it does not exist. Linearizable unless told otherwise. */
-  abstract get(key: Bytes, options?: GetOptions): Promise<StoredValue | null>;
+  abstract get(key: Bytes, options?: GetOptions): Promise<ReadValue | null>;
 
   /** Sets a key. */
   abstract put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutResult>;
@@ -108,6 +108,7 @@ export abstract class Keyspace {
 
   /** Begins a lease, which is renewed until it is released. Keys that are put with its `id` end with it. */
   async lease(options: LeaseOptions = {}): Promise<Lease> {
+    checkLease(options);
     return await Lease.begin(this.#caller(), this.#encoding, options);
   }
 
@@ -119,11 +120,13 @@ export abstract class Keyspace {
 
   /** Waits for a lock and holds it until it is released: `await using lock = await kv.lock('name')`. */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    checkLock(name, options);
     return await Lock.acquire(this.#caller(), this.#encoding, name, options);
   }
 
   /** Whoever holds a lock, and what it said of itself; null where nobody does. */
   async holderOf(name: string, options: CallOptions = {}): Promise<KeyValue | null> {
+    checkLock(name);
     return await holderOf(this.#caller(), this.#encoding, name, options);
   }
 
@@ -147,7 +150,7 @@ class Scope extends Keyspace {
     this.#toParent = encodingOf(encodingOf(new Uint8Array(0)).key(prefix)).key;
   }
 
-  override async get(key: Bytes, options?: GetOptions): Promise<StoredValue | null> {
+  override async get(key: Bytes, options?: GetOptions): Promise<ReadValue | null> {
     return await this.#parent.get(this.#toParent(key), options);
   }
 

@@ -1,10 +1,12 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { seededRandom } from '../bench/random.ts';
 import { SeaworthyError } from '../errors.ts';
+import { MAX_TIMER_MS } from '../options.ts';
 import { VirtualClock } from '../testing/virtual-clock.test.support.ts';
 import { encodeOutcomes, type Answer } from '../wire/index.ts';
 import { encodingOf, type Caller } from './caller.ts';
 import { Lease } from './lease.ts';
+import { leaseOf, PLAIN, scripted } from './scripted-caller.test.support.ts';
 
 const GRANTED: Answer = {
   ...{ succeeded: true, revision: 1, current: null, session: 0 },
@@ -32,5 +34,23 @@ describe('a lease', () => {
     isReachable = false;
     await clock.advance(20_000);
     expect(lostAt).toBe(9_000);
+  });
+
+  it('is lost when its client is closed, as nobody renews it then', async () => {
+    const end = new AbortController();
+    const caller = { ...scripted(() => ({ revision: 1, outcome: leaseOf(7, 9_000) })), end: end.signal };
+    const lease = await Lease.begin(caller, PLAIN, { ttlMs: 9_000 });
+    end.abort();
+    await caller.clock.advance(1);
+    expect(lease.signal.reason).toMatchObject({ code: 'closed' });
+  });
+
+  it('is renewed within what timers can wait, when it lasts for a year', async () => {
+    const ttlMs = 365 * 86_400_000;
+    const caller = scripted(() => ({ revision: 1, outcome: leaseOf(7, ttlMs) }));
+    const transact = vi.fn(caller.transact);
+    await Lease.begin({ ...caller, transact }, PLAIN, { ttlMs });
+    await caller.clock.advance(MAX_TIMER_MS);
+    expect(transact.mock.calls[1]?.[1]).toMatchObject({ timeoutMs: MAX_TIMER_MS });
   });
 });

@@ -1,6 +1,6 @@
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { CallOptions } from '../options.ts';
+import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
 import type { Encoding } from '../wire/index.ts';
 import { bodyOf, pause, type Caller, type TransactionPlan } from './caller.ts';
 import { onlyOutcome } from './results.ts';
@@ -68,12 +68,16 @@ export class Lease implements AsyncDisposable {
 
   async #keepAlive(): Promise<void> {
     const { clock, end } = this.#caller;
-    const over = AbortSignal.any([this.#released.signal, end]);
-    while (!over.aborted) {
+    const released = this.#released.signal;
+    while (!released.aborted) {
       const untilEndMs = Math.max(0, this.#endsAt - clock.monotonicNow());
-      await pause(clock, Math.min(this.ttlMs / RENEWALS, untilEndMs), over);
+      await pause(clock, Math.min(this.ttlMs / RENEWALS, untilEndMs, MAX_TIMER_MS), released, end);
       const leftMs = this.#endsAt - clock.monotonicNow();
-      if (over.aborted) return;
+      if (released.aborted) return;
+      if (end.aborted)
+        return this.#lost.abort(
+          new SeaworthyError('closed', `the client was closed, so lease ${this.id} will end`),
+        );
       if (leftMs <= 0 || !(await this.#renew(leftMs))) return this.#lose();
     }
   }
@@ -83,7 +87,7 @@ export class Lease implements AsyncDisposable {
     const { clock } = this.#caller;
     const sentAt = clock.monotonicNow();
     try {
-      const options = { timeoutMs: leftMs, signal: this.#released.signal };
+      const options = { timeoutMs: Math.min(leftMs, MAX_TIMER_MS), signal: this.#released.signal };
       const answer = await this.#caller.transact(this.#bodyOf({ renew: this.id }), options);
       if (onlyOutcome(answer, 'lease').ttlMs === 0) return false;
       this.#endsAt = sentAt + this.ttlMs;

@@ -1,3 +1,4 @@
+import { linkSignals } from '../abort.ts';
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
@@ -43,7 +44,7 @@ export class Lock implements AsyncDisposable {
     const late = new AbortController();
     const cancel =
       timeoutMs === Infinity ? () => undefined : caller.clock.schedule(timeoutMs, () => late.abort());
-    const end = AbortSignal.any([late.signal, lease.signal, ...(signal === undefined ? [] : [signal])]);
+    const { signal: end, unlink } = linkSignals(late.signal, lease.signal, signal);
     try {
       const key = `${name}/${lease.id.toString(16).padStart(14, '0')}`;
       const plan = { then: [{ put: key, value, lease: lease.id }] };
@@ -60,6 +61,7 @@ export class Lock implements AsyncDisposable {
       throw error;
     } finally {
       cancel();
+      unlink();
     }
   }
 

@@ -21,7 +21,6 @@ export async function transactOptimistically<Result>(
   const { timeoutMs = caller.timeoutMs, signal } = options;
   const { clock, random, end } = caller;
   const deadline = clock.monotonicNow() + timeoutMs;
-  const over = signal === undefined ? end : AbortSignal.any([signal, end]);
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(MAX_PAUSE_MS, pauseMs * 2)) {
     const leftMs = deadline - clock.monotonicNow();
     if (leftMs <= 0)
@@ -29,7 +28,7 @@ export async function transactOptimistically<Result>(
     const result = await attempt(caller, encoding, run, { signal, timeoutMs: leftMs });
     if (result !== CONFLICT) return result;
     // Those who are in each other's way are not to meet again at once.
-    await pause(clock, (pauseMs * random.uint32()) / 2 ** 32, over);
+    await pause(clock, (pauseMs * random.uint32()) / 2 ** 32, signal, end);
   }
 }
 

@@ -58,10 +58,11 @@ export class Watch implements AsyncIterable<KeyEvent> {
   readonly #options: WatchOptions;
   readonly #range: KeyRange;
   readonly #scopeBytes: number;
-  readonly #end: AbortSignal;
   /** The first revision that is still to come; settled once the watch has begun. */
   readonly #begun: Promise<number>;
   #next = 0;
+  /** What is left of the revision before that, for a reader of single events; the last first. */
+  #rest: KeyEvent[] = [];
 
   /** @internal */
   constructor(caller: Caller, encoding: Encoding<Bytes>, options: WatchOptions) {
@@ -73,8 +74,6 @@ export class Watch implements AsyncIterable<KeyEvent> {
       options.key === undefined
         ? toRange(keysIn(options), encoding)
         : { key: encoding.key(options.key), end: null };
-    const { signal } = options;
-    this.#end = signal === undefined ? caller.end : AbortSignal.any([signal, caller.end]);
     this.#begun = options.since === undefined ? this.#findNow() : Promise.resolve(options.since);
     // Whoever reads hears of it.
     this.#begun.catch(() => undefined);
@@ -82,7 +81,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
 
   /** Everything up to this revision was delivered. */
   get revision(): number {
-    return Math.max(0, this.#next - 1);
+    return Math.max(0, this.#next - (this.#rest.length === 0 ? 1 : 2));
   }
 
   /** Resolves when the watch has begun: whatever is changed afterwards will be told. */
@@ -92,13 +91,17 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyEvent, void, undefined> {
-    for await (const { events } of this.revisions()) yield* events;
+    for await (const { events } of this.revisions()) {
+      this.#rest = [...events].reverse();
+      while (this.#rest.length > 0) yield this.#rest.pop() as KeyEvent;
+    }
   }
 
   /** The same, with changes that happened together in one piece. */
   async *revisions(): AsyncGenerator<RevisionEvents, void, undefined> {
     this.#next = Math.max(this.#next, await this.#begun);
-    while (!this.#end.aborted) {
+    if (this.#rest.length > 0) yield { revision: this.#next - 1, events: this.#rest.splice(0).reverse() };
+    while (!this.#isOver) {
       const pages = new PageQueue();
       const following = this.#follow(pages);
       try {
@@ -111,6 +114,10 @@ export class Watch implements AsyncIterable<KeyEvent> {
     }
     if (this.#caller.end.aborted)
       throw new SeaworthyError('closed', 'the client was closed during the watch');
+  }
+
+  get #isOver(): boolean {
+    return this.#caller.end.aborted || this.#options.signal?.aborted === true;
   }
 
   #follow(pages: PageQueue): Following {
@@ -127,7 +134,9 @@ export class Watch implements AsyncIterable<KeyEvent> {
       // Who reads slowly is to have little in memory, and reads on from the history of the store.
       if (!pages.add(answer)) following.stop();
     };
-    const following = this.#caller.watch(encodeWatch(request), this.#next, onPage, { signal: this.#end });
+    const following = this.#caller.watch(encodeWatch(request), this.#next, onPage, {
+      signal: this.#options.signal,
+    });
     following.promise.then(
       () => {
         pages.end();
@@ -150,19 +159,23 @@ export class Watch implements AsyncIterable<KeyEvent> {
   async #findNow(): Promise<number> {
     for (;;) {
       try {
-        const { revision } = await this.#caller.query(encodeTransaction(NOTHING), { signal: this.#end });
+        const { revision } = await this.#caller.query(encodeTransaction(NOTHING), {
+          signal: this.#options.signal,
+        });
         return revision + 1;
       } catch (error) {
         if (!(await this.#goesOn(error))) throw error;
+        // It ends before it has begun, and tells nothing.
+        if (this.#isOver) return 0;
       }
     }
   }
 
   /** Nobody may be there for a while; a watch waits until somebody is. */
   async #goesOn(error: unknown): Promise<boolean> {
-    if (this.#end.aborted) return !this.#caller.end.aborted;
+    if (this.#isOver) return !this.#caller.end.aborted;
     if (!isSeaworthyError(error) || !error.retryable) return false;
-    await pause(this.#caller.clock, RETRY_MS, this.#end);
+    await pause(this.#caller.clock, RETRY_MS, this.#options.signal, this.#caller.end);
     return true;
   }
 

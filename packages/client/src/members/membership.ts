@@ -1,3 +1,4 @@
+import { linkSignals } from '../abort.ts';
 import type { Endpoint } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../options.ts';
@@ -157,9 +158,7 @@ export class Membership {
     const { clock } = this.#settings.ports;
     const timeoutMs = checkTimeout(options.timeoutMs ?? this.#settings.timeoutMs);
     const deadline = new AbortController();
-    const callers = options.signal === undefined ? [] : [options.signal];
-    const end = AbortSignal.any([this.#end, ...callers, deadline.signal]);
-    if (end.aborted) throw abortedBy(end);
+    const { signal: end, unlink } = linkSignals(this.#end, options.signal, deadline.signal);
     const cancel =
       timeoutMs === Infinity
         ? undefined
@@ -167,8 +166,10 @@ export class Membership {
             deadline.abort(new SeaworthyError('timeout', `${late} within ${timeoutMs} ms`));
           });
     try {
+      if (end.aborted) throw abortedBy(end);
       return await run(end);
     } finally {
+      unlink();
       cancel?.();
     }
   }

@@ -1,0 +1,25 @@
+import { getEventListeners } from 'node:events';
+
+import { expect, it } from 'vitest';
+
+import { linkSignals } from './abort.ts';
+
+it('needs one listener for any number of links, and none after them', () => {
+  const { signal } = new AbortController();
+  const links = Array.from({ length: 50 }, () => linkSignals(signal));
+  expect(getEventListeners(signal, 'abort')).toHaveLength(1);
+  for (const { unlink } of links) unlink();
+  expect(getEventListeners(signal, 'abort')).toHaveLength(0);
+});
+
+it('passes the first reason on, to those that are still linked', () => {
+  const [first, second] = [new AbortController(), new AbortController()];
+  const gone = linkSignals(first.signal);
+  gone.unlink();
+  const both = linkSignals(second.signal, undefined, first.signal);
+  first.abort('first');
+  second.abort('second');
+  expect(gone.signal.aborted).toBe(false);
+  expect(both.signal.reason).toBe('first');
+  expect(linkSignals(second.signal).signal.reason).toBe('second');
+});
