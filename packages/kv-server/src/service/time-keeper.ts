@@ -8,6 +8,8 @@ const MIN_LOOK_MS = 1_000;
 const MAX_LOOK_MS = 3_600_000;
 /** So late may a lease end. */
 const LEASE_LOOK_MS = 100;
+/** What has passed and is not in the log is lost with the leader: so much may a lease gain by that. */
+const MAX_UNWRITTEN_MS = 2_000;
 
 export interface TimeKeeperOptions {
   readonly clock: Clock;
@@ -61,7 +63,9 @@ export class TimeKeeper {
   #lookAtLeases(): void {
     const { clock, stateMachine, now, writeTime } = this.#options;
     this.#cancelLeaseLook = clock.schedule(LEASE_LOOK_MS, () => {
-      if (stateMachine.dueAt <= now() && !this.#isWriting) {
+      const { dueAt, leases, logTime } = stateMachine;
+      const writeAt = leases === 0 ? Infinity : Math.min(dueAt, logTime + MAX_UNWRITTEN_MS);
+      if (writeAt <= now() && !this.#isWriting) {
         this.#isWriting = true;
         writeTime(() => (this.#isWriting = false));
       }

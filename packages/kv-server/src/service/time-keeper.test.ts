@@ -1,0 +1,26 @@
+import { VirtualClock } from '@seaworthy/core/testing';
+import { expect, it } from 'vitest';
+
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { TimeKeeper } from './time-keeper.ts';
+
+it.each([
+  ['every two seconds while a lease lasts, for the next leader to go on from', 1, [2_000, 4_000, 6_000]],
+  ['never where nothing depends on it', 0, []],
+])('a leader without clients writes the time %s', (_when, leases, expected) => {
+  const clock = new VirtualClock();
+  const machine = { leases, dueAt: leases > 0 ? 60_000 : Infinity, logTime: 0, settings: INITIAL_SETTINGS };
+  const written: number[] = [];
+  new TimeKeeper({
+    clock,
+    stateMachine: machine as KvStateMachine,
+    now: () => clock.monotonicNow(),
+    writeTime: (done) => {
+      written.push((machine.logTime = clock.monotonicNow()));
+      done();
+    },
+  }).start();
+  clock.advance(7_000);
+  expect(written).toEqual(expected);
+});
