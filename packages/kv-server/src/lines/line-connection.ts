@@ -149,6 +149,8 @@ export class LineConnection implements Caller {
     const watch = ++this.#lastWatch;
     const write = ({ changes }: FeedPage): JsonText => linesOf(watch, changes, form, withPrevious);
     this.#watches.set(watch, { feed, write, leave });
+    // The client left while the watch began, and nobody will tell again.
+    if (this.#options.socket.destroyed) this.unwatch(watch);
     this.#beginning.push(() => void this.#follow(watch, first));
     return { watch, since: first.since };
   }

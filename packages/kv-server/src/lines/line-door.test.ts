@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 
 import { nodeId, systemClock, term, type Clock } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { Watchers } from '../http/watch-feed.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
@@ -385,4 +385,19 @@ describe('a watch', () => {
     );
     expect(answers.slice(3)).toMatchObject([{ code: 'compacted', since: 3 }, { code: 'future_revision' }]);
   });
+});
+
+it('gives the place of a watch back whose client left while it began', async () => {
+  const watchers = new Watchers();
+  const leave = vi.fn();
+  const enter = vi.spyOn(watchers, 'enter').mockReturnValue(leave);
+  const { client, node, places } = await open({ watchers });
+  node.held = true;
+  const leaving = client().send({ op: 'watch', key: 'a' });
+  await until(() => enter.mock.calls.length > 0);
+  leaving.socket.resetAndDestroy();
+  await until(() => places.taken === 0);
+  expect(leave).not.toHaveBeenCalled();
+  node.release();
+  await until(() => leave.mock.calls.length > 0);
 });
