@@ -46,6 +46,9 @@ async function until(isWanted: (table: string, rows: readonly Row[]) => boolean)
     const rows = await cluster.look();
     lastTable = formatTable(rows, 200).join('\n');
     if (isWanted(lastTable, rows)) return rows;
+    for (const child of cluster.names.flatMap((name) => cluster.child(name) ?? []))
+      if (child.hasEnded && !child.isStopping)
+        throw new Error(`${child.id} ended by itself:\n${child.logTail()}`);
     await new Promise((resolve) => systemClock.schedule(20, () => resolve(null)));
   }
 }
@@ -70,8 +73,9 @@ it('adds, stops, starts, kills, empties and removes nodes, and knows the rest th
   expect(await cluster.add()).toMatch(/^n4 /);
   await until(allVote(4));
 
-  await cluster.lead('n2');
-  await until((table) => /n2 +leader/.test(table));
+  // On a busy machine, another one may be elected before anybody has looked.
+  do await cluster.lead('n2');
+  while (leaderAmong(await until(allVote(4)))?.node !== 'n2');
   await cluster.startOrStop('n2');
   await until((table) => /n2 +stopped/.test(table) && /n[134] +leader/.test(table));
   await cluster.startOrStop('n2');
