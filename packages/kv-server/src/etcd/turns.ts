@@ -10,6 +10,8 @@ import { WatchStream } from './watch.ts';
 const NOTHING = new Uint8Array(0);
 /** What a lease lasts that the server begins for somebody who has none. */
 const OWN_SECONDS = 60;
+/** So often it is renewed while that one waits. */
+const RENEWAL_MS = 20_000;
 
 /** A place in a line, which holds as long as its lease does. */
 export interface Turn {
@@ -34,7 +36,7 @@ export function prefixOf(name: Uint8Array): Buffer {
 
 /**
  * Stands in the line of `name` as etcd's clients do by themselves: with a key for its lease, whose turn comes when all older ones are
- * gone. Resolves when it is the first; `onGone` hears when nobody waits for that any more.
+ * gone. Resolves when it is the first, and fails if its lease ends before; `onGone` hears when nobody waits for that any more.
  */
 export async function takeTurn(
   store: EtcdStore,
@@ -46,6 +48,12 @@ export async function takeTurn(
   caller: Caller,
   onGone: (listener: () => void) => void,
 ): Promise<Turn> {
+  let isGone = false;
+  let wake = (): void => undefined;
+  onGone(() => {
+    isGone = true;
+    wake();
+  });
   const lease = wanted === 0 ? (await grant(store, 0, OWN_SECONDS, caller)).lease.lease : wanted;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
@@ -59,12 +67,6 @@ export async function takeTurn(
   const existing = taken.responses?.[0]?.response_range?.kvs?.[0]?.create_revision;
   const revision = Number(existing ?? taken.header?.revision);
   const turn = { key, revision, lease };
-  let isGone = false;
-  let wake = (): void => undefined;
-  onGone(() => {
-    isGone = true;
-    wake();
-  });
   for (;;) {
     const older = rangeRequest.complete({
       key: prefix,
@@ -77,11 +79,17 @@ export async function takeTurn(
     });
     const ahead = await range(store, older, caller);
     const before = ahead.kvs?.[0]?.key;
+    // Without its key, the next in line is the first as well.
+    const own = await range(store, rangeRequest.complete({ key, keys_only: true }), caller);
+    if (Number(own.kvs?.[0]?.create_revision) !== revision)
+      throw new GrpcError('unknown', 'mutex: session is expired');
     if (before === undefined) return turn;
+    const cancel = wanted === 0 ? store.clock.schedule(RENEWAL_MS, () => wake()) : null;
     await new Promise<void>((resolve) => {
-      wake = resolve;
+      if (isGone) return resolve();
       whenDeleted(store, before, Number(ahead.header?.revision), caller, resolve, (end) => (wake = end));
     });
+    cancel?.();
     if (!isGone && wanted === 0) await renew(store, lease, caller);
     if (!isGone) continue;
     // Nobody may be kept waiting by somebody who has left.
