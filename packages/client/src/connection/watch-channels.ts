@@ -7,6 +7,7 @@ const WATCHES_EACH = 512;
 interface Place {
   readonly channel: Channel;
   open: number;
+  isAsked: boolean;
 }
 
 export interface WatchChannelsOptions {
@@ -32,7 +33,7 @@ export class WatchChannels {
   begin(create: (channel: Channel) => WatchCall): WatchCall {
     let place = this.#places.find(({ open }) => open < WATCHES_EACH);
     if (place === undefined) {
-      place = { channel: this.#options.create(), open: 0 };
+      place = { channel: this.#options.create(), open: 0, isAsked: false };
       this.#places.push(place);
     }
     const { channel } = place;
@@ -43,7 +44,8 @@ export class WatchChannels {
       if (!this.#isClosed) channel.endWatch(call);
     };
     call.promise.then(end, end);
-    if (taken.open++ === 0) void this.#keepAsking(taken);
+    taken.open++;
+    if (!taken.isAsked) void this.#keepAsking(taken);
     channel.submit(call);
     return call;
   }
@@ -54,6 +56,8 @@ export class WatchChannels {
   }
 
   async #keepAsking(place: Place): Promise<void> {
+    place.isAsked = true;
     while (place.open > 0 && !this.#isClosed) await this.#options.ask(place.channel);
+    place.isAsked = false;
   }
 }
