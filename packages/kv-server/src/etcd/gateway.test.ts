@@ -109,4 +109,29 @@ describe('etcd as JSON', () => {
     expect(await (await fetch(`${server.clientUrl}/version`)).json()).toMatchObject({ etcdcluster: '3.4.0' });
     expect((await fetch(`${server.clientUrl}/v3/kv/put`)).status).toBe(405);
   });
+
+  it('shows a range of several pages as it is at its place in a transaction', async () => {
+    const value = base64('x'.repeat(600_000));
+    for (const key of ['q1', 'q2', 'q3', 'q5'])
+      await post('kv/put', JSON.stringify({ key: base64(key), value }));
+    const all = { request_range: { key: base64('q'), range_end: base64('r') } };
+    const success = [
+      all,
+      { request_put: { key: base64('q4') } },
+      { request_delete_range: { key: base64('q3') } },
+      all,
+      { request_delete_range: { key: base64('q5') } },
+      all,
+    ];
+    const { body } = await post('kv/txn', JSON.stringify({ success }));
+    const { responses } = body as {
+      responses: { response_range?: { count: string; kvs: { key: string }[] } }[];
+    };
+    const seen = responses.flatMap(({ response_range }) => response_range ?? []);
+    expect(seen.map(({ count, kvs }) => `${count}: ${kvs.map(({ key }) => atob(key)).join()}`)).toEqual([
+      '4: q1,q2,q3,q5',
+      '4: q1,q2,q4,q5',
+      '3: q1,q2,q4',
+    ]);
+  });
 });

@@ -158,6 +158,7 @@ export async function txn(
   return {
     header: store.header(revision),
     ...(await plan.finish(succeeded, outcomes, {
+      written: outcomes.some(isChange) ? [] : null,
       store,
       caller,
       revision,

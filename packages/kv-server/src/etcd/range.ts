@@ -1,4 +1,4 @@
-import type { Action, KeyItem, Outcome } from '@seaworthy/client/wire';
+import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire';
 
 import type { Caller } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -52,11 +52,20 @@ export class RangePlan {
     };
   }
 
-  /** Makes the answer of what the action came to at `revision`, and reads on where that was not all. */
-  async finish(store: EtcdStore, caller: Caller, first: Outcome, revision: number): Promise<RangeResponse> {
-    const at = this.action.revision === 0 ? revision : this.action.revision;
+  /**
+   * Makes the answer of what the action came to at `revision`, and reads on where that was not all. Where its transaction made that
+   * revision, `written` is what that had changed before this action.
+   */
+  async finish(
+    store: EtcdStore,
+    caller: Caller,
+    first: Outcome,
+    revision: number,
+    written: readonly KeyRange[] | null = null,
+  ): Promise<RangeResponse> {
     const read = first as Got;
-    const { items: found, count } = read.next === null ? read : await this.#readOn(store, caller, read, at);
+    const { items: found, count } =
+      read.next === null ? read : await this.#complete(store, caller, read, revision, written);
     const { keys_only, count_only } = this.#request;
     if (count_only) return { count };
     const all =
@@ -70,12 +79,43 @@ export class RangePlan {
     };
   }
 
+  /** A transaction changes each key once: in its middle, each is either as before it or as after it. */
+  async #complete(
+    store: EtcdStore,
+    caller: Caller,
+    first: Got,
+    revision: number,
+    written: readonly KeyRange[] | null,
+  ): Promise<Pick<Got, 'items' | 'count'>> {
+    const { revision: asked, want } = this.action;
+    if (asked !== 0 || written === null)
+      return await this.#readOn(store, caller, first, asked || revision, want);
+    const restAt = async (at: number, isWritten: boolean): Promise<readonly KeyItem[]> => {
+      const { items } = await this.#readOn(
+        store,
+        caller,
+        { ...first, items: [] },
+        at,
+        want === 'count' ? 'keys' : want,
+      );
+      return items.filter(({ key }) => written.some((range) => isIn(key, range)) === isWritten);
+    };
+    const untouched = revision === 1 ? [] : await restAt(revision - 1, false);
+    const changed = written.length === 0 ? [] : await restAt(revision, true);
+    // They are put in order later.
+    return {
+      items: [...first.items, ...untouched, ...changed],
+      count: first.count + untouched.length + changed.length,
+    };
+  }
+
   /** Behind the limit, keys are only counted. */
   async #readOn(
     store: EtcdStore,
     caller: Caller,
     first: Got,
     revision: number,
+    want: Get['want'],
   ): Promise<Pick<Got, 'items' | 'count'>> {
     const { key, end } = this.action.range;
     const { reverse, limit } = this.action;
@@ -89,7 +129,7 @@ export class RangePlan {
       const isCounting = limit > 0 && left <= 0;
       const page = isCounting
         ? ({ ...this.action, range, limit: 0, revision, want: 'count' } as const)
-        : { ...this.action, range, limit: limit === 0 ? 0 : left, revision };
+        : { ...this.action, range, limit: limit === 0 ? 0 : left, revision, want };
       // This node has that revision, and it is this client's turn.
       const { outcomes } = await store.query(only(page), true, { ...caller, inTurn: atOnce });
       const got = outcomes[0] as Got;
@@ -109,6 +149,11 @@ export class RangePlan {
     }
     return { items, count };
   }
+}
+
+function isIn(key: Uint8Array, { key: from, end }: KeyRange): boolean {
+  if (end === null) return Buffer.compare(key, from) === 0;
+  return Buffer.compare(key, from) >= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);
 }
 
 function isFiltered(request: RangeRequest): boolean {

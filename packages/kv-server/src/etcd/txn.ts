@@ -1,4 +1,4 @@
-import type { Action, Comparison, Outcome, Relation } from '@seaworthy/client/wire';
+import type { Action, Comparison, KeyRange, Outcome, Relation } from '@seaworthy/client/wire';
 
 import type { Caller } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
@@ -91,6 +91,8 @@ interface Finishing {
   readonly revision: number;
   /** What came before the first change still saw the revision before. */
   readonly isChanged: boolean;
+  /** Grows by what each operation has written; null where the transaction changed nothing. */
+  readonly written: KeyRange[] | null;
 }
 
 /** Whether a transaction may change something. */
@@ -130,7 +132,7 @@ export class TxnPlan {
   async finish(succeeded: boolean, outcomes: readonly Outcome[], at: Finishing): Promise<TxnResponse> {
     const responses: ResponseOp[] = [];
     let { isChanged } = at;
-    for (const [position, { finish }] of (succeeded ? this.#then : this.#else).entries()) {
+    for (const [position, { action, finish }] of (succeeded ? this.#then : this.#else).entries()) {
       const outcome = outcomes[position] as Outcome;
       const hasChanged = isChanged || isChange(outcome);
       // A transaction within begins where this one is.
@@ -138,6 +140,8 @@ export class TxnPlan {
         await finish(outcome, { ...at, isChanged: outcome.did === 'choose' ? isChanged : hasChanged }),
       );
       isChanged = hasChanged;
+      if (action.do === 'put') at.written?.push({ key: action.key, end: null });
+      if (action.do === 'delete') at.written?.push(action.range);
     }
     return { succeeded, responses };
   }
@@ -152,7 +156,7 @@ function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step 
       finish: async (outcome, at) => ({
         response_range: {
           header: headerAt(at),
-          ...(await plan.finish(at.store, at.caller, outcome, at.revision)),
+          ...(await plan.finish(at.store, at.caller, outcome, at.revision, at.written)),
         },
       }),
     };
