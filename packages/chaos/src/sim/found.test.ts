@@ -175,6 +175,20 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ],
   ['a program added a node that had left before its cluster got an identity', 308_613, {}],
   ['a node that had died while it asked to join was taken in after its successor', 407_328, {}],
+  ['two removals at once left a majority that needed an emptied member', 8_431, {}],
+  [
+    'a simulated process that had given up on its slow disk kept its lock',
+    1,
+    {
+      size: 3,
+      spares: 0,
+      durationMs: 14_000,
+      faults: [
+        { type: 'slow-disk', atMs: 2_000, forMs: 9_000, node: 1, factor: 10_000 },
+        { type: 'crash', atMs: 3_000, forMs: 9_000, nodes: [1], survival: null },
+      ],
+    },
+  ],
 ];
 
 describe('the simulation finds no more that', () => {

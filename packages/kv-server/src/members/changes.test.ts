@@ -61,3 +61,21 @@ it('takes no node in when another of its name was taken in while it waited', asy
   status.configuration = configuration(['n1', 'n2..1id4rl21'].map(nodeId));
   await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });
+
+it('refuses the second of two removals that together leave no majority', async () => {
+  const clock = new VirtualClock();
+  const status = {
+    ...new FakeNode(new KvStateMachine(), clock).status(),
+    configuration: configuration(['n1', 'n2', 'n3', 'n4'].map(nodeId)),
+    peers: ['n3', 'n4'].map((id) => ({ id, recentlyActive: true })),
+  };
+  const changes = new Changes({
+    clock,
+    node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    addressOf: (id: string) => `${id}:1`,
+    ask: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+  } as unknown as ChangesOptions);
+  const removal = changes.carryOut({ type: 'remove', id: 'n4' });
+  status.configuration = configuration(['n1', 'n2', 'n4'].map(nodeId));
+  await expect(removal).rejects.toMatchObject({ code: 'quorum_at_risk' });
+});

@@ -21,6 +21,7 @@ import {
 } from './questions.ts';
 import type { MemberFacts } from './peers.ts';
 import type { Place } from './record.ts';
+import { assertDispensable, refusalFor } from './refusals.ts';
 
 export interface ChangesOptions {
   readonly clusterId: string;
@@ -286,17 +287,14 @@ export class Changes {
   }
 
   async #remove(id: NodeId): Promise<MemberList> {
-    const { voters } = this.#configuration();
-    const left = voters.filter((voter) => voter !== id);
-    const answers = await Promise.all(left.map((voter) => this.#answers(voter)));
-    const silent = left.filter((_, position) => answers[position] === false);
-    if (voters.includes(id) && silent.length > 0 && 2 * silent.length >= left.length)
-      throw new MembershipError(
-        'quorum_at_risk',
-        `without ${id}, a majority of ${left.join(', ')} must be running, but ${silent.join(', ')} ` +
-          `${silent.length > 1 ? 'do' : 'does'} not respond. Restart or remove ${silent.length > 1 ? 'them' : 'it'} first`,
-      );
-    await this.#apply(() => (this.#members().includes(id) ? [{ type: 'remove', id }] : []));
+    const others = this.#configuration().voters.filter((voter) => voter !== id);
+    const answers = await Promise.all(others.map((voter) => this.#answers(voter)));
+    const silent = others.filter((_, position) => answers[position] === false);
+    await this.#apply(() => {
+      // Another removal may have come first, each of them harmless alone.
+      assertDispensable(id, this.#configuration().voters, silent);
+      return this.#members().includes(id) ? [{ type: 'remove', id }] : [];
+    });
     return this.#list();
   }
 
@@ -425,31 +423,5 @@ export class Changes {
       `a majority of the voters ${voters.join(', ')} must be running. If too many of them have lost their data for good, ` +
       'stop the others and recover from their data: seaworthy-server recover DIRECTORY'
     );
-  }
-}
-
-function refusalFor(error: RaftError): MembershipError {
-  switch (error.code) {
-    case 'busy':
-      return new MembershipError(
-        'change_in_progress',
-        `another membership change is in progress: ${error.message}`,
-      );
-    case 'quorum_at_risk':
-      return new MembershipError(
-        'quorum_at_risk',
-        `the remaining members would have no majority: ${error.message}. Restart or remove these first`,
-      );
-    case 'invalid_argument':
-      return new MembershipError('invalid_request', error.message);
-    case 'not_leader':
-    case 'outcome_unknown':
-    case 'stopped':
-    case 'superseded':
-    case 'corrupt_state':
-      return new MembershipError(
-        'outcome_unknown',
-        `the leader changed meanwhile; check the list of members: ${error.message}`,
-      );
   }
 }

@@ -395,6 +395,8 @@ export class SimulatedNode {
     const server = this.server;
     const gate = this.#gate;
     if (server === null || this.#isPaused || this.#state === 'stopping') return;
+    // It does not wait for a slow disk for ever, and may end with its lock held.
+    this.#hasEnded = true;
     this.#state = 'stopping';
     void server.stop().then(() => {
       if (!gate.isClosed) this.#end();
