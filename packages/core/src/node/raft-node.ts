@@ -425,9 +425,8 @@ export class RaftNode<Result> {
   }
 
   #lookForRemoval(): void {
-    if (!this.#removal.isPending) return;
-    const { commit } = this.#raft.view();
-    if (this.#removal.isFinal(commit)) this.#emit({ type: 'removed', index: commit });
+    if (this.#removal.isPending && this.#removal.isFinal(this.#raft.view().commit))
+      this.#emit({ type: 'removed', index: this.#raft.view().commit });
   }
 
   #setPeers(configuration: Configuration): void {
