@@ -205,13 +205,13 @@ function answerInLines(
 ): Response {
   const encoder = new TextEncoder();
   let incoming: Incoming | null = null;
+  let isOver = false;
   let room = (): boolean => true;
   const turns = new QueryTurns(() => room());
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => {
       room = () => (controller.desiredSize ?? 0) > 0;
       const write = (line: unknown): void => controller.enqueue(encoder.encode(`${JSON.stringify(line)}\n`));
-      let isOver = false;
       const end = (): void => {
         if (isOver) return;
         isOver = true;
@@ -238,6 +238,8 @@ function answerInLines(
     },
     pull: () => turns.goOn(),
     cancel: () => {
+      // An answer may be on its way, and a stream that was cancelled throws at it.
+      isOver = true;
       incoming?.onGone();
       turns.close();
     },
