@@ -1,5 +1,6 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
+import { isAccessCommand } from '../machine/access/changes.ts';
 import { startAlone } from './etcd-server.test.support.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -133,5 +134,17 @@ describe('etcd as JSON', () => {
       '4: q1,q2,q4,q5',
       '3: q1,q2,q4',
     ]);
+  });
+
+  it.each([
+    ['role/delete', { role: '' }],
+    ['user/delete', { name: '' }],
+    ['role/add', { name: 'x'.repeat(129) }],
+  ])('refuses an impossible name for %s before it is in the log', async (path, request) => {
+    const propose = vi.spyOn(server.node as NonNullable<typeof server.node>, 'propose');
+    const { status, body } = await post(`auth/${path}`, JSON.stringify(request));
+    expect([status, JSON.stringify(body)]).toEqual([400, expect.stringContaining('name: Too')]);
+    expect(propose.mock.calls.filter(([command]) => isAccessCommand(command))).toEqual([]);
+    propose.mockRestore();
   });
 });

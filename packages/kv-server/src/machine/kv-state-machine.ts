@@ -359,6 +359,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     const wanted = decodeAccess(data);
     if (wanted === null)
       return this.#refuseUnreadable(index, new WireError('invalid_request', 'a change of access'));
+    if ('refused' in wanted) return refusal('invalid_request', wanted.refused);
     const { change, time } = wanted;
     if (this.#level < 3)
       return refusal('upgrade_incomplete', 'access control waits until all members know it');

@@ -1,9 +1,10 @@
 import type { Answer, Reply } from '@seaworthy/client/wire';
 
-import { encodeAccess, type AccessChange } from '../machine/access/changes.ts';
+import { encodeAccess, whyInvalid, type AccessChange } from '../machine/access/changes.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { Audit } from './audit.ts';
 import type { Passwords } from './passwords.ts';
+import { refusal } from './refusals.ts';
 import type { Visitor } from './visitor.ts';
 
 export const NO_ANSWER: Answer = { succeeded: true, revision: 0, current: null, session: 0 };
@@ -67,7 +68,11 @@ export class Privileges {
 
   /** Changes who may do what. */
   async change(visitor: Visitor, change: AccessChange): Promise<void> {
-    await settled((settle) => this.#options.write(encodeAccess(change), settle));
+    const why = whyInvalid(change);
+    await settled((settle) => {
+      if (why === null) this.#options.write(encodeAccess(change), settle);
+      else settle({ ok: false, refusal: refusal('invalid_request', why) });
+    });
     this.noteDone(visitor, change.do, 'name' in change ? change.name : 'id' in change ? change.id : '');
   }
 }

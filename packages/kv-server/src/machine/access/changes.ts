@@ -65,15 +65,35 @@ export function isAccessCommand(command: Uint8Array): boolean {
   return command[0] === ACCESS_OPERATION;
 }
 
-/** Null where this release does not understand it. */
+/** Why a change must not go into the log, where it would stop every replica; null if it may. */
+export function whyInvalid(wanted: AccessChange): string | null {
+  const { error } = change.safeParse(wanted);
+  return error === undefined ? null : inWords(error);
+}
+
+function inWords({ issues }: z.ZodError): string {
+  return issues
+    .slice(0, 3)
+    .map(({ path, message }) => `${path.join('.')}: ${message}`)
+    .join('; ');
+}
+
+/**
+ * Null where this release does not understand it. One that is only beyond a limit is understood and `refused`, as logs may hold such.
+ * So replicas of all releases must draw these limits alike.
+ */
 export function decodeAccess(
   command: Uint8Array,
-): { readonly change: AccessChange; readonly time: number } | null {
+): { readonly change: AccessChange; readonly time: number } | { readonly refused: string } | null {
   const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);
   if (bytes.length < COMMAND_HEADER_BYTES) return null;
   try {
     const parsed = change.safeParse(JSON.parse(bytes.toString('utf8', COMMAND_HEADER_BYTES)));
-    return parsed.success ? { change: parsed.data, time: bytes.readDoubleLE(TIME_OFFSET) } : null;
+    if (parsed.success) return { change: parsed.data, time: bytes.readDoubleLE(TIME_OFFSET) };
+    const isBeyondLimits = parsed.error.issues.every(
+      ({ code }) => code === 'too_small' || code === 'too_big',
+    );
+    return isBeyondLimits ? { refused: inWords(parsed.error) } : null;
   } catch {
     return null;
   }

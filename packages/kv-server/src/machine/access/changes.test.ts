@@ -1,0 +1,19 @@
+import { logIndex, term } from '@seaworthy/core';
+import { expect, it } from 'vitest';
+
+import { encodeLevel, NEWEST_LEVEL } from '../entries/level.ts';
+import { KvStateMachine } from '../kv-state-machine.ts';
+import { encodeAccess } from './changes.ts';
+
+it('goes on behind an entry with an impossible name, and stops at one that it does not know', () => {
+  const machine = new KvStateMachine();
+  const apply = (data: Uint8Array) =>
+    machine.apply([{ index: logIndex(machine.lastIndex + 1), term: term(1), kind: 'command', data }]).flat();
+  apply(encodeLevel(NEWEST_LEVEL));
+  for (const name of ['', 'x'.repeat(129)])
+    expect(apply(encodeAccess({ do: 'set-user', name }))).toMatchObject([
+      { refusal: { code: 'invalid_request' } },
+    ]);
+  expect(machine.access.users.size).toBe(0);
+  expect(() => apply(encodeAccess({ do: 'rename-user' } as never))).toThrow('cannot be read');
+});
