@@ -163,8 +163,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** What a transaction that changes nothing answers now. Ranges end where it would take long; the answer says where to go on. */
   query(body: Uint8Array, now: number = this.#logTime): Reply {
     try {
-      const transaction = decodeTransaction(body);
-      const { succeeded, outcomes } = this.#transactions.read(transaction, now);
+      const { succeeded, outcomes } = this.#transactions.read(decodeTransaction(body), now);
       return this.#result(succeeded, outcomes);
     } catch (error) {
       return refusalOf(error);

@@ -280,8 +280,9 @@ export class Transactions {
   #describe(lease: Lease | undefined, id: number, withKeys: boolean): WrittenOutcome {
     if (lease === undefined) return { did: 'lease', lease: id, ttlMs: 0, leftMs: 0, keys: [] };
     const { ttlMs, endsAt } = lease;
-    const leftMs =
-      endsAt === null || this.#now === null ? ttlMs : Math.max(1, Math.floor(endsAt - this.#now));
+    const left = endsAt === null || this.#now === null ? ttlMs : Math.max(1, Math.floor(endsAt - this.#now));
+    // The longest lease may be rounded up, beyond what clients can read.
+    const leftMs = Math.min(left, Number.MAX_SAFE_INTEGER);
     return { did: 'lease', lease: id, ttlMs, leftMs, keys: withKeys ? keysOf(lease) : [] };
   }
 
