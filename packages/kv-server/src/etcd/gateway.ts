@@ -10,7 +10,7 @@ import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { QueryTurns } from '../native/query-turns.ts';
 import { atOnce } from '../service/in-turn.ts';
 import type { KvService } from '../service/kv-service.ts';
-import type { Visitor } from '../service/visitor.ts';
+import { withScheme, type Visitor } from '../service/visitor.ts';
 import { ETCD_VERSION } from './maintenance.ts';
 
 /** What JSON is posted to, behind `/v3/`, and the method that answers it. */
@@ -140,8 +140,7 @@ function errorResponse({ code, message }: GrpcError): Response {
 function whoAsks(context: Context): Visitor {
   const visitor = visitorIn(context);
   const { authorization } = visitor;
-  if (authorization === undefined || /^(?:basic|bearer) /i.test(authorization)) return visitor;
-  return { ...visitor, authorization: `Bearer ${authorization}` };
+  return authorization === undefined ? visitor : { ...visitor, authorization: withScheme(authorization) };
 }
 
 async function bodyOf(context: Context, { memory }: KvService): Promise<unknown> {

@@ -55,14 +55,14 @@ export class GrpcCall implements StreamListener, Outgoing {
   /** Until when the client waits. */
   readonly #deadline: number;
   #endsAt: number;
-  readonly #incoming: Incoming | null;
+  #incoming: Incoming | null = null;
   #onGone: () => void = () => undefined;
   #hasBegun = false;
   #hasHead = false;
   #isOver = false;
 
   constructor(options: GrpcCallOptions) {
-    const { door, method, headers, caller } = options;
+    const { door, method, headers } = options;
     const { clock, service } = door;
     this.#options = options;
     const isPatient = method.kind === 'stream' || method.isPatient;
@@ -75,7 +75,16 @@ export class GrpcCall implements StreamListener, Outgoing {
       (message) => this.#onMessage(message),
       (error) => this.fail(error),
     );
-    this.#incoming = method.kind === 'stream' ? method.open(this, caller) : null;
+  }
+
+  /** Lets the method of a stream begin, which may refuse. */
+  open(): void {
+    const { method, caller } = this.#options;
+    try {
+      if (method.kind === 'stream') this.#incoming = method.open(this, caller);
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
   onData(bytes: Buffer): void {
@@ -111,7 +120,6 @@ export class GrpcCall implements StreamListener, Outgoing {
     if (stream.unsentBytes > MAX_UNREAD_BYTES) {
       // It would not read why, either.
       stream.reset('calm');
-      this.onAbort();
       return false;
     }
     this.#begin();
@@ -190,8 +198,10 @@ export class GrpcCall implements StreamListener, Outgoing {
       .answer(request, caller, (listener) => (this.#onGone = listener))
       .then((response) => {
         if (this.#isOver) return;
+        const message = method.response.encodeFramed(response as object);
+        // Before the next query has its turn, which must see that this answer waits.
+        stream.answer(HEAD, message, DONE);
         this.#finish();
-        stream.answer(HEAD, method.response.encodeFramed(response as object), DONE);
       })
       .catch((error: unknown) => this.fail(error));
   }

@@ -6,9 +6,9 @@ import type { Header } from '../http2/hpack.ts';
 import { encodeHeaders } from '../http2/hpack.ts';
 import type { Http2Session } from '../http2/session.ts';
 import type { Http2Stream, StreamListener } from '../http2/stream.ts';
-import { QueryTurns } from '../native/query-turns.ts';
+import { QueryTurns, type RunQuery } from '../native/query-turns.ts';
 import type { Guest } from '../server/places.ts';
-import { visitorAt, type Visitor } from '../service/visitor.ts';
+import { visitorAt, withScheme, type Visitor } from '../service/visitor.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import { DEAF, GrpcCall, refuse } from './grpc-call.ts';
 import type { GrpcDoorOptions } from './grpc-door.ts';
@@ -36,6 +36,8 @@ export class GrpcConnection implements Guest {
   readonly #visitor: Visitor;
   readonly #calls = new Set<GrpcCall>();
   readonly #turns: QueryTurns;
+  /** Turns that were passed over, as the client has not read enough of their stream. */
+  readonly #postponed = new Map<Http2Stream, RunQuery[]>();
   #session: Http2Session | null = null;
   #lastAsked: number | null = null;
   #holds = 0;
@@ -86,7 +88,9 @@ export class GrpcConnection implements Guest {
       return refuse(stream, new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
     const { visitor, needsLeader } = read;
     const onProgress = (): void => begun.goesOn();
-    const caller = { visitor, needsLeader, inTurn: this.#turns.take, hold: this.#hold, onProgress };
+    const inTurn =
+      method.kind === 'stream' ? (run: RunQuery) => this.#inTurnOf(stream, run) : this.#turns.take;
+    const caller = { visitor, needsLeader, inTurn, hold: this.#hold, onProgress };
     const begun: GrpcCall = new GrpcCall({
       door: this.#options,
       stream,
@@ -97,12 +101,28 @@ export class GrpcConnection implements Guest {
     });
     this.#calls.add(begun);
     this.#cancelLook ??= clock.schedule(LOOK_MS, this.#look);
+    begun.open();
     return begun;
+  }
+
+  /** A stream that nobody reads keeps no other call waiting. */
+  #inTurnOf(stream: Http2Stream, run: RunQuery): void {
+    this.#turns.take((isWanted) => {
+      if (!isWanted || !isFull(stream)) return run(isWanted);
+      const postponed = this.#postponed.get(stream);
+      if (postponed === undefined) this.#postponed.set(stream, [run]);
+      else postponed.push(run);
+    });
   }
 
   /** The client may have taken something. */
   onRoom(): void {
     this.#turns.goOn();
+    for (const [stream, postponed] of this.#postponed) {
+      if (isFull(stream)) continue;
+      this.#postponed.delete(stream);
+      for (const run of postponed) this.#inTurnOf(stream, run);
+    }
   }
 
   /** Ends streams; the other calls have their answers first. */
@@ -119,6 +139,7 @@ export class GrpcConnection implements Guest {
   close(): void {
     this.#cancelLook?.();
     this.#turns.close();
+    this.onRoom();
   }
 
   readonly #hold = (): (() => void) => {
@@ -169,7 +190,7 @@ export class GrpcConnection implements Guest {
           token = `Bearer ${value}`;
           break;
         case 'authorization':
-          token = value;
+          token = withScheme(value);
           break;
         case 'traceparent':
           trace = value;
@@ -186,6 +207,10 @@ export class GrpcConnection implements Guest {
     if (this.#known.authorization !== authorization) this.#known = { ...this.#visitor, authorization };
     return this.#known;
   }
+}
+
+function isFull({ isOver, unsentBytes }: Http2Stream): boolean {
+  return !isOver && unsentBytes >= FULL_BYTES;
 }
 
 const UNITS: Readonly<Record<string, number>> = {

@@ -19,7 +19,7 @@ import { encodeHeaders } from '../http2/hpack.ts';
 import { HTTP2_CODES, type Http2Code } from '../http2/errors.ts';
 import { bytes, MessageType } from './message-type.ts';
 import { MAX_MESSAGE_BYTES } from './message-reader.ts';
-import { stream, unary, type Method } from './method.ts';
+import { stream, unary, type Caller, type Method } from './method.ts';
 import { GrpcDoor } from './grpc-door.ts';
 import { GrpcError } from './status.ts';
 import { closeDoors, openDoors, until, type OpenDoors } from '../server/doors.test.support.ts';
@@ -29,6 +29,9 @@ const text = new MessageType({ text: bytes(1) });
 const offences: Http2Code[] = [];
 let doors: OpenDoors;
 let port: number;
+let pages = 0;
+const LARGE = 9_000_000;
+const turnOf = ({ inTurn }: Caller): Promise<boolean> => new Promise((resolve) => inTurn(resolve));
 
 /** Answers with what it was asked; or never; or with more than anybody reads. */
 const methods = new Map<string, Method>([
@@ -42,6 +45,30 @@ const methods = new Map<string, Method>([
       onEnd: () => outgoing.end(),
       onGone: () => undefined,
     })),
+  ],
+  [
+    '/test/Large',
+    unary(text, text, async (_, caller) => {
+      await turnOf(caller);
+      return { text: Buffer.alloc(LARGE) };
+    }),
+  ],
+  [
+    '/test/Closed',
+    stream(text, text, () => {
+      throw new GrpcError('unavailable', 'no leader');
+    }),
+  ],
+  [
+    '/test/Pages',
+    stream(text, text, (outgoing, caller) => {
+      const send = async (): Promise<void> => {
+        for (pages = 0; pages < 10 && (await turnOf(caller)); pages++)
+          outgoing.send({ text: Buffer.alloc(1_048_576) });
+        outgoing.end();
+      };
+      return { onMessage: () => void send(), onEnd: () => undefined, onGone: () => undefined };
+    }),
   ],
   [
     '/test/Flood',
@@ -152,6 +179,25 @@ describe('calls', () => {
     expect(all.every(({ data, status }) => status === '0' && data.equals(body))).toBe(true);
   });
 
+  it('get answers of many windows', async () => {
+    const { data } = await call(client, '/test/Large', framed(Buffer.alloc(0)));
+    expect(text.decode(data.subarray(5)).text.length).toBe(LARGE);
+  });
+
+  it('pass a stream of the same connection that is not read, which goes on later', async () => {
+    const unread = client.request({
+      ':method': 'POST',
+      ':path': '/test/Pages',
+      'content-type': 'application/grpc',
+    });
+    unread.end(framed(Buffer.alloc(0)));
+    await until(() => pages === 2);
+    expect((await call(client, '/test/Large', framed(Buffer.alloc(0)))).status).toBe('0');
+    expect(pages).toBe(2);
+    await once(unread.resume(), 'end');
+    expect(pages).toBe(10);
+  });
+
   it('may be compressed', async () => {
     const message = text.encode({ text: Buffer.alloc(100_000, 'x') });
     const headers = { 'grpc-encoding': 'gzip' };
@@ -166,6 +212,7 @@ describe('calls', () => {
   it.each([
     ['of an unknown method', '/test/Nothing', framed(Buffer.alloc(0)), '12'],
     ['that is refused', '/test/Refuse', framed(Buffer.alloc(0)), '5'],
+    ['of a stream that does not open', '/test/Closed', framed(Buffer.alloc(0)), '14'],
     ['without a message', '/test/Echo', Buffer.alloc(0), '13'],
     ['with half a message', '/test/Echo', framed(Buffer.alloc(9)).subarray(0, 8), '13'],
     ['with a malformed message', '/test/Echo', framed(Buffer.from([255])), '13'],

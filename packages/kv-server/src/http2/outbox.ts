@@ -8,11 +8,15 @@ import type { Http2Stream } from './stream.ts';
 
 /** While the client has not taken so much, nothing more is handed to the connection. */
 const HIGH_BYTES = 1_048_576;
+/** So much may wait in streams that the client does not read, before its other requests wait as well. */
+const MAX_STALLED_BYTES = 16 * 1_048_576;
 
 /** What goes out over a connection: as much as the client says that it takes, and all of one turn of the event loop together. */
 export class Outbox {
   /** Bytes of bodies that the client takes, of all streams together. */
   window = 65_535;
+  /** How many frames of bodies were sent. */
+  dataFrames = 0;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #onRoom: () => void;
@@ -24,6 +28,7 @@ export class Outbox {
   readonly #held = new Set<Http2Stream>();
   /** What streams of either kind have. */
   #heldBytes = 0;
+  #stalledBytes = 0;
 
   /** `onRoom`: the client may have taken something. */
   constructor(socket: Socket, clock: Clock, onRoom: () => void) {
@@ -36,8 +41,14 @@ export class Outbox {
     });
   }
 
+  /** What waits only for the client to read from the connection. */
+  get unreadBytes(): number {
+    return this.#bytes.length + this.#socket.writableLength;
+  }
+
+  /** What a new answer would wait behind. */
   get unsentBytes(): number {
-    return this.#bytes.length + this.#socket.writableLength + this.#heldBytes;
+    return this.unreadBytes + this.#heldBytes - Math.min(this.#stalledBytes, MAX_STALLED_BYTES);
   }
 
   send(type: number, flags: number, stream: number, payload: Uint8Array): void {
@@ -83,7 +94,10 @@ export class Outbox {
     this.#ready.delete(stream);
     this.#held.delete(stream);
     this.#heldBytes -= stream.heldBytes;
-    stream.heldBytes = 0;
+    this.#stalledBytes -= stream.stalledBytes;
+    stream.heldBytes = stream.stalledBytes = 0;
+    // Others may have waited for that room.
+    this.#flushSoon();
   }
 
   close(): void {
@@ -95,6 +109,9 @@ export class Outbox {
   #count(stream: Http2Stream): void {
     this.#heldBytes += stream.unsentBytes - stream.heldBytes;
     stream.heldBytes = stream.unsentBytes;
+    const stalled = stream.window <= 0 && stream.tail === null ? stream.unsentBytes : 0;
+    this.#stalledBytes += stalled - stream.stalledBytes;
+    stream.stalledBytes = stalled;
   }
 
   #flushSoon(): void {
@@ -119,7 +136,7 @@ export class Outbox {
   }
 
   get #hasRoom(): boolean {
-    return this.window > 0 && this.#bytes.length + this.#socket.writableLength < HIGH_BYTES;
+    return this.window > 0 && this.unreadBytes < HIGH_BYTES;
   }
 
   #send(stream: Http2Stream): void {
@@ -149,6 +166,7 @@ export class Outbox {
     stream.unsentBytes -= length;
     stream.window -= length;
     this.window -= length;
+    this.dataFrames++;
     this.#flushSoon();
   }
 }

@@ -4,7 +4,16 @@ import { Duplex } from 'node:stream';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { encodeFrame, encodeSettings, FLAG, FRAME, FrameReader, PREFACE, type Frame } from './frames.ts';
+import {
+  encodeFrame,
+  encodeSettings,
+  FLAG,
+  FRAME,
+  FrameReader,
+  numbers,
+  PREFACE,
+  type Frame,
+} from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
 import { Http2Session } from './session.ts';
 import type { Http2Stream } from './stream.ts';
@@ -76,6 +85,33 @@ describe('a client that says nothing', () => {
     await after(1_000);
     expect([isOver(), aborted()]).toEqual([true, 1]);
   });
+});
+
+it('lets a client ping after each answer, however many there are in a second', () => {
+  const { frames, streams, say } = connect();
+  for (let answers = 0; answers < 10_100; answers++) {
+    streams[0]?.write(Buffer.alloc(1));
+    say(encodeFrame(FRAME.ping, 0, 0, Buffer.alloc(8)));
+  }
+  expect(frames.filter(({ type }) => type === FRAME.ping).length).toBe(10_100);
+});
+
+it('tells the listener of a stream that it resets', () => {
+  const { say, aborted } = connect();
+  say(encodeFrame(FRAME.windowUpdate, 0, 1, numbers(0)));
+  expect(aborted()).toBe(1);
+});
+
+it('asks for no more of a client that takes no answers, until it gives them up', () => {
+  const { frames, streams, say } = connect();
+  const widenings = (): number =>
+    frames.filter(({ type, stream }) => type === FRAME.windowUpdate && stream === 0).length;
+  streams[0]?.write(Buffer.alloc(30_000_000));
+  say(...Array.from({ length: 600 }, () => encodeFrame(FRAME.data, 0, 1, Buffer.alloc(16_384))));
+  expect(widenings()).toBe(1);
+  say(encodeFrame(FRAME.reset, 0, 1, numbers(8)));
+  say();
+  expect(widenings()).toBe(2);
 });
 
 describe('what is written in one turn', () => {

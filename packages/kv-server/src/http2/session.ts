@@ -46,7 +46,7 @@ const SILENCE_MS = 60_000;
 const ANSWER_MS = 20_000;
 /** How long a client that broke a rule may take to hear which. */
 const GOODBYE_MS = 1_000;
-/** What a client may leave unread before nothing more of it is read. */
+/** What a client may leave unread before nothing more of it is read, or untaken before it may send no more bodies. */
 const PAUSE_BYTES = 4 * 1_048_576;
 
 /** One connection of a client that speaks HTTP/2 (RFC 9113), which bears many requests at a time. */
@@ -66,6 +66,7 @@ export class Http2Session implements StreamLink {
   #initialWindow = INITIAL_WINDOW;
   #idleFrames = 0;
   #idleSince = 0;
+  #dataFramesAtPing = 0;
   #isClosing = false;
   #isOver = false;
   readonly #cancelHandshake: Cancel;
@@ -99,7 +100,7 @@ export class Http2Session implements StreamLink {
     return this.#streams.size;
   }
 
-  /** What was not sent yet, of all answers. */
+  /** What a new answer would wait behind. */
   get unsentBytes(): number {
     return this.#outbox.unsentBytes;
   }
@@ -133,6 +134,7 @@ export class Http2Session implements StreamLink {
     this.#outbox.forget(stream);
     this.#sendReset(stream.id, code);
     this.#forget(stream);
+    stream.listener?.onAbort();
   }
 
   #sendReset(id: number, code: Http2Code): void {
@@ -204,7 +206,8 @@ export class Http2Session implements StreamLink {
       );
     }
     // Whoever does not read its answers, or those to its pings, is not heard either.
-    if (this.#outbox.unsentBytes > PAUSE_BYTES) this.#options.socket.pause();
+    // What waits for a wider window must not count: the client says so over this very connection.
+    if (this.#outbox.unreadBytes > PAUSE_BYTES) this.#options.socket.pause();
   }
 
   /** What comes behind it; null as long as it is not whole. */
@@ -225,8 +228,15 @@ export class Http2Session implements StreamLink {
 
   #onRoom(): void {
     const { socket, onRoom } = this.#options;
-    if (socket.isPaused() && this.#outbox.unsentBytes <= PAUSE_BYTES) socket.resume();
+    if (socket.isPaused() && this.#outbox.unreadBytes <= PAUSE_BYTES) socket.resume();
+    this.#askForMore();
     onRoom();
+  }
+
+  #askForMore(): void {
+    if (this.#received <= CONNECTION_WINDOW / 2 || this.#outbox.unsentBytes > PAUSE_BYTES) return;
+    this.#outbox.send(FRAME.windowUpdate, 0, 0, numbers(this.#received));
+    this.#received = 0;
   }
 
   #onFrame(frame: Frame): void {
@@ -266,10 +276,8 @@ export class Http2Session implements StreamLink {
     const { length } = frame.payload;
     const stream = this.#knownStream(frame.stream);
     this.#received += length;
-    if (this.#received > CONNECTION_WINDOW / 2) {
-      this.#outbox.send(FRAME.windowUpdate, 0, 0, numbers(this.#received));
-      this.#received = 0;
-    }
+    if (this.#received > CONNECTION_WINDOW) throw new Http2Error('flowControl', 'data beyond the window');
+    this.#askForMore();
     const isLast = (frame.flags & FLAG.endStream) !== 0;
     if (length === 0 && !isLast) this.#countIdle();
     // It may have been sent before the client heard that nobody listens.
@@ -385,7 +393,9 @@ export class Http2Session implements StreamLink {
     expectBytes(frame, 8);
     if (frame.stream !== 0) throw new Http2Error('protocol', 'a ping of a stream');
     if ((frame.flags & FLAG.ack) !== 0) return;
-    this.#countIdle();
+    // Clients of gRPC measure the line with a ping after each answer.
+    if (this.#outbox.dataFrames === this.#dataFramesAtPing) this.#countIdle();
+    this.#dataFramesAtPing = this.#outbox.dataFrames;
     this.#outbox.send(FRAME.ping, FLAG.ack, 0, frame.payload);
   }
 

@@ -38,6 +38,8 @@ export class Http2Stream {
   unsentBytes = 0;
   /** What of it the connection counts as held up. */
   heldBytes = 0;
+  /** What of that waits because the client does not read this very stream. */
+  stalledBytes = 0;
   /** Headers that end the answer, once all of it was sent. */
   tail: Buffer | null = null;
 

@@ -13,6 +13,8 @@ export interface Visitor {
   readonly from: string;
   /** What the header `Authorization` of HTTP says. */
   readonly authorization?: string | undefined;
+  /** In the place of `authorization`, which cannot hold a name with a colon. */
+  readonly credentials?: readonly [user: string, password: string];
   /** Where its request belongs in a trace that somebody records. */
   readonly trace?: TraceContext | undefined;
   /** The common name in a certificate that an authority of ours has signed. */
@@ -36,6 +38,13 @@ export function visitorAt(socket: Socket | TLSSocket, door: Visitor['door']): Vi
     certificate: certificateOf(socket),
     usage: usageOf(socket),
   };
+}
+
+/** Clients of etcd send a token without saying that it is one. */
+export function withScheme(authorization: string): string {
+  return authorization === '' || /^(?:basic|bearer) /i.test(authorization)
+    ? authorization
+    : `Bearer ${authorization}`;
 }
 
 function certificateOf(socket: Socket | TLSSocket): string | undefined {
