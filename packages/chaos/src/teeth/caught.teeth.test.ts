@@ -36,9 +36,9 @@ interface Play {
 const PLAYS = {
   oblivion: { nemesis: script(['partition-leader', 'clock'], oblivion), seconds: 8 },
   exile: { nemesis: script(['partition-leader'], exile), seconds: 6 },
-  amnesia: { nemesis: script(['kill'], amnesia), seconds: 4 },
+  amnesia: { nemesis: script(['kill'], amnesia), seconds: 7 },
   split: { nemesis: script(['partition-halves'], split), seconds: 6 },
-  all: { nemesis: script(['partition-leader', 'clock', 'kill'], amnesia, exile, oblivion), seconds: 16 },
+  all: { nemesis: script(['partition-leader', 'clock', 'kill'], amnesia, exile, oblivion), seconds: 19 },
 } as const satisfies Record<string, Play>;
 
 async function run(
@@ -138,7 +138,7 @@ describe('a run finds nothing', () => {
     const { results } = await runMutant(null, PLAYS.all);
     expect(results.reasons).toEqual([]);
     expect(results.verdict).toBe('valid');
-    expect(results.faults.installed).toBe(4);
+    expect(results.faults.installed).toBe(5);
     expect(results.elections).toBeGreaterThanOrEqual(3);
   });
 });

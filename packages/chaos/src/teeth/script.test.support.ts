@@ -130,7 +130,8 @@ export const exile: Act = async (stage) => {
 export const amnesia: Act = async (stage) => {
   const leader = await stage.leader();
   await stage.wait(500);
-  for (const follower of stage.others(leader).slice(0, 2)) {
+  // A leader of five needs the votes of two others: only among three is one of them for sure.
+  for (const follower of stage.others(leader).slice(0, 3)) {
     await stage.fault('kill', [follower], {
       hurt: () => stage.environment.kill(follower),
       during: () => stage.wait(300),
