@@ -6,7 +6,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';
-import { isReversed, only, type EtcdStore } from './store.ts';
+import { isReversed, only, type Done, type EtcdStore } from './store.ts';
 import {
   checkDelete,
   checkPut,
@@ -152,19 +152,18 @@ export async function txn(
   checkTxn(request);
   const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request, mayChange);
-  const { succeeded, outcomes, revision } = mayChange
-    ? await store.transact(plan.transaction, caller)
-    : await store.query(plan.transaction, isSerializable(request), caller);
-  return {
-    header: store.header(revision),
-    ...(await plan.finish(succeeded, outcomes, {
-      written: outcomes.some(isChange) ? [] : null,
-      store,
-      caller,
-      revision,
-      isChanged: !outcomes.some(isChange),
-    })),
+  const finish = async ({ succeeded, outcomes, revision }: Done): Promise<messages.TxnResponse> => {
+    const written = outcomes.some(isChange) ? [] : null;
+    const at = { written, store, caller, revision, isChanged: written === null };
+    return { header: store.header(revision), ...(await plan.finish(succeeded, outcomes, at)) };
   };
+  if (mayChange)
+    // It may delete more than the history holds, and still has to tell what it read before.
+    return await store.history.during(
+      async () => await finish(await store.transact(plan.transaction, caller)),
+    );
+  const done = await store.query(plan.transaction, isSerializable(request), caller);
+  return await store.history.during(() => finish(done));
 }
 
 /** One that only reads what may be old does not need to be newer itself. */

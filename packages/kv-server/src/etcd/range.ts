@@ -65,7 +65,9 @@ export class RangePlan {
   ): Promise<RangeResponse> {
     const read = first as Got;
     const { items: found, count } =
-      read.next === null ? read : await this.#complete(store, caller, read, revision, written);
+      read.next === null
+        ? read
+        : await store.history.during(() => this.#complete(store, caller, read, revision, written));
     const { keys_only, count_only } = this.#request;
     if (count_only) return { count };
     const all =
@@ -130,9 +132,7 @@ export class RangePlan {
       const page = isCounting
         ? ({ ...this.action, range, limit: 0, revision, want: 'count' } as const)
         : { ...this.action, range, limit: limit === 0 ? 0 : left, revision, want };
-      // This node has that revision, and it is this client's turn.
-      const { outcomes } = await store.query(only(page), true, { ...caller, inTurn: atOnce });
-      const got = outcomes[0] as Got;
+      const got = await readPage(store, page, caller);
       for (const item of got.items) {
         bytes += item.key.length + item.value.length;
         items.push(item);
@@ -148,6 +148,22 @@ export class RangePlan {
       await store.pause();
     }
     return { items, count };
+  }
+}
+
+async function readPage(store: EtcdStore, page: Get, caller: Caller): Promise<Got> {
+  try {
+    // This node has that revision, and it is this client's turn.
+    const { outcomes } = await store.query(only(page), true, {
+      ...caller,
+      needsLeader: false,
+      inTurn: atOnce,
+    });
+    return outcomes[0] as Got;
+  } catch (error) {
+    const held = error instanceof GrpcError && error.reason === 'compacted' ? store.history.read(page) : null;
+    if (held === null) throw error;
+    return held as Got;
   }
 }
 

@@ -23,6 +23,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { errorOf, etcdError } from './errors.ts';
+import { HeldHistory } from './held-history.ts';
 import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 import type { Header, KeyValue } from './messages.ts';
@@ -68,6 +69,7 @@ export class EtcdStore {
   readonly service: KvService;
   readonly machine: KvStateMachine;
   readonly clock: Clock;
+  readonly history: HeldHistory;
   readonly #whereabouts: () => Whereabouts;
   readonly #line: WriteLine;
   readonly #marks = new WriteMarks();
@@ -76,6 +78,7 @@ export class EtcdStore {
     this.service = service;
     this.machine = machine;
     this.clock = clock;
+    this.history = new HeldHistory(machine);
     this.#whereabouts = whereabouts;
     this.#line = new WriteLine(clock, (bytes) => !service.isFull(bytes));
   }

@@ -53,6 +53,8 @@ export class KeyValueStore {
   readonly #leases: LeasedKeys;
   /** More bytes of keys and values are refused; 0: none are. */
   quotaBytes = 0;
+  /** What a reader on this replica still needs stays in memory from this revision on, though nobody else can ask for it. */
+  heldFrom = Infinity;
   /** Called, between transactions, while the changes up to a revision can be read for the last time. */
   onForget: (revision: number) => void = () => undefined;
   /** What the newest change that needs room asked for in vain; 0 if it found some. Only for showing it, and no part of the state. */
@@ -81,6 +83,11 @@ export class KeyValueStore {
   /** The oldest revision that can still be read. */
   get since(): number {
     return this.#keepsHistory ? this.#since : this.#revision;
+  }
+
+  /** Whether keys are still in memory as they were at a revision. Replicas differ in this. */
+  holds(revision: number): boolean {
+    return revision >= this.#forgotten;
   }
 
   /** The number of keys. */
@@ -446,6 +453,7 @@ export class KeyValueStore {
     const atMost = FORGOTTEN_EACH + Math.ceil(journal.bytesAt(journal.end - 1) / BYTES_FORGOTTEN_EACH);
     // Keys keep their numbers as long as they are put in order.
     for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering;) {
+      if (journal.revisionAt(journal.start) > this.heldFrom) return;
       this.#forgotten = journal.revisionAt(journal.start);
       for (; journal.start < journal.horizon && journal.revisionAt(journal.start) === this.#forgotten; left--)
         this.#forgetOldest();
