@@ -1,8 +1,9 @@
 import type { Message } from '../grpc/message-type.ts';
 import { unary, type Caller, type Method } from '../grpc/method.ts';
-import type { PermissionText } from '../machine/access/changes.ts';
+import { isSameRange, type PermissionText, type RangeText } from '../machine/access/changes.ts';
 import { ROOT } from '../machine/access/access.ts';
 import type { Accounts } from '../service/accounts.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
@@ -67,8 +68,13 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     UserChangePassword: unary(
       messages.credentials,
       onlyHeader,
-      change(({ name, password }, { visitor }) =>
-        accounts.setUser(visitor, { name, password, when: 'there', isAnyLength: true }),
+      change((request, { visitor }) =>
+        accounts.setUser(visitor, {
+          name: request.name,
+          password: passwordIn(request),
+          when: 'there',
+          isAnyLength: true,
+        }),
       ),
     ),
     UserGrantRole: unary(
@@ -135,22 +141,19 @@ class EtcdAuth {
     await this.#store.service.privileges.catchUp();
     if (!this.#store.machine.access.isOn)
       throw etcdError('failedPrecondition', 'authentication is not enabled');
-    const authorization = `Basic ${Buffer.from(`${name}:${password}`).toString('base64')}`;
-    const token = await this.#accounts.login({ ...visitor, authorization }, TOKEN_MS);
+    const token = await this.#accounts.login({ ...visitor, credentials: [name, password] }, TOKEN_MS);
     if (token !== null) return token;
     throw etcdError('invalidArgument', 'authentication failed, invalid user ID or password');
   }
 
-  async addUser(
-    { name, password, options }: Message<typeof messages.userAddRequest.fields>,
-    { visitor }: Caller,
-  ): Promise<void> {
+  async addUser(request: Message<typeof messages.userAddRequest.fields>, { visitor }: Caller): Promise<void> {
+    const { name, options } = request;
     if (name === '') throw etcdError('invalidArgument', 'user name is empty');
     await this.#named(
       'user name already exists',
       this.#accounts.setUser(visitor, {
         name,
-        password: options?.no_password === true ? null : password,
+        password: options?.no_password === true ? null : passwordIn(request),
         when: 'new',
         isAnyLength: true,
       }),
@@ -173,20 +176,16 @@ class EtcdAuth {
 
   async grantRole(name: string, role: string, { visitor }: Caller): Promise<void> {
     await this.#mayChange(visitor);
-    const { roles } = this.#user(name);
+    this.#user(name);
     if (role !== ROOT) this.#role(role);
-    await this.#accounts.setUser(visitor, { name, roles: [...new Set([...roles, role])], when: 'there' });
+    await this.#accounts.setOne(visitor, { do: 'set-user-role', name, role, has: true });
   }
 
   async revokeRole(name: string, role: string, { visitor }: Caller): Promise<void> {
     await this.#mayChange(visitor);
     const { roles } = this.#user(name);
     if (!roles.includes(role)) throw etcdError('failedPrecondition', 'role is not granted to the user');
-    await this.#accounts.setUser(visitor, {
-      name,
-      roles: roles.filter((each) => each !== role),
-      when: 'there',
-    });
+    await this.#accounts.setOne(visitor, { do: 'set-user-role', name, role, has: false });
   }
 
   async roles({ visitor }: Caller): Promise<readonly string[]> {
@@ -198,7 +197,7 @@ class EtcdAuth {
   async addRole(name: string, { visitor }: Caller): Promise<void> {
     if (name === '') throw etcdError('invalidArgument', 'role name is empty');
     await this.#mayChange(visitor);
-    if (name === ROOT && !this.#isRootSeen) return await this.#accounts.declareRoot(visitor, []);
+    if (name === ROOT && !this.#isRootSeen) return await this.#accounts.declareRoot(visitor, true);
     await this.#named(
       'role name already exists',
       this.#accounts.setRole(visitor, { name, when: 'new', permissions: [] }),
@@ -211,10 +210,10 @@ class EtcdAuth {
     const { access } = this.#store.machine;
     if (access.isOn) throw etcdError('invalidArgument', 'invalid auth management');
     if (!this.#isRootSeen) throw etcdError('failedPrecondition', 'role name not found');
-    if (access.roles.has(ROOT)) return await this.#accounts.declareRoot(visitor, null);
+    if (access.roles.has(ROOT)) return await this.#accounts.declareRoot(visitor, false);
     for (const [user, { roles }] of access.users)
       if (roles.includes(ROOT))
-        await this.#accounts.setUser(visitor, { name: user, roles: roles.filter((role) => role !== ROOT) });
+        await this.#accounts.setOne(visitor, { do: 'set-user-role', name: user, role: ROOT, has: false });
   }
 
   async permissionsOf(name: string, { visitor }: Caller): Promise<readonly messages.Permission[]> {
@@ -223,7 +222,9 @@ class EtcdAuth {
     const user = await privileges.userOf(visitor);
     const isOwn = user !== null && this.#store.machine.access.users.get(user)?.roles.includes(name) === true;
     if (!isOwn) await privileges.requireRoot(visitor, 'show-role');
-    return this.#role(name).map(permissionOf);
+    return this.#role(name)
+      .map(permissionOf)
+      .sort((a, b) => Buffer.compare(a.key ?? NOTHING, b.key ?? NOTHING));
   }
 
   async grant(
@@ -233,29 +234,18 @@ class EtcdAuth {
   ): Promise<void> {
     await this.#mayChange(visitor);
     const range = textOf(key ?? NOTHING, range_end ?? NOTHING);
-    const permissions = this.#role(name).filter((each) => !isSame(each, range));
-    const granted = { ...range, read: permType !== PERMISSION.write, write: permType !== PERMISSION.read };
-    const all = [...permissions, granted].sort((a, b) => Buffer.compare(keyIn(a), keyIn(b)));
-    await this.#setPermissions(visitor, name, all);
+    this.#role(name);
+    const permission = { ...range, read: permType !== PERMISSION.write, write: permType !== PERMISSION.read };
+    await this.#accounts.setOne(visitor, { do: 'set-permission', name, permission });
   }
 
   async revoke(name: string, key: Uint8Array, end: Uint8Array, { visitor }: Caller): Promise<void> {
     await this.#mayChange(visitor);
     const range = textOf(key, end);
-    const before = this.#role(name);
-    const permissions = before.filter((each) => !isSame(each, range));
-    if (permissions.length === before.length)
+    if (!this.#role(name).some((each) => isSameRange(each, range)))
       throw etcdError('failedPrecondition', 'permission is not granted to the role');
-    await this.#setPermissions(visitor, name, permissions);
-  }
-
-  async #setPermissions(
-    visitor: Caller['visitor'],
-    name: string,
-    permissions: readonly PermissionText[],
-  ): Promise<void> {
-    if (name === ROOT) await this.#accounts.declareRoot(visitor, permissions);
-    else await this.#accounts.setRole(visitor, { name, when: 'there', permissions: [...permissions] });
+    const permission = { ...range, read: false, write: false };
+    await this.#accounts.setOne(visitor, { do: 'set-permission', name, permission });
   }
 
   /** What is read before a change must be told to nobody else, and be new. */
@@ -296,20 +286,16 @@ class EtcdAuth {
 
 const NOTHING = new Uint8Array(0);
 
-type RangeText = Pick<PermissionText, 'key' | 'end'>;
-
 function textOf(key: Uint8Array, end: Uint8Array): RangeText {
   const range = rangeOf(key, end);
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
   return { key: text(range.key), end: range.end === null ? null : text(range.end) };
 }
 
-function isSame(a: RangeText, b: RangeText): boolean {
-  return a.key === b.key && a.end === b.end;
-}
-
-function keyIn({ key }: RangeText): Buffer {
-  return Buffer.from(key, 'base64');
+/** To pass over a hash would leave a user with an empty password. */
+function passwordIn({ password, hashedPassword }: Message<typeof messages.credentials.fields>): string {
+  if (password !== '' || hashedPassword === '') return password;
+  throw new GrpcError('unimplemented', 'hashedPassword is not supported; send the password');
 }
 
 function permissionOf({ key, end, read, write }: PermissionText): messages.Permission {

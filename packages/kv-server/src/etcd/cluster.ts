@@ -104,6 +104,7 @@ export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly
       messages.memberAddRequest,
       messages.memberAddResponse,
       async ({ peerURLs, isLearner }, caller) => {
+        await members.requireRoot(caller, 'member-add');
         const role = isLearner ? 'learner' : 'voter';
         const address = addressIn(peerURLs);
         const change = { type: 'add', address, role, replaces: null, unstarted: true } as const;

@@ -128,6 +128,37 @@ describe('the usual client of etcd for Node', () => {
     await Promise.all([user.delete(), root.delete(), role.delete()]);
   });
 
+  it('loses none of the grants and revocations that come at the same time', async () => {
+    const names = ['a', 'b', 'c', 'd'];
+    const roles = await Promise.all(names.map((name) => etcd.role(name).create()));
+    const user = await etcd.user('bob').create('x');
+    const role = etcd.role('a');
+    await Promise.all(names.flatMap((key) => [user.addRole(key), role.grant({ permission: 'Read', key })]));
+    expect([(await user.roles()).length, (await role.permissions()).length]).toEqual([4, 4]);
+    await Promise.all(
+      names.flatMap((key) => [user.removeRole(key), role.revoke({ permission: 'Read', key })]),
+    );
+    expect([await user.roles(), await role.permissions()]).toEqual([[], []]);
+    await Promise.all([user, ...roles].map((each) => each.delete()));
+  });
+
+  it('is told all that a transaction read and deleted, though that is more than the history holds', async () => {
+    const value = (number: number): Buffer => Buffer.alloc(500_000, number);
+    for (let number = 10; number < 60; number++) await etcd.put(`big/${number}`).value(value(number));
+    const grpcOptions = { 'grpc.max_receive_message_length': -1 };
+    const large = new Etcd3({ hosts: server.clientUrl, grpcOptions });
+    const range = { key: Buffer.from('big/'), range_end: Buffer.from('big0') };
+    let isDone = false;
+    const taking = large.kv
+      .txn({ success: [{ request_range: range }, { request_delete_range: range }] })
+      .finally(() => (isDone = true));
+    // Writes give back the memory of what is compacted.
+    while (!isDone) await etcd.put('other').value('x');
+    const kvs = (await taking).responses[0]?.response_range.kvs ?? [];
+    large.close();
+    expect(kvs.filter((kv, at) => kv.value.equals(value(10 + at))).length).toBe(50);
+  });
+
   it('asks about the cluster', async () => {
     const { members } = await etcd.cluster.memberList({ linearizable: true });
     expect(members).toMatchObject([{ name: 'n1', clientURLs: [server.clientUrl] }]);

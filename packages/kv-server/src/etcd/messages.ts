@@ -313,12 +313,17 @@ export const authStatusResponse = new MessageType({
   enabled: bool(2),
   authRevision: uint64(3),
 });
-export const credentials = new MessageType({ name: string(1), password: string(2) });
+export const credentials = new MessageType({
+  name: string(1),
+  password: string(2),
+  hashedPassword: string(3),
+});
 export const authenticateResponse = new MessageType({ header: message(1, header), token: string(2) });
 export const userAddRequest = new MessageType({
   name: string(1),
   password: string(2),
   options: message(3, new MessageType({ no_password: bool(1) })),
+  hashedPassword: string(4),
 });
 export const named = new MessageType({ name: string(1) });
 export const userGrantRequest = new MessageType({ user: string(1), role: string(2) });

@@ -10,7 +10,7 @@ import type { Visitor } from '../service/visitor.ts';
 import * as schemas from './access-schemas.ts';
 import type { Api } from './api.ts';
 import { refused, visitorIn } from './asking.ts';
-import type { HttpErrorCode } from './http-error.ts';
+import { HttpError, type HttpErrorCode } from './http-error.ts';
 import { rangeOf, refuseBoth } from './range-query.ts';
 import { checked, parseJson, readBody } from './read-body.ts';
 import { fromBytes, toBytes } from './values.ts';
@@ -163,6 +163,11 @@ function nameIn({ req }: Context): string {
 function permissionIn({ access, keyEncoding, key, ...parts }: Permission): PermissionText {
   const { prefix, from, to } = parts;
   refuseBoth(key, prefix, from, to);
+  if ((key ?? prefix ?? from ?? to) === undefined)
+    throw new HttpError(
+      'invalid_request',
+      'a permission needs `key`, `prefix`, `from` or `to`; the prefix "" is every key',
+    );
   const bytes = (name: string, text: string | undefined): Uint8Array | undefined =>
     text === undefined ? undefined : toBytes(name, text, keyEncoding);
   const single = bytes('key', key);

@@ -368,7 +368,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       return this.#answer(true, null, index);
     }
     try {
-      this.#access.apply(change, this.#logTime);
+      this.#access.apply(change, this.#logTime, this.#level);
       return this.#answer(true);
     } catch (error) {
       return refusalOf(error);

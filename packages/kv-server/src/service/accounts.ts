@@ -84,6 +84,17 @@ export class Accounts {
     });
   }
 
+  /** Changes one role of a user or one permission of a role, and leaves the others as they are by then. */
+  async setOne(
+    visitor: Visitor,
+    change: Extract<AccessChange, { do: 'set-user-role' | 'set-permission' }>,
+  ): Promise<void> {
+    if (this.#machine.level < 4)
+      // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+      throw refusal('upgrade_incomplete', 'single grants wait until all members know them');
+    await this.#change(visitor, change);
+  }
+
   async deleteUser(visitor: Visitor, name: string): Promise<void> {
     await this.#change(visitor, { do: 'delete-user', name });
   }
@@ -107,13 +118,11 @@ export class Accounts {
     await this.#change(visitor, { do: 'set-role', ...change });
   }
 
-  /** Changes the role that allows everything as etcd's clients do, who make it first. What it holds means nothing. */
-  async declareRoot(visitor: Visitor, permissions: readonly PermissionText[] | null): Promise<void> {
+  /** Makes or deletes the role that allows everything as etcd's clients do, who make it first. What it holds means nothing. */
+  async declareRoot(visitor: Visitor, isThere: boolean): Promise<void> {
     await this.#change(
       visitor,
-      permissions === null
-        ? { do: 'delete-role', name: ROOT }
-        : { do: 'set-role', name: ROOT, permissions: [...permissions] },
+      isThere ? { do: 'set-role', name: ROOT, permissions: [] } : { do: 'delete-role', name: ROOT },
     );
   }
 
@@ -147,14 +156,20 @@ export class Accounts {
   async login(visitor: Visitor, ttlMs: number): Promise<string | null> {
     const user = await this.#privileges.userOf(visitor);
     if (user === null) return null;
-    return (await this.#addToken(visitor, { user, ttlMs, note: 'login' })).token;
+    const { access, level } = this.#machine;
+    const password = level < 4 ? undefined : (access.users.get(user)?.password ?? '');
+    return (await this.#addToken(visitor, { user, ttlMs, note: 'login' }, password)).token;
   }
 
-  async #addToken(visitor: Visitor, { user, ttlMs, note }: NewToken): Promise<{ id: string; token: string }> {
+  async #addToken(
+    visitor: Visitor,
+    { user, ttlMs, note }: NewToken,
+    password?: string,
+  ): Promise<{ id: string; token: string }> {
     const id = this.#chance(TOKEN_ID_BYTES).toString('hex');
     const secret = this.#chance(SECRET_BYTES).toString('base64url');
     const hash = hashOfSecret(secret);
-    await this.#privileges.change(visitor, { do: 'add-token', id, user, hash, ttlMs, note });
+    await this.#privileges.change(visitor, { do: 'add-token', id, user, hash, ttlMs, note, password });
     return { id, token: `${id}.${secret}` };
   }
 

@@ -57,7 +57,7 @@ export class Identities {
   async examine(visitor: Visitor): Promise<Refusal | null> {
     const { access } = this.#machine;
     const { revision } = access;
-    const [user, password] = basicIn(visitor.authorization ?? '') ?? ['', ''];
+    const [user, password] = visitor.credentials ?? basicIn(visitor.authorization ?? '') ?? ['', ''];
     const stored = access.users.get(user)?.password ?? null;
     try {
       // For a user that does not exist it takes as long, so that nobody finds out who does.
@@ -81,7 +81,8 @@ export class Identities {
     return examined;
   }
 
-  #find({ authorization, certificate }: Visitor): Finding | null {
+  #find({ authorization, certificate, credentials }: Visitor): Finding | null {
+    if (credentials !== undefined) return this.#findByPassword(...credentials);
     if (authorization === undefined) {
       if (certificate === undefined) return this.#finding(refusal('unauthenticated', WHO));
       return this.#identify(
@@ -94,7 +95,10 @@ export class Identities {
     const basic = basicIn(authorization);
     if (basic === null)
       return this.#finding(refusal('unauthenticated', 'expected Authorization to be Basic or Bearer'));
-    const [user, password] = basic;
+    return this.#findByPassword(...basic);
+  }
+
+  #findByPassword(user: string, password: string): Finding | null {
     const stored = this.#machine.access.users.get(user)?.password ?? null;
     if (stored === null || !this.#fitting.has(digestOf(stored, password))) return null;
     return this.#identify(user, WRONG.message);

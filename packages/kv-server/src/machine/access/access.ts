@@ -1,7 +1,15 @@
 import { z } from 'zod';
 
 import { Refused } from '../refused.ts';
-import { permission, permissionOf, type AccessChange, type PermissionText } from './changes.ts';
+import {
+  isSameRange,
+  MAX_PERMISSIONS,
+  MAX_ROLES,
+  permission,
+  permissionOf,
+  type AccessChange,
+  type PermissionText,
+} from './changes.ts';
 import { Rights } from './rights.ts';
 
 /** The role that allows everything. It is there from the beginning, and cannot be changed. */
@@ -20,6 +28,8 @@ export interface Token {
   /** In log time; null: it does not end. */
   readonly endsAt: number | null;
   readonly note: string;
+  /** It was given for a password and ends with it. Its client can get another one. */
+  readonly isLogin?: true | undefined;
 }
 
 const named = <Value extends z.ZodType>(value: Value) => z.array(z.tuple([z.string(), value]));
@@ -29,7 +39,13 @@ const state = z.strictObject({
   users: named(z.strictObject({ password: z.string().nullable(), roles: z.array(z.string()) })),
   roles: named(z.array(permission)),
   tokens: named(
-    z.strictObject({ user: z.string(), hash: z.string(), endsAt: z.number().nullable(), note: z.string() }),
+    z.strictObject({
+      user: z.string(),
+      hash: z.string(),
+      endsAt: z.number().nullable(),
+      note: z.string(),
+      isLogin: z.literal(true).optional(),
+    }),
   ),
 });
 
@@ -108,10 +124,34 @@ export class Access {
   }
 
   /** Makes a change at a log time, or throws {@link Refused}. */
-  apply(change: Exclude<AccessChange, { do: 'open-session' }>, now: number): void {
+  apply(change: Exclude<AccessChange, { do: 'open-session' }>, now: number, level: number): void {
+    if (level >= 4 && change.do === 'add-token') this.#makeRoomForToken(now);
     this.#make(change, now);
-    for (const [id, { endsAt }] of this.#tokens)
-      if (endsAt !== null && endsAt <= now) this.#tokens.delete(id);
+    this.#dropExpired(now);
+    this.#revision++;
+  }
+
+  #dropExpired(now: number): void {
+    this.#dropTokens(({ endsAt }) => endsAt !== null && endsAt <= now);
+  }
+
+  #dropTokens(isOver: (token: Token) => boolean): void {
+    for (const [id, token] of this.#tokens) if (isOver(token)) this.#tokens.delete(id);
+  }
+
+  /** Programs that log in for each call must not lock everybody out: the oldest login ends. */
+  #makeRoomForToken(now: number): void {
+    if (this.#tokens.size >= MAX_NAMES) this.#dropExpired(now);
+    if (this.#tokens.size < MAX_NAMES) return;
+    let oldest: { readonly id: string; readonly endsAt: number } | null = null;
+    for (const [id, { isLogin, endsAt }] of this.#tokens) {
+      if (isLogin !== true || endsAt === null) continue;
+      // By the id where they are as old: replicas hold them in different orders.
+      if (oldest === null || endsAt < oldest.endsAt || (endsAt === oldest.endsAt && id < oldest.id))
+        oldest = { id, endsAt };
+    }
+    if (oldest === null) return;
+    this.#tokens.delete(oldest.id);
     this.#revision++;
   }
 
@@ -133,9 +173,18 @@ export class Access {
         left.delete(name);
         if (this.#isOn) this.#keepRoot(left);
         this.#users.delete(name);
-        for (const [id, { user }] of this.#tokens) if (user === name) this.#tokens.delete(id);
+        this.#dropTokens(({ user }) => user === name);
         return;
       }
+      case 'set-user-role': {
+        const { name, role, has } = change;
+        const roles = (this.#users.get(name)?.roles ?? []).filter((each) => each !== role);
+        if (has && roles.push(role) > MAX_ROLES)
+          throw new Refused('invalid_request', `a user has at most ${MAX_ROLES} roles`);
+        return this.#setUser({ do: 'set-user', name, when: 'there', roles });
+      }
+      case 'set-permission':
+        return this.#setPermission(change.name, change.permission);
       case 'set-role':
         return this.#setRole(change);
       case 'delete-role': {
@@ -147,13 +196,8 @@ export class Access {
           this.#users.set(name, { ...user, roles: user.roles.filter((role) => role !== change.name) });
         return;
       }
-      case 'add-token': {
-        const { id, user, hash, ttlMs, note } = change;
-        if (!this.#users.has(user)) throw new Refused('user_not_found', `there is no user ${user}`);
-        checkRoom(this.#tokens, id);
-        this.#tokens.set(id, { user, hash, endsAt: ttlMs === null ? null : now + ttlMs, note });
-        return;
-      }
+      case 'add-token':
+        return this.#addToken(change, now);
       case 'delete-token':
         if (!this.#tokens.delete(change.id))
           throw new Refused('token_not_found', `there is no token ${change.id}`);
@@ -175,6 +219,26 @@ export class Access {
     };
     if (this.#isOn) this.#keepRoot(new Map(this.#users).set(name, user));
     this.#users.set(name, user);
+    if (password !== undefined) this.#dropTokens((token) => token.user === name && token.isLogin === true);
+  }
+
+  #addToken(
+    { id, user, hash, ttlMs, note, password }: Extract<AccessChange, { do: 'add-token' }>,
+    now: number,
+  ): void {
+    if (!this.#users.has(user)) throw new Refused('user_not_found', `there is no user ${user}`);
+    if (password !== undefined && password !== this.#users.get(user)?.password)
+      throw new Refused('unauthenticated', 'the password was changed a moment ago');
+    checkRoom(this.#tokens, id);
+    const token = { user, hash, endsAt: ttlMs === null ? null : now + ttlMs, note };
+    this.#tokens.set(id, password === undefined ? token : { ...token, isLogin: true });
+  }
+
+  #setPermission(name: string, wanted: PermissionText): void {
+    const permissions = (this.#roles.get(name) ?? []).filter((each) => !isSameRange(each, wanted));
+    if ((wanted.read || wanted.write) && permissions.push(wanted) > MAX_PERMISSIONS)
+      throw new Refused('invalid_request', `a role has at most ${MAX_PERMISSIONS} permissions`);
+    this.#setRole({ do: 'set-role', name, when: name === ROOT ? undefined : 'there', permissions });
   }
 
   #setRole({ name, when, permissions }: Extract<AccessChange, { do: 'set-role' }>): void {

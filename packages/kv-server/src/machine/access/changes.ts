@@ -3,6 +3,11 @@ import { z } from 'zod';
 
 import type { Permission } from './rights.ts';
 
+/** Of one user. */
+export const MAX_ROLES = 1_000;
+/** Of one role. */
+export const MAX_PERMISSIONS = 10_000;
+
 const name = z.string().min(1).max(128);
 const base64 = z.base64();
 
@@ -27,11 +32,20 @@ const change = z.discriminatedUnion('do', [
     name,
     when,
     password: z.string().nullable().optional(),
-    roles: z.array(name).max(1_000).optional(),
+    roles: z.array(name).max(MAX_ROLES).optional(),
   }),
   z.strictObject({ do: z.literal('delete-user'), name }),
-  z.strictObject({ do: z.literal('set-role'), name, when, permissions: z.array(permission).max(10_000) }),
+  z.strictObject({
+    do: z.literal('set-role'),
+    name,
+    when,
+    permissions: z.array(permission).max(MAX_PERMISSIONS),
+  }),
   z.strictObject({ do: z.literal('delete-role'), name }),
+  /** From level 4 on. These two change one item of a list, so that changes at the same time do not undo each other. */
+  z.strictObject({ do: z.literal('set-user-role'), name, role: name, has: z.boolean() }),
+  /** Takes the place of the one for the same keys; one that allows nothing removes it. */
+  z.strictObject({ do: z.literal('set-permission'), name, permission }),
   /** `hash`: SHA-256 of its secret. `ttlMs`: in log time; null: it does not end. */
   z.strictObject({
     do: z.literal('add-token'),
@@ -40,6 +54,8 @@ const change = z.discriminatedUnion('do', [
     hash: z.string(),
     ttlMs: z.number().positive().nullable(),
     note: z.string().max(1_000),
+    /** From level 4 on, for a login: what is stored for the password that the user has shown. */
+    password: z.string().optional(),
   }),
   z.strictObject({ do: z.literal('delete-token'), id: name }),
   /** For a user, as nobody else is to hear what was answered in it. */
@@ -97,6 +113,12 @@ export function decodeAccess(
   } catch {
     return null;
   }
+}
+
+export type RangeText = Pick<PermissionText, 'key' | 'end'>;
+
+export function isSameRange(a: RangeText, b: RangeText): boolean {
+  return a.key === b.key && a.end === b.end;
 }
 
 export function permissionOf({ key, end, read, write }: PermissionText): Permission {

@@ -2,9 +2,9 @@
  * What the replicated state can hold. A cluster is at the level that all of its members know: only then are the operations, settings
  * and parts of snapshots used that came with it.
  *
- * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights.
+ * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single grants, logins.
  */
-export const NEWEST_LEVEL = 3;
+export const NEWEST_LEVEL = 4;
 
 /** The first byte of an entry that raises the level; the second is the new one. Servers alone write it. */
 const LEVEL_OPERATION = 0xf2;
