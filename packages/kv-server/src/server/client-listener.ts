@@ -23,6 +23,7 @@ import type { NativeDoor } from '../native/native-door.ts';
 import type { Backlog } from '../service/right-of-way.ts';
 import { usageOf } from '../service/usage.ts';
 import type { Certificates, ClientTls } from './certificates.ts';
+import { ClientRequest } from './client-request.ts';
 import { handToHttp, hearFirstBytes } from './first-bytes.ts';
 import { createHealthServer } from './health-server.ts';
 import type { Places } from './places.ts';
@@ -173,6 +174,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     requestTimeout: REQUEST_TIMEOUT_MS,
     maxHeaderSize: MAX_HEADER_BYTES,
     noDelay: true,
+    IncomingMessage: ClientRequest,
   });
   server.on('request', (request, response) => answer(request, response));
   server.on('checkContinue', (request, response) => {

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 
 import type { Address } from '../address.ts';
+import { isForged } from '../http/is-foreign.ts';
 import { HttpError } from '../http/http-error.ts';
 import { etcdMethods } from '../etcd/etcd-door.ts';
 import { GrpcDoor } from '../grpc/grpc-door.ts';
@@ -92,7 +93,10 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     app.fetch(request, bindings);
   const maxConnections = withinDescriptors(options);
   const tls = certificates === null ? undefined : { ...options.tls, certificates };
-  const refuse = (request: IncomingMessage): HttpError | null => whyUnread(request, service);
+  const refuse = (request: IncomingMessage): HttpError | null =>
+    isForged(request)
+      ? new HttpError('invalid_request', 'forms of web pages of other origins are refused', { status: 403 })
+      : whyUnread(request, service);
   const door = await listenForClients({
     ...listenClients,
     health,

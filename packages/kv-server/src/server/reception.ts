@@ -33,6 +33,8 @@ export class Reception {
 
   /** Calls `serve` if a connection has a place; if not, it hears so and ends, unless it only asks whether this server lives. */
   receive(socket: Socket, serve: () => void): void {
+    // Health checks of load balancers reset a connection before any door has taken it.
+    socket.on('error', () => socket.destroy());
     const guest = new HttpGuest(socket, this.#clock);
     if (!this.places.take(guest)) return this.#hear(socket, serve);
     this.#guests.set(socket, guest);
@@ -75,7 +77,6 @@ export class Reception {
    * place of somebody else who may be told.
    */
   #hear(socket: Socket, serve: () => void): void {
-    socket.on('error', () => socket.destroy());
     let wasHeard = false;
     const giveUp = (): void => {
       if (!wasHeard && !socket.destroyed) this.#turnAway(socket, SILENT_GOODBYE_MS);

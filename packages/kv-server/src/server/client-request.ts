@@ -1,0 +1,18 @@
+import { IncomingMessage } from 'node:http';
+
+/**
+ * A request that leaves HTTP/1.1 only for a WebSocket. Java's HTTP client and `curl --http2` offer `Upgrade: h2c` with ordinary requests,
+ * and Node 20 has no other way to decline that than this property, which its parser sets and reads.
+ */
+export class ClientRequest extends IncomingMessage {
+  /** Set while the constructor of Node's class runs. */
+  declare private offersUpgrade: boolean;
+
+  get upgrade(): boolean {
+    return this.offersUpgrade && (this.method === 'CONNECT' || /websocket/i.test(this.headers.upgrade ?? ''));
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.offersUpgrade = isOffered;
+  }
+}
