@@ -14,12 +14,18 @@ export class JsonApi {
   readonly #settings: Settings;
   readonly #end: AbortSignal;
   readonly #what: string;
+  /** The server that answered last is asked first. */
+  #answered: Endpoint = '';
 
   /** `end` is aborted when the client is closed. `what`: for servers of a release that does not know it. */
   constructor(settings: Settings, end: AbortSignal, what: string) {
     this.#settings = settings;
     this.#end = end;
     this.#what = what;
+  }
+
+  knows(endpoint: Endpoint): boolean {
+    return this.#settings.endpoints.includes(endpoint);
   }
 
   /** Asks one server after the other, or only `endpoints`, until one answers or time is up. */
@@ -32,14 +38,16 @@ export class JsonApi {
     const { clock } = ports;
     const endsAt = clock.monotonicNow() + checkTimeout(timeoutMs);
     const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
+    const first = Math.max(0, endpoints.indexOf(this.#answered));
+    // A server that hangs must leave time for the others. A change is not repeated, so it has all.
+    const eachMs = call.method === 'GET' ? Math.ceil(timeoutMs / endpoints.length) : Infinity;
     for (let attempt = 0; ; attempt++) {
-      const endpoint = endpoints[attempt % endpoints.length] as Endpoint;
-      const leftMs = Math.max(1, endsAt - clock.monotonicNow());
+      const endpoint = endpoints[(first + attempt) % endpoints.length] as Endpoint;
+      const leftMs = Math.max(1, Math.min(eachMs, endsAt - clock.monotonicNow()));
       try {
-        return {
-          endpoint,
-          answer: await this.#attempt(endpoint, call, { clock, timeoutMs: leftMs, signals }),
-        };
+        const answer = await this.#attempt(endpoint, call, { clock, timeoutMs: leftMs, signals });
+        this.#answered = endpoint;
+        return { endpoint, answer };
       } catch (error) {
         const mayGoOn = error instanceof SeaworthyError && error.retryable;
         if (!mayGoOn || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;

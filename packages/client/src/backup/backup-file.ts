@@ -201,7 +201,10 @@ export class BackupWriter {
 
   async #write(bytes: Uint8Array, flag: number): Promise<void> {
     const { size } = await this.#file.stat();
-    await this.#file.write(frameOf(this.#frames.close(bytes), flag), 0, null, size);
+    const frame = frameOf(this.#frames.close(bytes), flag);
+    // A disk that fills up takes a part without an error.
+    for (let at = 0; at < frame.length;)
+      at += (await this.#file.write(frame, at, frame.length - at, size + at)).bytesWritten;
   }
 }
 

@@ -1,4 +1,5 @@
-import { rename } from 'node:fs/promises';
+import { open, rename } from 'node:fs/promises';
+import { dirname } from 'node:path';
 
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { JsonApi } from '../json-api.ts';
@@ -40,12 +41,13 @@ export async function takeBackup(api: JsonApi, file: string, options: BackupOpti
         bytes += piece.length;
         onProgress?.({ bytes, revision });
       }
+      await writer.finish();
     } catch (error) {
       await writer.close();
       throw error;
     }
-    await writer.finish();
     await rename(part, file);
+    await syncName(file);
     // It would end by itself.
     await api.ask({ method: 'DELETE', path }, calls, [source.endpoint]).catch(() => undefined);
     return writer.header;
@@ -54,6 +56,13 @@ export async function takeBackup(api: JsonApi, file: string, options: BackupOpti
       throw new SeaworthyError('invalid_argument', error.message, { cause: error });
     throw error;
   }
+}
+
+/** Older backups may be deleted next. Not every system lets a directory be synced. */
+async function syncName(file: string): Promise<void> {
+  const directory = await open(dirname(file), 'r').catch(() => null);
+  await directory?.sync().catch(() => undefined);
+  await directory?.close();
 }
 
 type Calls = Parameters<JsonApi['ask']>[1];
@@ -83,7 +92,8 @@ async function goOn(
   if (writer === null) return null;
   const { source } = writer.header;
   try {
-    if (source !== undefined) {
+    // It may be of another cluster.
+    if (source !== undefined && api.knows(source.endpoint)) {
       const path = `backups/${source.id}/${writer.count}`;
       await api.ask({ method: 'GET', path }, { ...calls, timeoutMs: PIECE_MS / 10 }, [source.endpoint]);
       return writer;

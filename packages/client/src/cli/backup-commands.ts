@@ -87,12 +87,12 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
   const key = keyIn(flags);
   const printer = context.printer();
   await mkdir(directory, { recursive: true });
-  await removeUnfinished(directory);
   await untilInterrupted(context, async (signal) => {
     for (;;) {
       const began = performance.now();
       const file = join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
       try {
+        await removeUnfinished(directory);
         const header = await take(context, file, key, signal);
         printer.result(`${file}: ${inWords(header)}`, describe(file, header));
         await removeOld(directory, keep);
@@ -107,15 +107,21 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
 
 const SUFFIX = '.seaworthy-backup';
 
+/** Backups that somebody named are neither deleted nor counted. */
+function isInSeries(name: string): boolean {
+  return name.replace(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/, '/') === `/${SUFFIX}`;
+}
+
 async function removeOld(directory: string, keep: number): Promise<void> {
-  const files = (await readdir(directory)).filter((name) => name.endsWith(SUFFIX)).sort();
+  const files = (await readdir(directory)).filter((name) => isInSeries(name)).sort();
   for (const name of files.slice(0, Math.max(0, files.length - keep))) await unlink(join(directory, name));
 }
 
-/** Nobody goes on with those of an earlier run, as each has a name of its own. */
+/** Nobody goes on with those that failed, as each has a name of its own. */
 async function removeUnfinished(directory: string): Promise<void> {
   for (const name of await readdir(directory))
-    if (name.endsWith(`${SUFFIX}.part`)) await unlink(join(directory, name));
+    if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length)))
+      await unlink(join(directory, name));
 }
 
 async function verify(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {

@@ -11,6 +11,7 @@ import { toJson } from './safe-text.ts';
 
 /** Keys that are on their way at a time. */
 const TOGETHER = 512;
+const BYTES_TOGETHER = 8 * 1_048_576;
 
 /** Adds the commands that bring keys out of a cluster, and into one. */
 export function addTransferCommands(program: Command, context: CommandContext): void {
@@ -46,25 +47,38 @@ async function importKeys(context: CommandContext, file: string | undefined, ski
   const client = context.client();
   const options = { signal: context.signal() };
   const counts = { written: 0, skipped: 0 };
-  let pending: Promise<boolean>[] = [];
-  const finish = async (): Promise<void> => {
-    const results = await Promise.all(pending);
-    pending = [];
-    for (const wasWritten of results) counts[wasWritten ? 'written' : 'skipped']++;
-  };
+  const pending = new Map<string, Promise<void>>();
+  let pendingBytes = 0;
   let number = 0;
+  let failure = null as { readonly number: number; readonly error: unknown } | null;
+  const finish = async (): Promise<void> => {
+    await Promise.all(pending.values());
+    pending.clear();
+    pendingBytes = 0;
+    if (failure !== null) throw failure.error;
+  };
   try {
     for await (const line of await linesOf(context, file)) {
-      number++;
+      const own = ++number;
       if (line.trim() === '') continue;
-      pending.push(write(client, itemIn(line, number), skips, options));
-      if (pending.length >= TOGETHER) await finish();
+      const item = itemIn(line, own);
+      const name = Buffer.from(item.key).toString('latin1');
+      // Writes that are on their way together may pass each other.
+      if (failure !== null || pending.has(name) || pending.size >= TOGETHER || pendingBytes >= BYTES_TOGETHER)
+        await finish();
+      pendingBytes += line.length;
+      const writing = write(client, item, skips, options).then(
+        (wasWritten) => void counts[wasWritten ? 'written' : 'skipped']++,
+        (error: unknown) => void (failure ??= { number: own, error }),
+      );
+      pending.set(name, writing);
     }
     await finish();
   } catch (error) {
-    await Promise.allSettled(pending);
+    const at = failure?.number ?? number;
+    await Promise.all(pending.values());
     context.stderr.write(
-      `stopped near line ${number}; ${counts.written} keys are written. It is safe to import all again\n`,
+      `stopped near line ${at}; ${counts.written} keys are written. It is safe to import all again\n`,
     );
     throw error;
   }
@@ -73,7 +87,8 @@ async function importKeys(context: CommandContext, file: string | undefined, ski
 }
 
 async function linesOf(context: CommandContext, file: string | undefined): Promise<AsyncIterable<string>> {
-  if (file === undefined) return createInterface({ input: context.stdin(), crlfDelay: Infinity });
+  if (file === undefined || file === '-')
+    return createInterface({ input: context.stdin(), crlfDelay: Infinity });
   const input = createReadStream(file);
   await new Promise<void>((resolve, reject) => {
     input.once('open', () => resolve());
@@ -109,6 +124,8 @@ function itemIn(line: string, number: number): Item {
   const bytes = (name: string): Uint8Array => {
     const [text, encoded] = [fields?.[name], fields?.[`${name}Base64`]];
     if (typeof text === 'string') return Buffer.from(text);
+    if (typeof encoded === 'string' && /[^\w+/=\s-]/.test(encoded))
+      throw new UsageError(`line ${number}: ${name}Base64 is not base64`);
     if (typeof encoded === 'string') return Buffer.from(encoded, 'base64');
     throw new UsageError(`line ${number} has no ${name}: expected {"key": "a", "value": "1"}`);
   };

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -98,8 +98,11 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   });
 
   expect(await run(file, '--verify')).toMatchObject({ code: EXIT.ok });
+  await mkdir(join(directory, 'volume/lost+found'), { recursive: true });
+  await symlink('volume', join(directory, 'new'));
   const made = await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'));
   expect(made).toMatchObject({ code: EXIT.ok });
+  expect(await readdir(join(directory, 'volume'))).toContain('identity');
   expect(made.told).toMatch(/2 keys at revision 4/);
   expect(await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'))).toMatchObject({
     code: EXIT.configuration,

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { BackupError, openBackup, type BackupHeader } from '@seaworthy/client/backup';
@@ -36,6 +36,9 @@ const OPTIONS = {
   'drop-access': { type: 'boolean', default: false },
   verify: { type: 'boolean', default: false },
 } as const;
+
+const UNFINISHED = 'restoring';
+const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
 
 class Mistake extends Error {}
 
@@ -129,10 +132,10 @@ async function createNode(
   fileSystem: FileSystem,
   random: Random,
 ): Promise<void> {
-  if (existsSync(directory) && readdirSync(directory).length > 0)
+  if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))
     throw new Mistake(`${directory} has data already; choose another directory, or move it away`);
-  // Half of a node would be taken for a whole one.
-  const unfinished = `${directory.replace(/\/+$/, '')}.restoring`;
+  // Within it, as it may be a volume or a link to one.
+  const unfinished = join(directory, UNFINISHED);
   await rm(unfinished, { recursive: true, force: true });
   const identity = { clusterId: cluster, nodeId: name };
   const storage = await openStorage({ directory: unfinished, ...identity, fileSystem, random });
@@ -145,7 +148,12 @@ async function createNode(
   } finally {
     await storage.close();
   }
-  await rm(directory, { recursive: true, force: true });
-  await rename(unfinished, directory);
-  await fileSystem.syncDirectory(dirname(resolve(directory)));
+  const move = async (entries: readonly string[]): Promise<void> => {
+    for (const entry of entries) await rename(join(unfinished, entry), join(directory, entry));
+    await fileSystem.syncDirectory(resolve(directory));
+  };
+  // No server starts on files without an identity, so half of a node is not taken for a whole one.
+  await move(readdirSync(unfinished).filter((entry) => entry !== 'identity'));
+  await move(['identity']);
+  await rm(unfinished, { recursive: true });
 }

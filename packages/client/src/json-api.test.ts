@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+
+import { JsonApi } from './json-api.ts';
+import { resolveOptions } from './options.ts';
+import type { ClientPorts } from './ports.ts';
+
+it('reads from the next server where the first hangs, and stays with it', async () => {
+  const settings = resolveOptions({ endpoints: 'a:1,b:1' });
+  const asked: string[] = [];
+  let now = 0;
+  let timeOut = (): void => undefined;
+  const ports: ClientPorts = {
+    ...settings.ports,
+    clock: {
+      ...settings.ports.clock,
+      monotonicNow: () => now,
+      schedule: (ms, run) => {
+        timeOut = () => {
+          now += ms;
+          run();
+        };
+        return () => undefined;
+      },
+    },
+    requestJson: ({ url }) => {
+      asked.push(new URL(url).hostname);
+      return url.includes('a:1') ? new Promise(() => timeOut()) : Promise.resolve({ status: 200, body: {} });
+    },
+  };
+  const api = new JsonApi({ ...settings, ports }, new AbortController().signal, 'backups');
+  await api.ask({ method: 'GET', path: 'members' }, {});
+  await api.ask({ method: 'POST', path: 'backups' }, {});
+  expect(asked).toEqual(['a', 'b', 'b']);
+});
