@@ -1,8 +1,12 @@
 import { spawn } from 'node:child_process';
+import { setTimeout as delay } from 'node:timers/promises';
+
+import { ProcessTree } from './process-tree.ts';
 import { exitCodeOf } from './signals.ts';
 
 /** A command that was asked to end is given so long. */
 const GRACE_MS = 5_000;
+const LOOK_MS = 50;
 
 /** The command could not be started. */
 export class NotStarted extends Error {
@@ -23,7 +27,7 @@ export interface HeldCommand {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Otherwise a prompt reads from standard input, and keeps Ctrl-C from reaching the command and what that started. */
   readonly ownsTerminal: boolean;
-  /** Ends the command when aborted. */
+  /** Ends the command, and what it has started, when aborted. */
   readonly lost: AbortSignal;
   /** Gets the way to pass signals on. */
   readonly onStart: (pass: (signal: NodeJS.Signals) => void) => void;
@@ -43,12 +47,22 @@ export async function runHeldCommand(
   });
   const send = (signal: NodeJS.Signals): void => {
     if (ownsTerminal) child.kill(signal);
-    else killGroup(child.pid, signal);
+    else if (child.pid !== undefined) kill(-child.pid, signal);
+  };
+  // A shell that is ended leaves its commands running. In a group of their own they would lose the terminal.
+  const tree = new ProcessTree(child.pid ?? 0);
+  const sendAll = (signal: NodeJS.Signals): void => {
+    const ids = tree.look();
+    if (ownsTerminal && ids.length > 0) for (const id of ids) kill(id, signal);
+    else send(signal);
   };
   let killing: NodeJS.Timeout | undefined;
   const end = (): void => {
-    send('SIGTERM');
-    killing = setTimeout(() => send('SIGKILL'), graceMs);
+    sendAll('SIGTERM');
+    killing = setTimeout(() => {
+      sendAll('SIGKILL');
+      killing = undefined;
+    }, graceMs);
   };
   const ended = new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
@@ -62,16 +76,18 @@ export async function runHeldCommand(
   lost.addEventListener('abort', end, { once: true });
   if (lost.aborted) end();
   try {
-    return await ended;
+    const code = await ended;
+    while (killing !== undefined && tree.look().length > 0) await delay(LOOK_MS);
+    return code;
   } finally {
     lost.removeEventListener('abort', end);
     clearTimeout(killing);
   }
 }
 
-function killGroup(leader: number | undefined, signal: NodeJS.Signals): void {
+function kill(id: number, signal: NodeJS.Signals): void {
   try {
-    if (leader !== undefined) process.kill(-leader, signal);
+    process.kill(id, signal);
   } catch {
     // It has ended already.
   }

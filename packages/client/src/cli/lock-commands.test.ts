@@ -128,6 +128,18 @@ describe('lock', () => {
     expect(kv.model.leases.size).toBe(0);
   });
 
+  it.runIf(process.platform === 'linux')('ends what the command has started, too', async () => {
+    const lost = new AbortController();
+    const inner = script(`trap "touch ${folder}/told; exit" TERM`, WAIT);
+    const ended = runHeldCommand('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
+      ...{ env: process.env, ownsTerminal: true, lost: lost.signal, onStart: () => undefined },
+    });
+    await begun();
+    lost.abort();
+    await ended;
+    expect(existsSync(join(folder, 'told'))).toBe(true);
+  });
+
   it('kills a command that does not end when it should', async () => {
     const lost = new AbortController();
     const [command = '', ...args] = script('trap "" TERM', 'exec sleep 60');
