@@ -451,7 +451,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (!this.#keepsOrder && isEmpty(transaction)) this.#keepOrder();
     try {
       const now = time === 0 ? null : this.#logTime;
-      const { succeeded, outcomes } = this.#transactions.run(transaction, now, this.#settings.valueBytes);
+      const { succeeded, outcomes } = this.#transactions.run(transaction, now, this);
       return this.#result(succeeded, outcomes);
     } catch (error) {
       return refusalOf(error);

@@ -35,7 +35,8 @@ export class AccessGuard {
   }
 
   /** Calls `done` with why a visitor may not have a command carried out, or with null: at once, unless its password is new. */
-  judge(visitor: Visitor, encoded: Uint8Array, done: (why: Refusal | null) => void): void {
+  judge(visitor: Visitor | undefined, encoded: Uint8Array, done: (why: Refusal | null) => void): void {
+    if (visitor === undefined || !this.isOn) return done(null);
     this.#identify(visitor, (identity) => {
       if (identity === null) done(null);
       else if ('code' in identity) done(identity);

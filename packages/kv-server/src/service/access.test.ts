@@ -7,16 +7,18 @@ import {
   type SessionMark,
 } from '@seaworthy/client/wire';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import type { AccessChange, PermissionText } from '../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { AccessGuard } from './access-guard.ts';
 import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
 import { get, NEEDS, put, query, txn, watch } from './access-needs.test.support.ts';
 import { FakeNode } from './fake-node.test.support.ts';
 import { KvService } from './kv-service.ts';
+import { refusal } from './refusals.ts';
 import type { Visitor } from './visitor.ts';
 
 const text = (value: string): Uint8Array => Buffer.from(value);
@@ -137,6 +139,21 @@ describe('access control', () => {
     ask({ op: 'put', key: text('a'), value: text('more') }, root);
     clock.runDeferred();
     expect(heard).toHaveLength(2);
+  });
+
+  it('tells a watch of no progress past changes that it kept back for a moment', async () => {
+    const { service, ask } = await setUp();
+    const heard: string[] = [];
+    service.watch(
+      encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, waitMs: 60_000, stays: true }) }),
+      (reply) => heard.push(reply.ok ? 'ok' : reply.refusal.code),
+      (run) => run(true),
+      visitor('root'),
+    );
+    using judge = vi.spyOn(AccessGuard.prototype, 'judge');
+    judge.mockImplementationOnce((_who, _what, done) => done(refusal('busy', 'too many passwords')));
+    ask({ op: 'put', key: text('a'), value: text('1') });
+    expect(heard).toEqual(['busy']);
   });
 
   it('tells nobody what was answered in the session of somebody else', async () => {

@@ -271,8 +271,11 @@ export class KvService {
     visitor: Visitor | undefined,
   ): OpenWatch {
     let open: OpenWatch | null = null;
+    // It stays though its reason may pass: no answer may follow one that was kept back.
+    let why: Refusal | null = null;
     const tell: OnChanges = (reply, goesOn) =>
-      this.#judge(visitor, encoded, (why) => {
+      this.#guard.judge(visitor, encoded, (denied) => {
+        why ??= denied;
         if (why === null) onChanges(this.#tally.replied(reply), goesOn);
         // Which comes back here, for the last time.
         else if (goesOn) open?.end();
@@ -358,11 +361,6 @@ export class KvService {
       if (outcome.ok) run();
       else this.#refuseFor(settle, outcome.error);
     });
-  }
-
-  #judge(visitor: Visitor | undefined, encoded: Uint8Array, done: (why: Refusal | null) => void): void {
-    if (visitor === undefined || !this.#guard.isOn) done(null);
-    else this.#guard.judge(visitor, encoded, done);
   }
 
   /** Why a write would be refused now, whatever its value of about `bytes` is; that is not worth reading then. */

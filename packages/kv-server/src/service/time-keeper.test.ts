@@ -6,11 +6,23 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { TimeKeeper } from './time-keeper.ts';
 
 it.each([
-  ['every two seconds while a lease lasts, for the next leader to go on from', 1, [2_000, 4_000, 6_000]],
-  ['never where nothing depends on it', 0, []],
-])('a leader without clients writes the time %s', (_when, leases, expected) => {
+  [
+    'every two seconds while a lease lasts, for the next leader to go on from',
+    1,
+    0,
+    [2_000, 4_000, 6_000, 8_000, 10_000],
+  ],
+  ['every ten seconds where there are users, for their tokens to begin at', 0, 1, [10_000]],
+  ['never where nothing depends on it', 0, 0, []],
+])('a leader without clients writes the time %s', (_when, leases, users, expected) => {
   const clock = new VirtualClock();
-  const machine = { leases, dueAt: leases > 0 ? 60_000 : Infinity, logTime: 0, settings: INITIAL_SETTINGS };
+  const machine = {
+    access: { users: { size: users } },
+    leases,
+    dueAt: leases > 0 ? 60_000 : Infinity,
+    logTime: 0,
+    settings: INITIAL_SETTINGS,
+  };
   const written: number[] = [];
   new TimeKeeper({
     clock,
@@ -21,6 +33,6 @@ it.each([
       done();
     },
   }).start();
-  clock.advance(7_000);
+  clock.advance(11_000);
   expect(written).toEqual(expected);
 });

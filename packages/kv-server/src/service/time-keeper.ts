@@ -10,6 +10,8 @@ const MAX_LOOK_MS = 3_600_000;
 const LEASE_LOOK_MS = 100;
 /** What has passed and is not in the log is lost with the leader: so much may a lease gain by that. */
 const MAX_UNWRITTEN_MS = 2_000;
+/** A token that a follower passes on begins at the newest time in the log: so much it may lose, and so late may any end. */
+const TOKEN_UNWRITTEN_MS = 10_000;
 
 export interface TimeKeeperOptions {
   readonly clock: Clock;
@@ -54,8 +56,7 @@ export class TimeKeeper {
     this.#seen = stateMachine.logTime;
     const lookMs = stateMachine.settings.sessionTtlMs / LOOKS_PER_SESSION;
     this.#cancelLook = clock.schedule(Math.min(MAX_LOOK_MS, Math.max(MIN_LOOK_MS, lookMs)), () => {
-      const isNeeded = stateMachine.sessions > 0 || stateMachine.access.hasEndingTokens;
-      if (isNeeded && stateMachine.logTime === this.#seen) writeTime(() => undefined);
+      if (stateMachine.sessions > 0 && stateMachine.logTime === this.#seen) writeTime(() => undefined);
       this.#lookAtSessions();
     });
   }
@@ -63,8 +64,9 @@ export class TimeKeeper {
   #lookAtLeases(): void {
     const { clock, stateMachine, now, writeTime } = this.#options;
     this.#cancelLeaseLook = clock.schedule(LEASE_LOOK_MS, () => {
-      const { dueAt, leases, logTime } = stateMachine;
-      const writeAt = leases === 0 ? Infinity : Math.min(dueAt, logTime + MAX_UNWRITTEN_MS);
+      const { dueAt, leases, logTime, access } = stateMachine;
+      const forTokens = access.users.size === 0 ? Infinity : logTime + TOKEN_UNWRITTEN_MS;
+      const writeAt = leases === 0 ? forTokens : Math.min(dueAt, logTime + MAX_UNWRITTEN_MS);
       if (writeAt <= now() && !this.#isWriting) {
         this.#isWriting = true;
         writeTime(() => (this.#isWriting = false));

@@ -169,3 +169,14 @@ describe('a watch that has kept up', () => {
     },
   );
 });
+
+it('ends a watch at a revision that is too large to be sent, and only that watch', () => {
+  const { run, put, watch, machine } = setUp();
+  for (let number = 0; number < 52; number++) run(put(`a${number}`, 'x'.repeat(1_000_000)));
+  const [withValues, without] = [watch({ previous: true }), watch()];
+  run({ do: 'delete', range: { key: bytes('a'), end: bytes('b') }, previous: false });
+  expect(withValues.map((reply) => reply.ok || reply.refusal)).toMatchObject([
+    { code: 'compacted', since: machine.revision + 1 },
+  ]);
+  expect(without).toMatchObject([{ answer: { revision: machine.revision } }]);
+});

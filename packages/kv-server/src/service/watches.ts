@@ -4,7 +4,7 @@ import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 import { keyToString } from '../machine/bytes.ts';
 import type { RecordLocation } from '../machine/keys/record-pages.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { readChanges } from '../machine/transactions/changes.ts';
+import { MAX_REVISION_BYTES, readChanges } from '../machine/transactions/changes.ts';
 import { compacted } from '../machine/transactions/transactions.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import { refusal } from './refusals.ts';
@@ -184,7 +184,10 @@ export class Watches {
     const known = this.#groups.get(name);
     if (known !== undefined) return known;
     // The key is a view of a frame that may be much larger.
-    const kept = { key: range.key.slice(), end: range.end?.slice() ?? null };
+    const kept = {
+      key: new Uint8Array(range.key),
+      end: range.end === null ? null : new Uint8Array(range.end),
+    };
     const group: Group = { name, request: { range: kept, previous, only }, waiters: new Set() };
     this.#groups.set(name, group);
     if (range.end !== null) this.#ranges.add(group);
@@ -270,6 +273,7 @@ export class Watches {
     const { since } = waiter;
     if (since <= store.since) return this.#end(group, waiter, historyLost(since, store.since));
     const page = this.#told.find(group, since, revision) ?? this.#read(group, since);
+    if (page === null) return this.#end(group, waiter, tooLarge(since));
     waiter.since = page.through + 1;
     // Only what it does not want to hear of may have changed.
     if (!page.isEmpty && !waiter.stays) return this.#end(group, waiter, page.reply);
@@ -277,9 +281,11 @@ export class Watches {
     if (page.through < revision) this.#tell(waiter);
   }
 
-  #read(group: Group, since: number): ToldPage {
+  #read(group: Group, since: number): ToldPage | null {
     const { store, revision } = this.#machine;
-    const { result, isEmpty, through } = readChanges(store, group.request, since);
+    const changes = readChanges(store, group.request, since);
+    if (changes === null) return null;
+    const { result, isEmpty, through } = changes;
     const reply = answerOf(through, !isEmpty, result);
     const page = { since, revision, through, isEmpty, reply, bytes: result.length };
     this.#told.add(group, page);
@@ -301,6 +307,12 @@ function goElsewhere(): Reply {
 function historyLost(since: number, store: number): Reply {
   const { code, message } = compacted(since, store + 1);
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, since: store + 1 } };
+}
+
+/** To the watcher it is the same as history that is lost: it reads the keys again. */
+function tooLarge(revision: number): Reply {
+  const message = `the changes of revision ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
+  return { ok: false, refusal: { ...refusal('compacted', message), since: revision + 1 } };
 }
 
 function nameOf({ key, end }: KeyRange): string {

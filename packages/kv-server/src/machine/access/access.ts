@@ -109,12 +109,6 @@ export class Access {
     return this.#tokens;
   }
 
-  /** Whether log time must go on for tokens to end. */
-  get hasEndingTokens(): boolean {
-    for (const { endsAt } of this.#tokens.values()) if (endsAt !== null) return true;
-    return false;
-  }
-
   /** What a user may do; null where there is no such user. */
   rightsOf(name: string): Rights | null {
     const user = this.#users.get(name);

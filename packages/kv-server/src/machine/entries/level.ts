@@ -2,7 +2,7 @@
  * What the replicated state can hold. A cluster is at the level that all of its members know: only then are the operations, settings
  * and parts of snapshots used that came with it.
  *
- * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single grants, logins.
+ * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single grants, logins, bounded lists of leases.
  */
 export const NEWEST_LEVEL = 4;
 

@@ -13,18 +13,23 @@ export interface ChangePage {
 const PAGE_BYTES = 524_288;
 /** Changes that are looked at before others have their turn. */
 const LOOKED_AT = 20_000;
+/** Clients take no longer messages. One deletion may have the whole store as its previous values. */
+export const MAX_REVISION_BYTES = 48 * 1_048_576;
 
-/** Reads changes from `since` on, all of a revision or none. */
+/** Reads changes from `since` on, all of a revision or none. Null where those of `since` itself are too many bytes. */
 export function readChanges(
   store: KeyValueStore,
   { range, previous, only }: Pick<WatchRequest, 'range' | 'previous' | 'only'>,
   since: number,
-): ChangePage {
+): ChangePage | null {
   const { journal, revision: newest } = store;
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   const start = journal.find(since);
   let through = newest;
+  /** The revision of the last piece, and where its pieces begin. */
+  let current = 0;
+  let first = 0;
   for (let at = start; at < journal.end; at++) {
     const revision = journal.revisionAt(at);
     const isFull = bytes > PAGE_BYTES || at - start > LOOKED_AT;
@@ -37,8 +42,17 @@ export function readChanges(
     if (only !== 'all' && journal.isDeletionAt(at) !== (only === 'deletes')) continue;
     const before = previous && journal.bytesAt(at) > 0 ? store.itemAt(journal.previousAt(at) - 1) : null;
     const piece = encodeChange({ item: store.itemAt(location), previous: before });
+    if (revision > current) {
+      current = revision;
+      first = pieces.length;
+    }
     pieces.push(piece);
     bytes += piece.length;
+    if (bytes <= MAX_REVISION_BYTES) continue;
+    if (revision === since) return null;
+    pieces.length = first;
+    through = current - 1;
+    break;
   }
   return { result: Buffer.concat(pieces), isEmpty: pieces.length === 0, through };
 }

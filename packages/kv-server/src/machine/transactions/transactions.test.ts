@@ -363,3 +363,18 @@ describe('a snapshot', () => {
     expect(copy.machine.hash()).toBe(store.machine.hash());
   });
 });
+
+it('lets the keys of a full lease change, and be listed once in a transaction: from level 4 on', () => {
+  const store = new Store();
+  store.do(grant(1, 60_000));
+  for (let part = 0; part < 10; part++)
+    store.do(...Array.from({ length: 1_000 }, (_, at) => put(`${part}/${at}`, '', 1)));
+  const list: Action = { do: 'lease', lease: 1, keys: true };
+  const refusals = () =>
+    [[put('0/0', 'x', 1)], [put('more', 'x', 1)], [list], [list, list]].map(
+      (all) => store.refused(...all) !== null,
+    );
+  expect(refusals()).toEqual([true, true, false, false]);
+  store.entry(encodeLevel(4));
+  expect(refusals()).toEqual([false, true, false, true]);
+});

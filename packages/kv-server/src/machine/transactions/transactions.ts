@@ -1,5 +1,6 @@
 import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@seaworthy/client/wire';
 
+import { keyToString } from '../bytes.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome, KeyValueStore } from '../keys/key-value-store.ts';
 import { Refused } from '../refused.ts';
@@ -20,6 +21,12 @@ const ANSWER_BYTES = 1_048_576;
 const MAX_EXCESS_BYTES = 4_194_304;
 const MAX_KEYS_OF_LEASE = 10_000;
 
+/** What all replicas have agreed on. */
+interface Rules {
+  readonly settings: { readonly valueBytes: number };
+  readonly level: number;
+}
+
 export interface TransactionResult {
   readonly succeeded: boolean;
   readonly outcomes: readonly WrittenOutcome[];
@@ -39,6 +46,7 @@ export class Transactions {
   readonly #leases: Leases;
   #budget: Budget = { keys: 0, bytes: 0 };
   #valueBytes = 0;
+  #level = 0;
   /** What is to be forgotten once all else is done. */
   #compactTo = 0;
   /** Log time; null where it is not known. */
@@ -50,9 +58,10 @@ export class Transactions {
   }
 
   /** Throws {@link Refused} where something cannot be done; nothing was, then. */
-  run(transaction: Transaction, now: number | null, valueBytes: number): TransactionResult {
+  run(transaction: Transaction, now: number | null, { settings, level }: Rules): TransactionResult {
     this.#now = now;
-    this.#valueBytes = valueBytes;
+    this.#valueBytes = settings.valueBytes;
+    this.#level = level;
     this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, isReplicated: true };
     this.#compactTo = 0;
     this.#store.begin();
@@ -70,6 +79,7 @@ export class Transactions {
   /** Carries out one that changes nothing, as far as the budget allows. */
   read(transaction: Transaction, now: number): TransactionResult {
     this.#now = now;
+    this.#level = Infinity;
     this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES };
     return this.#choose(transaction);
   }
@@ -117,6 +127,13 @@ export class Transactions {
     if (--this.#budget.keys < 0) throw tooLarge(`the transaction looks at more than ${MAX_KEYS} keys`);
   }
 
+  /** Leases and their keys have no pages, so the first list may be of any length. Hundreds of them would stop every replica. */
+  #list(length: number): void {
+    if (this.#level < 4) return;
+    if (this.#budget.keys <= 0) this.#look();
+    this.#budget.keys -= length;
+  }
+
   #do(action: Action): WrittenOutcome {
     switch (action.do) {
       case 'get':
@@ -138,8 +155,10 @@ export class Transactions {
       case 'revoke':
         return this.#revoke(action.lease);
       case 'lease':
+        if (action.keys) this.#list(this.#leases.get(action.lease)?.keys.size ?? 0);
         return this.#describe(this.#leases.get(action.lease), action.lease, action.keys);
       case 'leases':
+        this.#list(this.#leases.size);
         return { did: 'leases', leases: this.#leases.all().map(({ id }) => id) };
       case 'compact':
         return this.#compact(action.revision);
@@ -163,11 +182,11 @@ export class Transactions {
       const current = this.#store.get(key);
       if (current === null) throw new Refused('key_not_found', `there is no key ${nameOf(key)}`);
       const kept = action.keeps.value ? current.value : value;
-      if (!action.keeps.lease) this.#checkLease(action.lease);
+      if (!action.keeps.lease) this.#checkLease(action.lease, key);
       this.#checkValue(kept.length);
       this.#changed(this.#store.write(key, kept, action.keeps.lease ? null : action.lease), key);
     } else if (action.do === 'put') {
-      this.#checkLease(action.lease);
+      this.#checkLease(action.lease, key);
       this.#checkValue(value.length);
       this.#changed(this.#store.write(key, value, action.lease), key);
     } else {
@@ -177,11 +196,11 @@ export class Transactions {
     return { did: action.do, previous: before };
   }
 
-  #checkLease(id: number): void {
+  #checkLease(id: number, key: Uint8Array): void {
     if (id === 0) return;
     const lease = this.#leases.get(id);
     if (lease === undefined) throw noLease(id);
-    if (lease.keys.size >= MAX_KEYS_OF_LEASE)
+    if (lease.keys.size >= MAX_KEYS_OF_LEASE && (this.#level < 4 || !lease.keys.has(keyToString(key))))
       throw tooLarge(`lease ${id} has ${MAX_KEYS_OF_LEASE} keys already`);
   }
 
