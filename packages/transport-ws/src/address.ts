@@ -21,7 +21,9 @@ export function parseAddress(address: string): HostAndPort {
     (v6 === undefined || isIPv6(v6)) &&
     host.length <= 253 &&
     port >= 1 &&
-    port <= MAX_PORT;
+    port <= MAX_PORT &&
+    // Such as 10.0.0.256, at which dialling would throw.
+    URL.canParse(`ws://${address}`);
   if (!valid) {
     throw new TransportError(
       'invalid_argument',

@@ -3,7 +3,7 @@
  *
  * @packageDocumentation
  */
-export { formatAddress, parseAddress, type HostAndPort } from './address.ts';
+export { formatAddress, isAddress, parseAddress, type HostAndPort } from './address.ts';
 export { decodeMessage, encodedMessageSize, encodeMessage, MESSAGE_VERSION } from './codec/message.ts';
 export { PROTOCOL_VERSION } from './codec/frame.ts';
 export { acceptPlainToo, type TransportTls } from './connection/tls.ts';

@@ -1,3 +1,5 @@
+import { isAddress } from '@seaworthy/transport-ws';
+
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { unary, type Caller, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -155,6 +157,7 @@ function memberOf({ id, name, peerAddress, clientUrl, role }: MemberStatus): mes
 
 function addressIn([url = '']: readonly string[]): string {
   const address = /^https?:\/\/([^/]+)\/?$/.exec(url)?.[1];
-  if (address === undefined) throw etcdError('invalidArgument', 'given member URLs are invalid');
+  if (address === undefined || !isAddress(address))
+    throw etcdError('invalidArgument', 'given member URLs are invalid');
   return address;
 }

@@ -1,7 +1,8 @@
 import { z } from '@hono/zod-openapi';
+import { isAddress } from '@seaworthy/transport-ws';
 
 const role = z.enum(['voter', 'learner']);
-const address = z.string().regex(/^\S+:\d{1,5}$/, 'expected host:port, such as 10.0.0.4:7500');
+const address = z.string().refine(isAddress, 'expected host:port, such as 10.0.0.4:7500');
 
 const memberStatus = z
   .object({

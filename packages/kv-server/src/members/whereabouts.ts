@@ -81,7 +81,12 @@ export class Whereabouts {
       // Whoever was there before this node is gone.
       if (address === undefined || address === own() || id === (place?.id ?? name)) continue;
       this.#given.add(id as NodeId);
-      this.#network?.setPeer?.(id as NodeId, address);
+      try {
+        this.#network?.setPeer?.(id as NodeId, address);
+      } catch (error) {
+        // An impossible address in the log is a member that nobody reaches. It must not stop all others.
+        if ((error as { readonly code?: unknown }).code !== 'invalid_argument') throw error;
+      }
     }
   }
 }
