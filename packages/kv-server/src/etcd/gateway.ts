@@ -123,7 +123,8 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
     const { signal } = context.req.raw;
     const caller = { visitor: whoAsks(context), needsLeader: false, inTurn: atOnce };
     if (method.kind === 'stream') return answerInLines(method, request, caller, options.onInternal);
-    const onGone = (listener: () => void): void => signal.addEventListener('abort', listener);
+    const onGone = (listener: () => void): void =>
+      signal.aborted ? listener() : signal.addEventListener('abort', listener);
     const response = await method.answer(request, caller, onGone);
     return Response.json(toJson(method.response, response as object));
   } catch (error) {

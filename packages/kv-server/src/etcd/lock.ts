@@ -8,6 +8,7 @@ import { prefixEnd, prefixOf, takeTurn } from './turns.ts';
 import { WatchStream } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);
+const LOST = new GrpcError('unavailable', 'election: changes were missed; observe again');
 
 /** The methods of `v3lockpb.Lock`. */
 export function lockMethods(store: EtcdStore): Readonly<Record<string, Method>> {
@@ -66,10 +67,18 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
       };
       return {
         onMessage: ({ name }) => {
+          if (changes !== null) throw new GrpcError('invalidArgument', 'Observe takes one request');
           const look = (): void => void tell(name).catch((error: unknown) => outgoing.fail(error));
           // Any change in the line may be one of its first.
           const onChange = {
-            send: look,
+            // Its client would wait for ever on a watch that is over.
+            send: ({ canceled }: messages.WatchResponse) =>
+              canceled === true
+                ? void tell(name).then(
+                    () => outgoing.fail(LOST),
+                    (error: unknown) => outgoing.fail(error),
+                  )
+                : look(),
             sendShared: look,
             end: () => outgoing.end(),
             fail: outgoing.fail.bind(outgoing),

@@ -70,8 +70,10 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   onGone(): void {
     this.#isOver = true;
-    for (const { open } of this.#watchers.values()) open?.end();
+    const all = [...this.#watchers.values()];
+    // First: a watcher that is still known begins anew when its watch ends.
     this.#watchers.clear();
+    for (const { open } of all) open?.end();
   }
 
   #create(request: WatchCreate): void {
