@@ -17,6 +17,7 @@ export class MessageReader {
   readonly #onError: (error: GrpcError) => void;
   #pieces: Buffer[] = [];
   #bytes = 0;
+  #isClosed = false;
   /** How many bytes the message has that is under way, with its length before it; 0 before that is known. */
   #wanted = 0;
   #room: Room | null = null;
@@ -58,6 +59,7 @@ export class MessageReader {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#room?.free();
     this.#room = null;
     this.#pieces = [];
@@ -77,6 +79,8 @@ export class MessageReader {
       this.#room?.free();
       this.#room = null;
       this.#take(message);
+      // Nobody would give back the room of the next one.
+      if (this.#isClosed) return;
     }
     this.#pieces = bytes.length === 0 ? [] : [bytes];
     this.#bytes = bytes.length;
