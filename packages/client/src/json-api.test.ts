@@ -4,7 +4,7 @@ import { JsonApi } from './json-api.ts';
 import { resolveOptions } from './options.ts';
 import type { ClientPorts } from './ports.ts';
 
-it('reads from the next server where the first hangs, and stays with it', async () => {
+it('sends a change to the next server where the first hangs', async () => {
   const settings = resolveOptions({ endpoints: 'a:1,b:1' });
   const asked: string[] = [];
   let now = 0;
@@ -28,7 +28,6 @@ it('reads from the next server where the first hangs, and stays with it', async 
     },
   };
   const api = new JsonApi({ ...settings, ports }, new AbortController().signal, 'backups');
-  await api.ask({ method: 'GET', path: 'members' }, {});
   await api.ask({ method: 'POST', path: 'backups' }, {});
   expect(asked).toEqual(['a', 'b', 'b']);
 });

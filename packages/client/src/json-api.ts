@@ -38,8 +38,11 @@ export class JsonApi {
     const { clock } = ports;
     const endsAt = clock.monotonicNow() + checkTimeout(timeoutMs);
     const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
+    // A change cannot be repeated elsewhere, so it goes to a server that has answered.
+    if (call.method !== 'GET' && this.#answered === '' && endpoints.length > 1)
+      await this.ask({ method: 'GET', path: 'status' }, { signal, timeoutMs }, endpoints);
     const first = Math.max(0, endpoints.indexOf(this.#answered));
-    // A server that hangs must leave time for the others. A change is not repeated, so it has all.
+    // A server that hangs must leave time for the others.
     const eachMs = call.method === 'GET' ? Math.ceil(timeoutMs / endpoints.length) : Infinity;
     for (let attempt = 0; ; attempt++) {
       const endpoint = endpoints[(first + attempt) % endpoints.length] as Endpoint;
@@ -49,6 +52,7 @@ export class JsonApi {
         this.#answered = endpoint;
         return { endpoint, answer };
       } catch (error) {
+        this.#answered = '';
         const mayGoOn = error instanceof SeaworthyError && error.retryable;
         if (!mayGoOn || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
       }
