@@ -159,6 +159,19 @@ describe('the usual client of etcd for Node', () => {
     expect(kvs.filter((kv, at) => kv.value.equals(value(10 + at))).length).toBe(50);
   });
 
+  it('sorts more keys than fit into a turn', async () => {
+    const keyOf = (number: number): string => `many/${(number * 7_919) % 4_200}`;
+    for (let first = 0; first < 4_200; first += 120) {
+      const success = Array.from({ length: 120 }, (_, at) => ({
+        request_put: { key: Buffer.from(keyOf(first + at)), value: Buffer.from(`${9_999 - first - at}`) },
+      }));
+      await etcd.kv.txn({ success });
+    }
+    expect(await etcd.getAll().sort('Value', 'Descend').keys()).toEqual(
+      Array.from({ length: 4_200 }, (_, number) => keyOf(number)),
+    );
+  });
+
   it('asks about the cluster', async () => {
     const { members } = await etcd.cluster.memberList({ linearizable: true });
     expect(members).toMatchObject([{ name: 'n1', clientURLs: [server.clientUrl] }]);

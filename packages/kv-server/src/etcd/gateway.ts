@@ -3,6 +3,7 @@ import type { Context, Hono } from 'hono';
 import { visitorIn } from '../http/asking.ts';
 import { HttpError } from '../http/http-error.ts';
 import { parseJson, readBody } from '../http/read-body.ts';
+import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES } from '../grpc/message-reader.ts';
 import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
@@ -126,11 +127,25 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
     const onGone = (listener: () => void): void =>
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
     const response = await method.answer(request, caller, onGone);
+    if (isLong(response))
+      return answerInTurns(longJson(method.response, response as Record<string, unknown>), options.service);
     return Response.json(toJson(method.response, response as object));
   } catch (error) {
     if (error instanceof HttpError) throw error;
     return errorResponse(asGrpcError(error, options.onInternal));
   }
+}
+
+function answerInTurns(pieces: Iterator<string, void>, { memory }: KvService): Response {
+  const body = new ReadableStream<Uint8Array>({
+    pull: async (controller) => {
+      const step = pieces.next();
+      if (step.done === true) return controller.close();
+      controller.enqueue(Buffer.from(step.value));
+      await memory.turnFor(step.value.length);
+    },
+  });
+  return new Response(body, { headers: { 'content-type': 'application/json' } });
 }
 
 function errorResponse({ code, message }: GrpcError): Response {

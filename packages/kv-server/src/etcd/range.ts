@@ -3,7 +3,8 @@ import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire'
 import type { Caller } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
-import { SORT, TARGETS, type RangeRequest, type RangeResponse } from './messages.ts';
+import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
+import { sortInPieces } from '../machine/keys/sort-in-pieces.ts';
 import { atOnce } from '../service/in-turn.ts';
 import { isReversed, only, rangeOf, type EtcdStore } from './store.ts';
 
@@ -12,6 +13,8 @@ type Got = Extract<Outcome, { did: 'get' }>;
 
 /** Answers are one message, and take memory until they are sent. */
 const MAX_ANSWER_BYTES = 512 * 1_048_576;
+const KEYS_PER_TURN = 4_096;
+const NOTHING = new Uint8Array(0);
 
 export function checkRange({ key }: RangeRequest): void {
   if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
@@ -71,11 +74,16 @@ export class RangePlan {
     const { keys_only, count_only } = this.#request;
     if (count_only) return { count };
     const all =
-      this.#isWhole || this.#isSorted ? sorted(filtered(found, this.#request), this.#request) : found;
+      this.#isWhole || this.#isSorted
+        ? await sorted(store, filtered(found, this.#request), this.#request)
+        : found;
     const items = this.#limit > 0 ? all.slice(0, this.#limit) : all;
-    const kvs = items.map(store.keyValue);
+    const kvs: KeyValue[] = [];
+    for (const item of items)
+      if (kvs.push(store.keyValue(keys_only ? { ...item, value: NOTHING } : item)) % KEYS_PER_TURN === 0)
+        await store.pause();
     return {
-      kvs: keys_only ? kvs.map((kv) => ({ ...kv, value: undefined })) : kvs,
+      kvs,
       more: (this.#isWhole ? all.length : count) > items.length,
       count,
     };
@@ -202,7 +210,20 @@ const ORDERS: Readonly<Record<(typeof TARGETS)[number], Compare>> = {
   VALUE: (a, b) => Buffer.compare(a.value, b.value),
 };
 
-function sorted(items: readonly KeyItem[], { sort_target, sort_order }: RangeRequest): readonly KeyItem[] {
+async function sorted(
+  store: EtcdStore,
+  items: readonly KeyItem[],
+  { sort_target, sort_order }: RangeRequest,
+): Promise<readonly KeyItem[]> {
   const compare = ORDERS[TARGETS[sort_target] ?? 'KEY'];
-  return [...items].sort(sort_order === SORT.descend ? (a, b) => compare(b, a) : compare);
+  const sign = sort_order === SORT.descend ? -1 : 1;
+  if (items.length < KEYS_PER_TURN) return [...items].sort((a, b) => sign * compare(a, b));
+  const at = (place: number): KeyItem => items[place] as KeyItem;
+  const places = new Float64Array(items.length).map((_, place) => place);
+  const work = sortInPieces(places, (a, b) => sign * compare(at(a), at(b)) || a - b);
+  for (;;) {
+    const step = work.next();
+    if (step.done === true) return items.map((_, place) => at(step.value[place] as number));
+    await store.pause();
+  }
 }

@@ -2,6 +2,7 @@ import { encodeHeaders } from '../http2/hpack.ts';
 import type { Http2Stream, StreamListener } from '../http2/stream.ts';
 import type { CallHeaders } from './grpc-connection.ts';
 import type { GrpcDoorOptions } from './grpc-door.ts';
+import { encodeLong, isLong } from './long-message.ts';
 import { MessageReader } from './message-reader.ts';
 import type { SharedFields } from './message-type.ts';
 import type { Caller, Incoming, Method, Outgoing, UnaryMethod } from './method.ts';
@@ -198,12 +199,32 @@ export class GrpcCall implements StreamListener, Outgoing {
       .answer(request, caller, (listener) => (this.#onGone = listener))
       .then((response) => {
         if (this.#isOver) return;
+        if (isLong(response)) return this.#answerInTurns(response as Record<string, unknown>);
         const message = method.response.encodeFramed(response as object);
         // Before the next query has its turn, which must see that this answer waits.
         stream.answer(HEAD, message, DONE);
-        this.#finish();
+        return this.#finish();
       })
       .catch((error: unknown) => this.fail(error));
+  }
+
+  async #answerInTurns(response: Record<string, unknown>): Promise<void> {
+    const { door, caller, method, stream } = this.#options;
+    const release = caller.hold?.();
+    try {
+      const work = encodeLong(method.response, response);
+      let step = work.next();
+      for (; step.done !== true; step = work.next()) {
+        this.goesOn();
+        await new Promise<void>((resolve) => door.clock.defer(resolve));
+        if (this.#isOver) return;
+      }
+      this.#begin();
+      for (const piece of step.value) stream.write(piece);
+      this.end();
+    } finally {
+      release?.();
+    }
   }
 
   #finish(): void {

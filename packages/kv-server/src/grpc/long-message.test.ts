@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+
+import { txnResponse } from '../etcd/messages.ts';
+import { encodeLong, isLong, longJson } from './long-message.ts';
+import { toJson } from './message-json.ts';
+
+const kvs = Array.from({ length: 3_000 }, (_, version) => {
+  return {
+    key: Buffer.from(`${version}`),
+    version,
+    value: Buffer.alloc(version % 1_500 === 0 ? 300_000 : 9),
+  };
+});
+const range = { response_range: { kvs, count: 3_000 } };
+const draft = {
+  header: { revision: 7 },
+  responses: [{ response_put: {} }, range, { response_txn: { responses: [range] } }, { response_put: {} }],
+};
+
+it('encodes a long answer in turns, to the same bytes', () => {
+  expect([isLong(draft), isLong({ header: draft.header })]).toEqual([true, false]);
+  const work = encodeLong(txnResponse, draft);
+  let [step, turns] = [work.next(), 0];
+  for (; step.done !== true; turns++) step = work.next();
+  expect(turns).toBeGreaterThan(12);
+  expect(Buffer.concat(step.value).equals(txnResponse.encodeFramed(draft))).toBe(true);
+});
+
+it('writes it in pieces, as the same JSON', () => {
+  const pieces = [...longJson(txnResponse, draft)];
+  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(410_000);
+  expect(JSON.parse(pieces.join(''))).toEqual(toJson(txnResponse, draft));
+});

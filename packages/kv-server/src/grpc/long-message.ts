@@ -1,0 +1,101 @@
+import { lengthOf } from '../machine/bytes.ts';
+import { toJson } from './message-json.ts';
+import type { MessageType } from './message-type.ts';
+import { ProtoWriter } from './proto-writer.ts';
+
+type AnyDraft = Readonly<Record<string, unknown>>;
+
+/** In bytes: what is encoded in a millisecond or two. */
+const PIECE = 262_144;
+/** What a message costs beside its bytes. */
+const MESSAGE = 512;
+const writer = new ProtoWriter();
+
+/** Whether to encode it in one go would keep peers and other clients waiting. */
+export function isLong(draft: unknown): boolean {
+  return weightOf(draft) > PIECE;
+}
+
+/** Counts no further than it has to. */
+function weightOf(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0;
+  if (value instanceof Uint8Array) return value.length;
+  let weight = MESSAGE;
+  for (const part of Array.isArray(value) ? value : Object.values(value))
+    if ((weight += weightOf(part)) > PIECE) break;
+  return weight;
+}
+
+/** Short items together, and each long one alone. */
+function* groupsOf(
+  items: readonly AnyDraft[],
+): Generator<{ short: AnyDraft[] } | { long: AnyDraft }, void, undefined> {
+  let short: AnyDraft[] = [];
+  let total = 0;
+  for (const item of items) {
+    const weight = weightOf(item);
+    if (total + weight > PIECE && short.length > 0) {
+      yield { short };
+      [short, total] = [[], 0];
+    }
+    if (weight > PIECE) yield { long: item };
+    else {
+      short.push(item);
+      total += weight;
+    }
+  }
+  if (short.length > 0) yield { short };
+}
+
+/** `encodeFramed` in pieces. Yields wherever others should have their turn. */
+export function* encodeLong(type: MessageType, draft: AnyDraft): Generator<void, Buffer[], undefined> {
+  const pieces = yield* piecesOf(type, draft);
+  return [type.encodeFramed({}, lengthOf(pieces)), ...pieces];
+}
+
+/** Messages of protobuf that stand behind each other are one, with their lists joined. */
+function* piecesOf(type: MessageType, draft: AnyDraft): Generator<void, Buffer[], undefined> {
+  const pieces: Buffer[] = [];
+  for (const [name, field] of Object.entries(type.fields)) {
+    const value = draft[name];
+    if (field.type === undefined || !isLong(value)) {
+      pieces.push(type.encode({ [name]: value }));
+      continue;
+    }
+    for (const group of groupsOf((field.isList ? value : [value]) as AnyDraft[])) {
+      if ('short' in group) pieces.push(type.encode({ [name]: group.short }));
+      else {
+        const inner = yield* piecesOf(field.type(), group.long);
+        writer.begin();
+        writer.varint(lengthOf(inner));
+        writer.varint(8 * field.number + 2);
+        pieces.push(writer.finish());
+        for (const piece of inner) pieces.push(piece);
+      }
+      yield;
+    }
+  }
+  return pieces.filter(({ length }) => length > 0);
+}
+
+/** The text of {@link toJson} in pieces. */
+export function* longJson(type: MessageType, draft: AnyDraft): Generator<string, void, undefined> {
+  const long = Object.entries(type.fields).filter(
+    ([name, field]) => field.type !== undefined && isLong(draft[name]),
+  );
+  const without = Object.fromEntries(long.map(([name]) => [name, undefined]));
+  const start = JSON.stringify(toJson(type, { ...draft, ...without })).slice(0, -1);
+  yield start;
+  for (const [at, [name, field]] of long.entries()) {
+    const inner = field.type?.() as MessageType;
+    let before = `${at === 0 && start === '{' ? '' : ','}"${name}":${field.isList ? '[' : ''}`;
+    for (const group of groupsOf((field.isList ? draft[name] : [draft[name]]) as AnyDraft[])) {
+      yield before;
+      before = ',';
+      if ('long' in group) yield* longJson(inner, group.long);
+      else yield JSON.stringify(group.short.map((item) => toJson(inner, item))).slice(1, -1);
+    }
+    if (field.isList) yield ']';
+  }
+  yield '}';
+}
