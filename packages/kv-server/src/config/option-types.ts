@@ -85,7 +85,8 @@ function partsOf(list: string): readonly string[] {
 
 /** Reads an address where people also write a URL. */
 function parsePeer(text: string): Address | undefined {
-  return parseAddress(text.trim().replace(/^(?:https?|wss?):\/\/([^/]+)\/?$/i, '$1'));
+  const bare = text.trim().replace(/^(?:https?|wss?):\/\/([^/]+)\/?$/i, '$1');
+  return URL.canParse(`ws://${bare}`) ? parseAddress(bare) : undefined;
 }
 
 /** Addresses, separated by commas. */

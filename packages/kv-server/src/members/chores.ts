@@ -11,7 +11,7 @@ import type {
 import { every } from '../every.ts';
 import { nameOf } from './member-id.ts';
 import type { MemberList } from './member-list.ts';
-import type { MemberFacts, PeerNetwork } from './peers.ts';
+import { tellAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
 import { parseWho, unlessRefused, type Change, type Who } from './questions.ts';
 import type { RecordKeeper } from './record-keeper.ts';
 import type { Place } from './record.ts';
@@ -233,7 +233,7 @@ export class Chores {
     if (news === undefined || news.index < known || this.#stopped) return;
     // Where it may be added again, it must hear those who do.
     for (const [id, address] of Object.entries(news.addresses))
-      if (id !== node.id && address !== null) network.setPeer?.(id as NodeId, address);
+      if (id !== node.id && address !== null) tellAddress(network, id as NodeId, address);
     if (place !== null && !Object.hasOwn(news.addresses, node.id)) this.#leave();
   }
 

@@ -27,6 +27,15 @@ export interface PeerNetwork extends Transport {
   removePeer?(peer: NodeId): void;
 }
 
+/** An impossible address in the log is a member that nobody reaches. It must not stop all others. */
+export function tellAddress(network: PeerNetwork, peer: NodeId, address: string): void {
+  try {
+    network.setPeer?.(peer, address);
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code !== 'invalid_argument') throw error;
+  }
+}
+
 export function isPeerNetwork(transport: Transport): transport is PeerNetwork {
   return 'ask' in transport && 'open' in transport && 'addressOf' in transport;
 }

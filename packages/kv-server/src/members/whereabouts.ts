@@ -2,7 +2,7 @@ import type { Clock, Configuration, NodeId } from '@seaworthy/core';
 
 import { membersOf } from './chores.ts';
 import { nameOf } from './member-id.ts';
-import type { PeerNetwork } from './peers.ts';
+import { tellAddress, type PeerNetwork } from './peers.ts';
 import type { RecordKeeper } from './record-keeper.ts';
 
 export interface WhereaboutsOptions {
@@ -81,12 +81,7 @@ export class Whereabouts {
       // Whoever was there before this node is gone.
       if (address === undefined || address === own() || id === (place?.id ?? name)) continue;
       this.#given.add(id as NodeId);
-      try {
-        this.#network?.setPeer?.(id as NodeId, address);
-      } catch (error) {
-        // An impossible address in the log is a member that nobody reaches. It must not stop all others.
-        if ((error as { readonly code?: unknown }).code !== 'invalid_argument') throw error;
-      }
+      if (this.#network !== null) tellAddress(this.#network, id as NodeId, address);
     }
   }
 }
