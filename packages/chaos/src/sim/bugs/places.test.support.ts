@@ -223,7 +223,7 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: CHORES,
-        find: 'if (id !== node.id && address !== null) network.setPeer?.(id as NodeId, address);',
+        find: 'if (id !== node.id && address !== null) tellAddress(network, id as NodeId, address);',
         replace: 'if (id === node.id && address === null) network.setPeer?.(id as NodeId, address ?? id);',
       },
     ],
