@@ -4,14 +4,14 @@ import { txnResponse } from '../etcd/messages.ts';
 import { encodeLong, isLong, longJson } from './long-message.ts';
 import { toJson } from './message-json.ts';
 
-const kvs = Array.from({ length: 3_000 }, (_, version) => {
+const kvs = Array.from({ length: 12_000 }, (_, version) => {
   return {
     key: Buffer.from(`${version}`),
     version,
-    value: Buffer.alloc(version % 1_500 === 0 ? 300_000 : 9),
+    value: Buffer.alloc(version % 6_000 === 0 ? 1_200_000 : 9),
   };
 });
-const range = { response_range: { kvs, count: 3_000 } };
+const range = { response_range: { kvs, count: 12_000 } };
 const draft = {
   header: { revision: 7 },
   responses: [{ response_put: {} }, range, { response_txn: { responses: [range] } }, { response_put: {} }],
@@ -28,6 +28,6 @@ it('encodes a long answer in turns, to the same bytes', () => {
 
 it('writes it in pieces, as the same JSON', () => {
   const pieces = [...longJson(txnResponse, draft)];
-  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(410_000);
+  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(1_610_000);
   expect(JSON.parse(pieces.join(''))).toEqual(toJson(txnResponse, draft));
 });

@@ -5,10 +5,10 @@ import { ProtoWriter } from './proto-writer.ts';
 
 type AnyDraft = Readonly<Record<string, unknown>>;
 
-/** In bytes: what is encoded in a millisecond or two. */
-const PIECE = 262_144;
+/** In bytes: what is encoded in a few milliseconds. A page of a thousand usual keys is faster in one go. */
+const PIECE = 1_048_576;
 /** What a message costs beside its bytes. */
-const MESSAGE = 512;
+const MESSAGE = 256;
 const writer = new ProtoWriter();
 
 /** Whether to encode it in one go would keep peers and other clients waiting. */
@@ -21,8 +21,10 @@ function weightOf(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0;
   if (value instanceof Uint8Array) return value.length;
   let weight = MESSAGE;
-  for (const part of Array.isArray(value) ? value : Object.values(value))
-    if ((weight += weightOf(part)) > PIECE) break;
+  if (Array.isArray(value))
+    for (let at = 0; at < value.length && weight <= PIECE; at++) weight += weightOf(value[at]);
+  // `Object.values` would make a list for each key.
+  else for (const name in value) weight += weightOf((value as AnyDraft)[name]);
   return weight;
 }
 
