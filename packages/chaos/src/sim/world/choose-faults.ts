@@ -1,0 +1,152 @@
+import type { SeededRandom } from '@seaworthy/core/testing';
+
+import type { Fault, Plan, Target } from '../plan.ts';
+import { chooseOperation, OPERATIONS, type Operation } from './choose-mistakes.ts';
+
+type Kind =
+  | 'partition'
+  | 'crash'
+  | 'pause'
+  | 'clock'
+  | 'slow-disk'
+  | 'damage'
+  | 'disk-full'
+  | 'sync-failure'
+  | 'transfer'
+  | 'snapshot'
+  | 'membership';
+
+const KINDS: readonly Kind[] = [
+  'partition',
+  'crash',
+  'pause',
+  'clock',
+  'slow-disk',
+  'damage',
+  'disk-full',
+  'sync-failure',
+  'transfer',
+  'snapshot',
+  'membership',
+];
+
+/** Those after which somebody else leads, as a rule. */
+const DISRUPTIVE: readonly Kind[] = ['crash', 'partition', 'transfer'];
+
+/** Draws the faults of a run, and what its operators do. `people` is the operators' source of chance. */
+export function chooseFaults(random: SeededRandom, plan: Plan, people: SeededRandom): readonly Fault[] {
+  const enabled = KINDS.filter(() => random.chance(0.4)).filter(
+    (kind) => kind !== 'membership' || plan.changedBy !== 'operators',
+  );
+  const hasDamage = enabled.includes('damage');
+  const operations = plan.changedBy === 'operators' ? OPERATIONS.filter(() => people.chance(0.5)) : [];
+  // What a damaged disk held is beyond repair: removing the others would then lose what they agreed upon.
+  const kinds = enabled.filter((kind) => kind !== 'membership' || !hasDamage);
+  const safe = operations.filter((operation) => operation !== 'members' || !hasDamage);
+  // A run in which nobody ever has to recover or to be elected anew proves little.
+  if (!kinds.some((kind) => DISRUPTIVE.includes(kind)))
+    kinds.push(plan.size === 1 ? 'crash' : random.pick(DISRUPTIVE));
+  const faults: Fault[] = [];
+  const everyMs = random.pick([1_000, 3_000, 8_000]);
+  // The same minority for the whole run, so that what it loses is still held by a majority.
+  const fragile = 1 + random.below(plan.size);
+  for (let atMs = 2_000; atMs < plan.durationMs - 5_000; atMs += 200 + random.below(2 * everyMs)) {
+    const fault = chooseFault(random, plan, random.pick(kinds), atMs, fragile);
+    if (fault !== null) faults.push(fault);
+  }
+  return [...faults, ...chooseUpgrades(people, plan), ...chooseOperations(people, plan, safe)];
+}
+
+/** Node by node, in any order, and sometimes all at once. */
+function chooseUpgrades(people: SeededRandom, plan: Plan): readonly Fault[] {
+  if (plan.isOld !== true) return [];
+  const everyMs = people.pick([0, 500, 5_000]);
+  const waiting = Array.from({ length: plan.size + plan.spares }, (_, position) => position + 1);
+  const faults: Fault[] = [];
+  for (let atMs = 3_000 + people.below(10_000); waiting.length > 0; atMs += everyMs)
+    faults.push({ type: 'upgrade', atMs, nodes: waiting.splice(people.below(waiting.length), 1) });
+  return faults;
+}
+
+/** What people do, from the birth of the cluster on. */
+function chooseOperations(
+  people: SeededRandom,
+  plan: Plan,
+  operations: readonly Operation[],
+): readonly Fault[] {
+  if (operations.length === 0) return [];
+  const faults: Fault[] = [];
+  const everyMs = people.pick([2_000, 5_000]);
+  for (
+    let atMs = people.below(3_000);
+    atMs < plan.durationMs - 5_000;
+    atMs += 200 + people.below(2 * everyMs)
+  )
+    faults.push(...chooseOperation(people, plan, people.pick(operations), atMs));
+  return faults;
+}
+
+function chooseFault(
+  random: SeededRandom,
+  plan: Plan,
+  kind: Kind,
+  atMs: number,
+  fragile: number,
+): Fault | null {
+  const target = (): Target =>
+    random.pick<Target>(['leader', 'leader', 'follower', 'lagging', 'random', 'random']);
+  const forMs = random.pick([100, 400, 1_200, 4_000]);
+  const majorityLives = plan.size >= 3;
+  switch (kind) {
+    case 'partition': {
+      const isolate = Array.from({ length: 1 + random.below(Math.max(1, plan.size - 1)) }, target);
+      const direction = random.pick(['both', 'both', 'in', 'out'] as const);
+      return { type: 'partition', atMs, forMs, isolate, direction };
+    }
+    case 'crash': {
+      const everybody = random.chance(0.15);
+      const nodes = everybody
+        ? Array.from({ length: plan.size }, (_, position) => position + 1)
+        : Array.from({ length: 1 + random.below(2) }, target);
+      return { type: 'crash', atMs, forMs, nodes, survival: random.pick([null, 0, 0.5, 1]) };
+    }
+    case 'pause':
+      return { type: 'pause', atMs, forMs, node: target() };
+    case 'clock':
+      if (random.chance(0.5))
+        return { type: 'clock-jump', atMs, node: target(), byMs: random.pick([-60_000, -300, 300, 60_000]) };
+      return {
+        type: 'clock-rate',
+        atMs,
+        forMs: 4 * forMs,
+        node: target(),
+        rate: random.pick([0.92, 0.97, 1.03, 1.08]),
+      };
+    case 'slow-disk':
+      return { type: 'slow-disk', atMs, forMs, node: target(), factor: random.pick([5, 50, 400]) };
+    case 'damage':
+      if (!majorityLives) return null;
+      return {
+        type: random.pick(['bit-rot', 'torn-write', 'misdirected-write'] as const),
+        atMs,
+        node: fragile,
+      };
+    case 'disk-full':
+      return majorityLives ? { type: 'disk-full', atMs, forMs, node: fragile } : null;
+    case 'sync-failure':
+      return majorityLives ? { type: 'sync-failure', atMs, node: fragile } : null;
+    case 'transfer':
+      return { type: 'transfer', atMs, to: random.pick<Target>(['follower', 'lagging', 'random']) };
+    case 'snapshot':
+      return { type: 'snapshot', atMs, node: target() };
+    case 'membership':
+      return chooseMembership(random, plan, atMs);
+  }
+}
+
+function chooseMembership(random: SeededRandom, plan: Plan, atMs: number): Fault {
+  const any = (): number => 1 + random.below(plan.size + plan.spares);
+  const some = (most: number): number[] => Array.from({ length: random.below(most + 1) }, any);
+  const remove = random.chance(0.6) ? [random.pick<Target>(['leader', 'follower', any()])] : [];
+  return { type: 'membership', atMs, add: some(2), addLearners: random.chance(0.3) ? some(1) : [], remove };
+}
