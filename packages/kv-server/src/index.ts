@@ -23,6 +23,8 @@ export { livePage, type PageParts } from './live/live-page.ts';
 export type { Look } from './live/look.ts';
 export type { SeenEvent } from './live/event-ring.ts';
 export { MembershipError, type ChangeRefusal, type PlaceRefusal } from './members/errors.ts';
+export { recoverBest } from './recover/recover-best.ts';
+export { writeSuccessor } from './restore/write-successor.ts';
 export { KvServer, startServer } from './server/kv-server.ts';
 export type { KvServerOptions, OpenStorage, Warning } from './server/server-options.ts';
 export type { KvNode } from './service/kv-node.ts';

@@ -29,6 +29,10 @@ export interface Welcome {
   readonly cluster: string;
   /** Drawn when the cluster was born: two clusters of one name differ in it. Servers of the first release tell none. */
   readonly identity?: string;
+  /** Where revisions went on when the cluster was restored or recovered; absent if it never was. */
+  readonly floor?: number;
+  /** The addresses for clients of the other members, as far as they are known. */
+  readonly memberUrls?: readonly string[];
   readonly leader: string | null;
   /** The leader's address for clients, where known. Servers that tell nothing here do not know {@link FRAME_PASS_ON}. */
   readonly leaderUrl?: string | null;
@@ -158,6 +162,9 @@ export function decodeWelcome(frame: Uint8Array): Welcome {
 function isWelcome(value: unknown): value is Welcome {
   if (typeof value !== 'object' || value === null) return false;
   const { node, cluster, leader, leaderUrl = null, limits } = value as Record<string, unknown>;
+  const { floor = 0, memberUrls = [] } = value as Record<string, unknown>;
+  if (!Number.isSafeInteger(floor)) return false;
+  if (!Array.isArray(memberUrls) || !memberUrls.every((url) => typeof url === 'string')) return false;
   if (typeof node !== 'string' || typeof cluster !== 'string') return false;
   if (![leader, leaderUrl].every((name) => name === null || typeof name === 'string')) return false;
   if (typeof limits !== 'object' || limits === null) return false;

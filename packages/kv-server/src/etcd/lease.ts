@@ -5,7 +5,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { etcdError } from './errors.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
 import * as messages from './messages.ts';
-import { leaseOf, only, type EtcdStore } from './store.ts';
+import { leaseOf, only, pastLogin, type EtcdStore } from './store.ts';
 
 /** Shorter ones would end while a new leader is elected. */
 const MIN_SECONDS = 2;
@@ -107,7 +107,7 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
   constructor(store: EtcdStore, outgoing: Outgoing<object>, caller: Caller) {
     this.#store = store;
     this.#outgoing = outgoing;
-    this.#caller = { ...caller, needsLeader: true };
+    this.#caller = { ...pastLogin(caller), needsLeader: true };
     store.checkLeader(caller);
   }
 

@@ -3,7 +3,7 @@ import { GrpcError } from '../grpc/status.ts';
 import type { Caller } from '../grpc/method.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import * as messages from './messages.ts';
-import type { EtcdStore } from './store.ts';
+import { pastLogin, type EtcdStore } from './store.ts';
 import { prefixEnd, prefixOf, takeTurn } from './turns.ts';
 import { WatchStream } from './watch.ts';
 
@@ -59,8 +59,10 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
     Observe: stream(messages.leaderRequest, messages.leaderResponse, (outgoing, caller) => {
       let changes: WatchStream | null = null;
       let last = 0;
+      let observer = caller;
       const tell = async (name: Uint8Array): Promise<void> => {
-        const kv = await leaderOf(store, name, caller);
+        const kv = await leaderOf(store, name, observer);
+        if (observer === caller) observer = pastLogin(caller);
         if (kv === undefined || kv.mod_revision === last) return;
         last = Number(kv.mod_revision);
         outgoing.send({ header: store.header(), kv });

@@ -245,6 +245,11 @@ export function isPassing(code: ErrorCode, { needsLeader }: Caller): boolean {
   return code === 'upgrade_incomplete' || (code === 'not_leader' && !needsLeader);
 }
 
+/** The caller of something that began with a valid login, or that needs none with etcd: its rights are checked, its age is not. */
+export function pastLogin(caller: Caller): Caller {
+  return { ...caller, visitor: { ...caller.visitor, outlivesLogin: true } };
+}
+
 function doneOf({ succeeded, revision, result }: Answer): Done {
   return { succeeded, revision, outcomes: result === undefined ? [] : decodeOutcomes(result) };
 }

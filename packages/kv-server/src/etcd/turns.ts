@@ -4,7 +4,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import { grant, renew } from './lease.ts';
 import * as messages from './messages.ts';
-import type { EtcdStore } from './store.ts';
+import { pastLogin, type EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -67,6 +67,7 @@ export async function takeTurn(
   const existing = taken.responses?.[0]?.response_range?.kvs?.[0]?.create_revision;
   const revision = Number(existing ?? taken.header?.revision);
   const turn = { key, revision, lease };
+  const waiter = pastLogin(caller);
   for (;;) {
     const older = rangeRequest.complete({
       key: prefix,
@@ -77,23 +78,23 @@ export async function takeTurn(
       max_create_revision: revision - 1,
       keys_only: true,
     });
-    const ahead = await range(store, older, caller);
+    const ahead = await range(store, older, waiter);
     const before = ahead.kvs?.[0]?.key;
     // Without its key, the next in line is the first as well.
-    const own = await range(store, rangeRequest.complete({ key, keys_only: true }), caller);
+    const own = await range(store, rangeRequest.complete({ key, keys_only: true }), waiter);
     if (Number(own.kvs?.[0]?.create_revision) !== revision)
       throw new GrpcError('unknown', 'mutex: session is expired');
     if (before === undefined) return turn;
     const cancel = wanted === 0 ? store.clock.schedule(RENEWAL_MS, () => wake()) : null;
     await new Promise<void>((resolve) => {
       if (isGone) return resolve();
-      whenDeleted(store, before, Number(ahead.header?.revision), caller, resolve, (end) => (wake = end));
+      whenDeleted(store, before, Number(ahead.header?.revision), waiter, resolve, (end) => (wake = end));
     });
     cancel?.();
-    if (!isGone && wanted === 0) await renew(store, lease, caller);
+    if (!isGone && wanted === 0) await renew(store, lease, waiter);
     if (!isGone) continue;
     // Nobody may be kept waiting by somebody who has left.
-    await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, caller);
+    await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, waiter);
     throw new GrpcError('canceled', 'context canceled');
   }
 }

@@ -7,7 +7,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import type { OpenWatch } from '../service/watches.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
-import { isPassing, isReversed, only, rangeOf, type EtcdStore } from './store.ts';
+import { isPassing, isReversed, only, pastLogin, rangeOf, type EtcdStore } from './store.ts';
 import { ToldChanges } from './told-changes.ts';
 
 const NO_PUTS = 0;
@@ -18,6 +18,8 @@ const PROGRESS_MS = 30_000;
 const LOOK_MS = 10;
 /** How soon a watch begins again that there was no leader for. */
 const RETRY_MS = 500;
+/** After so many refusals in a row the stream fails, so that its client tries another server. */
+const MAX_RETRIES = 20;
 /** Of one stream. */
 const MAX_WATCHERS = 16_384;
 /** What a watch has that nobody numbered. */
@@ -35,6 +37,8 @@ interface Watcher {
   /** The first revision whose changes are still to come, as this store counts. */
   since: number;
   open: OpenWatch | null;
+  /** Refusals since this server last served it. */
+  retries: number;
 }
 
 /** All watches of one stream of `etcdserverpb.Watch`. */
@@ -42,6 +46,8 @@ export class WatchStream implements Incoming<WatchRequest> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<WatchResponse>;
   readonly #caller: Caller;
+  /** The caller of watches that have begun. */
+  readonly #admitted: Caller;
   readonly #watchers = new Map<Int, Watcher>();
   #nextId = 0;
   #progressWanted = false;
@@ -51,6 +57,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#store = store;
     this.#outgoing = outgoing;
     this.#caller = caller;
+    this.#admitted = pastLogin(caller);
     store.checkLeader(caller);
   }
 
@@ -85,7 +92,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (this.#watchers.size >= MAX_WATCHERS) return this.#refuse('etcdserver: too many requests');
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
     const number = new SharedFields(watchResponse, { watch_id: id });
-    const watcher: Watcher = { id, number, request, range, since: 0, open: null };
+    const watcher: Watcher = { id, number, request, range, since: 0, open: null, retries: 0 };
     this.#watchers.set(id, watcher);
     this.#begin(watcher).catch((error: unknown) => {
       if (!(error instanceof GrpcError)) throw error;
@@ -116,7 +123,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
     const toldUpTo = Math.min(revision, watcher.since - 1);
     this.#outgoing.send({ header: this.#store.header(toldUpTo), watch_id: id, created: true });
-    if (start < 0) this.#lose(watcher, Math.max(1, this.#store.machine.store.since + 1));
+    if (start < 0) this.#lose(watcher, this.#store.machine.store.changesAfter + 1);
     else this.#open(watcher);
   }
 
@@ -134,8 +141,10 @@ export class WatchStream implements Incoming<WatchRequest> {
     } as const;
     const encoded = encodeCommand({ op: 'watch', body: encodeWatch(wanted) });
     const onChanges = (reply: Reply, goesOn: boolean): void => this.#onChanges(watcher, reply, goesOn);
-    const { inTurn, visitor } = this.#caller;
+    const { inTurn, visitor } = this.#admitted;
+    const { retries } = watcher;
     watcher.open = this.#store.service.watch(encoded, onChanges, inTurn, visitor);
+    if (watcher.retries === retries) watcher.retries = 0;
   }
 
   #onChanges(watcher: Watcher, reply: Reply, goesOn: boolean): void {
@@ -165,6 +174,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     const error = errorOf(refusal, this.#caller.visitor.authorization !== undefined);
     if (refusal.code === 'compacted') return this.#lose(watcher, refusal.since ?? 0);
     if (isPassing(refusal.code, this.#caller) || refusal.code === 'busy') {
+      if (++watcher.retries > MAX_RETRIES) return this.#outgoing.fail(etcdError('unavailable', 'no leader'));
       watcher.open = null;
       this.#store.clock.schedule(RETRY_MS, () => {
         if (this.#watchers.get(watcher.id) === watcher) this.#open(watcher);
@@ -180,15 +190,15 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#outgoing.send({ header, watch_id: watcher.id, canceled: true, cancel_reason: reasonOf(error) });
   }
 
-  /** What the watcher wants is forgotten; `compacted` is the revision above which it can begin again, as etcd counts. */
-  #lose(watcher: Watcher, compacted: number): void {
+  /** What the watcher wants is forgotten; it can begin again at `since`, as this store counts. */
+  #lose(watcher: Watcher, since: number): void {
     this.#watchers.delete(watcher.id);
     const { cluster_id, member_id, raft_term } = this.#store.header();
     this.#outgoing.send({
       header: { cluster_id, member_id, raft_term },
       watch_id: watcher.id,
       canceled: true,
-      compact_revision: compacted,
+      compact_revision: since + 1,
     });
   }
 

@@ -74,7 +74,7 @@ function watchHandler(service: KvService, watchers: Watchers, clock: Clock): Han
 function lastSeen({ req }: Context): number | null {
   const id = req.header('last-event-id');
   if (id === undefined) return null;
-  if (/^\d{1,15}$/.test(id)) return Number(id);
+  if (/^\d{1,16}$/.test(id) && Number(id) < Number.MAX_SAFE_INTEGER) return Number(id);
   throw new HttpError('invalid_request', `expected a revision in Last-Event-ID, found ${JSON.stringify(id)}`);
 }
 

@@ -23,12 +23,14 @@ import {
   sameSettings,
   type Settings,
 } from './entries/settings.ts';
+import { floorAbove, SUCCESSION_LEVEL, successionIn } from './entries/succession.ts';
 import { HistoryMarks } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore, type ChangeOutcome } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { keysOf, Leases } from './leases/leases.ts';
 import { isTraces } from './entries/traces.ts';
+import { compactAt } from './keys/compaction.ts';
 import { refusal, refusalOf, tooLarge } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { Sessions } from './sessions/sessions.ts';
@@ -68,6 +70,9 @@ export class KvStateMachine implements StateMachine<Replies> {
   #keepsOrder = false;
   #logTime = 0;
   #lastIndex = 0;
+  #floor = 0;
+  /** What the id of a new session is more than the index of its entry. */
+  #sessionBase = 0;
   /** Called after keys have changed. */
   onChange: () => void = () => undefined;
   /** Called when the log tells all replicas to put their keys in order, which may take long; ranges need it. */
@@ -197,6 +202,16 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#lastIndex;
   }
 
+  /** @internal Where numbers went on when this cluster was made of the data of another one; 0 if it was not. */
+  get floor(): number {
+    return this.#floor;
+  }
+
+  /** @internal No revision, lease id or session id that this state has given out is higher. */
+  get highestNumber(): number {
+    return Math.max(this.revision, this.#leases.chosen, this.#sessionBase + this.#lastIndex);
+  }
+
   /**
    * Becomes the beginning of another cluster, whose revisions go on at `revision`: clients that saw later ones than these keys have
    * shall not take them for their own. Sessions end, and what keys were before is forgotten.
@@ -225,6 +240,8 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#keepsOrder = restored.keepsOrder;
       this.#logTime = restored.logTime;
       this.#lastIndex = restored.lastIndex;
+      this.#floor = restored.floor;
+      this.#sessionBase = restored.sessionBase;
       this.#use(restored.settings);
       this.onChange();
     });
@@ -255,10 +272,13 @@ export class KvStateMachine implements StateMachine<Replies> {
       level: this.#level,
       keepsOrder: this.#keepsOrder,
       access: this.#access.revision === 0 ? null : this.#access.capture(),
-      since: this.#store.since,
+      since: this.#store.changesAfter,
+      compacted: this.#store.since,
+      floor: this.#floor,
+      sessionBase: this.#sessionBase,
       marks: this.#marks.all.slice(),
       chosenLease: this.#leases.chosen,
-      leases: this.#leases.all().map(({ id, ttlMs, endsAt, alias }) => ({ id, ttlMs, endsAt, alias })),
+      leases: this.#leases.all().map(({ keys: _keys, ...lease }) => lease),
     };
   }
 
@@ -279,6 +299,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (isAccessCommand(data)) return this.#applyAccess(index, data);
     const level = levelIn(data);
     if (level !== null) return this.#applyLevel(index, level);
+    const floor = successionIn(data);
+    if (floor !== null) return this.#applySuccession(index, floor);
     const reply = this.#applyCommand(index, data, 0, data.length, false);
     this.#limitHistory();
     return reply;
@@ -326,7 +348,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (now < this.#marks.dueAt) return;
     const maxAgeMs = this.#settings.historyMs ?? INITIAL_HISTORY.historyMs;
     const old = this.#marks.advance(now, this.revision, maxAgeMs);
-    if (old > 0) this.#store.forgetBefore(old);
+    if (old > 0) compactAt(this.#level, this.#store, old);
   }
 
   #endLeases(now: number): void {
@@ -363,10 +385,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (this.#level < 3)
       return refusal('upgrade_incomplete', 'access control waits until all members know it');
     this.#advance(time);
-    if (change.do === 'open-session') {
-      this.#sessions.open(index, this.#logTime, this.#settings.maxSessions, change.user);
-      return this.#answer(true, null, index);
-    }
+    if (change.do === 'open-session') return this.#openSession(index, change.user);
     try {
       this.#access.apply(change, this.#logTime, this.#level);
       return this.#answer(true);
@@ -386,11 +405,28 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#answer(true);
   }
 
+  #applySuccession(index: number, wanted: number): Reply {
+    const floor = floorAbove(this.highestNumber, wanted);
+    this.#applyLevel(index, SUCCESSION_LEVEL);
+    this.succeed(floor - 1, true);
+    // A revision without changes, so that a watch can begin at the first revision that a read returns.
+    this.#store.passRevision();
+    this.#leases.inherit(floor);
+    this.#sessionBase = floor - index;
+    this.#floor = floor;
+    return this.#answer(true);
+  }
+
+  #openSession(index: number, owner: string | null): Reply {
+    const id = this.#sessionBase + index;
+    this.#sessions.open(id, this.#logTime, this.#settings.maxSessions, owner);
+    return this.#answer(true, null, id);
+  }
+
   #execute(index: number, command: CommandReader): Reply {
     switch (command.op) {
       case 'open-session':
-        this.#sessions.open(index, this.#logTime, this.#settings.maxSessions);
-        return this.#answer(true, null, index);
+        return this.#openSession(index, null);
       case 'close-session':
         this.#sessions.close(command.session);
         return this.#answer(true);

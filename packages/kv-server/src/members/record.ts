@@ -81,7 +81,7 @@ export function decodeRecord(bytes: Uint8Array): MemberRecord {
 
 /**
  * Whether the record tells of a new cluster that the log, which ends at `last`, does not know yet: `recover` writes the
- * record first. Whoever was taken in by others was told where they are.
+ * record first, then one or two entries, of which the last is at `since`. Whoever was taken in by others was told where they are.
  */
 export function isHalfRecovered(
   { id, since, replaces, addresses }: Place,
@@ -89,5 +89,6 @@ export function isHalfRecovered(
   members: Configuration | null,
 ): boolean {
   const isAlone = Object.keys(addresses).length === 0;
-  return isAlone && replaces !== null && since === last + 1 && members?.voters.includes(id) !== true;
+  const isCutShort = since === last + 1 || since === last + 2;
+  return isAlone && replaces !== null && isCutShort && members?.voters.includes(id) !== true;
 }

@@ -12,6 +12,7 @@ import {
   type StoredLog,
 } from '@seaworthy/core';
 import type { Storage } from '@seaworthy/storage-fs';
+import { encodeSuccession } from '../machine/entries/succession.ts';
 
 import { drawLife, laterId } from '../members/member-id.ts';
 import { encodeRecord, newRecord } from '../members/record.ts';
@@ -23,6 +24,8 @@ export interface Founder {
   readonly member: NodeId;
   /** Names that `--cluster` may go on to list. */
   readonly names: readonly string[];
+  /** Above which revisions, lease ids and session ids go on; see `floorAt`. */
+  readonly floor: number;
 }
 
 /** A cluster that goes on with the data of one node. */
@@ -60,7 +63,7 @@ export async function beginAnew(
   const life = drawLife(random);
   const member = laterId(founder.name, life);
   const identity = drawLife(random);
-  const index = logIndex(kept.index + 1);
+  const index = logIndex(kept.index + 2);
   const place = {
     id: member,
     identity,
@@ -79,7 +82,11 @@ export async function beginAnew(
   const data = encodeConfiguration(configuration([member]));
   await logStore.append({
     hardState: { term: next, votedFor: null },
-    entries: [{ index, term: next, kind: 'configuration', data }],
+    entries: [
+      // First: a node that has its vote is taken for recovered, and the power may go between the two.
+      { index: logIndex(index - 1), term: next, kind: 'command', data: encodeSuccession(founder.floor) },
+      { index, term: next, kind: 'configuration', data },
+    ],
   });
   return { identity, member, kept };
 }

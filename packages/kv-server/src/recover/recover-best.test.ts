@@ -12,11 +12,14 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { describe, expect, it } from 'vitest';
+import { encodeSuccession } from '../machine/entries/succession.ts';
 
 import { decodeRecord, encodeRecord, newRecord, type Place } from '../members/record.ts';
 import { lookAtAll, recoverBest } from './recover-best.ts';
 
 const IDENTITY = 'a'.repeat(32);
+const NOW_MS = 1_800_000_000_000;
+const CLOCK = { wallNow: () => NOW_MS };
 const CHOSEN: Omit<Place, 'id'> = {
   identity: IDENTITY,
   founders: { n1: 'b'.repeat(32), n2: 'c'.repeat(32), n3: 'd'.repeat(32) },
@@ -120,7 +123,7 @@ describe('the choice of what to go on with', () => {
     await node(disk, 'n1', [1]);
     await node(disk, 'n2', [1], more);
     await expect(lookAtAll(['/n1', '/n2'], disk)).rejects.toThrow('different clusters');
-    await expect(recoverBest(['/n1', '/n2'], disk, new SeededRandom(1))).rejects.toThrow(
+    await expect(recoverBest(['/n1', '/n2'], disk, new SeededRandom(1), CLOCK)).rejects.toThrow(
       'different clusters',
     );
   });
@@ -141,15 +144,16 @@ describe('a recovery', () => {
   it('keeps every entry and makes the node the only voter of a new cluster', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1, 2]);
-    const { recovered, next } = await recoverBest(['/n1'], disk, new SeededRandom(7));
+    const { recovered, next } = await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
     const { log, place } = await contentsOf(disk, 'n1');
     expect(log.entries.slice(0, 3)).toEqual([entry(1, 1), entry(2, 1), entry(3, 2)]);
     const members = configuration([recovered?.member ?? nodeId('nobody')]);
     expect(log.entries.slice(3)).toEqual([
-      { index: 4, term: 3, kind: 'configuration', data: Buffer.from(encodeConfiguration(members)) },
+      { index: 4, term: 3, kind: 'command', data: encodeSuccession(NOW_MS * 1_000) },
+      { index: 5, term: 3, kind: 'configuration', data: Buffer.from(encodeConfiguration(members)) },
     ]);
     expect(log.hardState).toEqual({ term: 3, votedFor: null });
-    expect(place).toMatchObject({ id: recovered?.member, identity: recovered?.identity, since: 4 });
+    expect(place).toMatchObject({ id: recovered?.member, identity: recovered?.identity, since: 5 });
     expect(place?.identity).not.toBe(IDENTITY);
     expect(next[1]?.commands).toContain(
       'seaworthy-server --node-id n3 --cluster-id harbour --join 10.0.0.1:7500',
@@ -159,9 +163,9 @@ describe('a recovery', () => {
   it('leaves a node alone that needs nobody else, so that it can be asked for twice', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
-    await recoverBest(['/n1'], disk, new SeededRandom(7));
+    await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
     const before = await contentsOf(disk, 'n1');
-    const { recovered, next } = await recoverBest(['/n1'], disk, new SeededRandom(8));
+    const { recovered, next } = await recoverBest(['/n1'], disk, new SeededRandom(8), CLOCK);
     expect(recovered).toBe(null);
     expect(next[0]?.what).toContain('does not need other nodes');
     expect(await contentsOf(disk, 'n1')).toEqual(before);
@@ -177,16 +181,16 @@ describe('a recovery', () => {
       for (const chance of [0, 0.5, 1]) {
         const disk = sound.copy();
         disk.cutPowerAfter(calls);
-        finished = await recoverBest(['/n1', '/n2'], disk, random).then(
+        finished = await recoverBest(['/n1', '/n2'], disk, random, CLOCK).then(
           () => true,
           () => false,
         );
         disk.crash({ random, chance });
         const { log, place } = await contentsOf(disk, 'n1');
         const isNew = place?.identity !== IDENTITY;
-        const hasVote = log.entries.length === 4;
+        const hasVote = log.entries.length === 5;
         // Whoever has the entry that others might mistake for theirs does not belong to them any more.
-        if (hasVote) expect(isNew).toBe(true);
+        if (log.entries.length > 3) expect(isNew).toBe(true);
         expect(place?.removed).toBe(false);
         seen[hasVote ? 'done' : isNew ? 'between' : 'untouched'] += 1;
         if (isNew && !hasVote) {
@@ -194,11 +198,11 @@ describe('a recovery', () => {
           expect(half).toMatchObject({ isHalfDone: true, member: 'n1' });
         }
 
-        await recoverBest(hasVote ? ['/n1'] : ['/n1', '/n2'], disk, random);
+        await recoverBest(hasVote ? ['/n1'] : ['/n1', '/n2'], disk, random, CLOCK);
         const after = await contentsOf(disk, 'n1');
-        expect(positionsOf(after.log)).toMatch(/^1:1 2:1 3:2 4:[34]\*$/);
+        expect(positionsOf(after.log)).toMatch(/^1:1 2:1 3:2 (4:[34] 5:[34]|4:3 5:4 6:4)\*$/);
         const members = configuration([after.place?.id ?? nodeId('nobody')]);
-        expect(after.log.entries[3]?.data).toEqual(Buffer.from(encodeConfiguration(members)));
+        expect(after.log.entries.at(-1)?.data).toEqual(Buffer.from(encodeConfiguration(members)));
       }
     }
     expect(Math.min(seen.untouched, seen.between, seen.done)).toBeGreaterThan(2);
@@ -209,17 +213,17 @@ describe('a recovery', () => {
     await node(disk, 'n1', [1, 1, 1, 1, 1]);
     const other = disk.copy();
     spoil(disk, 'n1', 'entry 4');
-    await recoverBest(['/n1'], disk, new SeededRandom(1));
-    expect(positionsOf((await contentsOf(disk, 'n1')).log)).toBe('1:1 2:1 3:1 4:3*');
+    await recoverBest(['/n1'], disk, new SeededRandom(1), CLOCK);
+    expect(positionsOf((await contentsOf(disk, 'n1')).log)).toBe('1:1 2:1 3:1 4:3 5:3*');
 
     // The record of a term, between two entries.
     const segment = segmentOf(other, 'n1');
     const third = Buffer.from(other.contents(segment)).indexOf('entry 3');
     other.flipBit(segment, third - 45, 0);
     expect((await lookAtAll(['/n1'], other)).survivors[0]?.position.index).toBe(2);
-    await recoverBest(['/n1'], other, new SeededRandom(1));
+    await recoverBest(['/n1'], other, new SeededRandom(1), CLOCK);
     const { log } = await contentsOf(other, 'n1');
-    expect(positionsOf(log)).toBe('1:1 2:1 3:1 4:1 5:1 6:3*');
+    expect(positionsOf(log)).toBe('1:1 2:1 3:1 4:1 5:1 6:3 7:3*');
     expect(log.lost).toBe(undefined);
   });
 
@@ -235,10 +239,10 @@ describe('a recovery', () => {
     await storage.snapshotStore.write({ ...position, id: 's', configuration: members }, state());
     await storage.close();
     expect((await lookAtAll(['/n1'], disk)).survivors[0]).toMatchObject({ position, members });
-    expect((await recoverBest(['/n1'], disk, new SeededRandom(1))).recovered?.kept).toEqual(position);
+    expect((await recoverBest(['/n1'], disk, new SeededRandom(1), CLOCK)).recovered?.kept).toEqual(position);
     const { log } = await contentsOf(disk, 'n1');
     expect(log.base).toEqual(position);
-    expect(positionsOf(log)).toBe('10:3*');
+    expect(positionsOf(log)).toBe('10:3 11:3*');
   });
 
   it('writes a new note in the place of a damaged one, but not of one of a later release', async () => {
@@ -247,8 +251,8 @@ describe('a recovery', () => {
     await node(disk, 'n2', [1, 1]);
     const later = disk.copy();
     disk.flipBit('/n2/note', 40, 0);
-    expect((await recoverBest(['/n1', '/n2'], disk, new SeededRandom(1))).best).toBe('/n2');
+    expect((await recoverBest(['/n1', '/n2'], disk, new SeededRandom(1), CLOCK)).best).toBe('/n2');
     later.put('/n2/note', Buffer.from('seaworthy note format 2\n'));
-    await expect(recoverBest(['/n1', '/n2'], later, new SeededRandom(1))).rejects.toThrow('format 2');
+    await expect(recoverBest(['/n1', '/n2'], later, new SeededRandom(1), CLOCK)).rejects.toThrow('format 2');
   });
 });

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 
-import type { Random } from '@seaworthy/core';
+import type { Clock, Random } from '@seaworthy/core';
 import {
   LockHeldError,
   openStorage,
@@ -8,6 +8,7 @@ import {
   type FileLock,
   type FileSystem,
 } from '@seaworthy/storage-fs';
+import { floorAt } from '../machine/entries/succession.ts';
 
 import { nameOf } from '../members/member-id.ts';
 import { beginAnew, type NewCluster } from './begin-anew.ts';
@@ -20,11 +21,12 @@ export async function lookAtAll(directories: readonly string[], fileSystem: File
   return reportOn(await survivorsIn(directories, fileSystem), null);
 }
 
-/** Makes a new cluster of the best directory. One that needs nobody else is left as it is. */
+/** @internal Makes a new cluster of the best directory. One that needs nobody else is left as it is. */
 export async function recoverBest(
   directories: readonly string[],
   fileSystem: FileSystem,
   random: Random,
+  clock: Pick<Clock, 'wallNow'>,
 ): Promise<Report> {
   const locks = await lockAll(directories, fileSystem);
   try {
@@ -33,7 +35,7 @@ export async function recoverBest(
     if (isAlone(best)) return reportOn(survivors, null);
     await locks.get(resolve(best.directory))?.release();
     locks.delete(resolve(best.directory));
-    return reportOn(survivors, await change(best, survivors, fileSystem, random));
+    return reportOn(survivors, await change(best, survivors, fileSystem, random, floorAt(clock.wallNow())));
   } finally {
     for (const lock of locks.values()) await lock.release();
   }
@@ -91,6 +93,7 @@ async function change(
   survivors: readonly Survivor[],
   fileSystem: FileSystem,
   random: Random,
+  floor: number,
 ): Promise<NewCluster> {
   const { voters = [], learners = [], outgoing = [] } = members ?? {};
   const known = [...voters, ...learners, ...outgoing].map(nameOf);
@@ -99,7 +102,7 @@ async function change(
   // What is damaged is as good as it will get: there is nobody left to get the rest from.
   const storage = await openStorage({ ...options, repair: true });
   try {
-    return await beginAnew(storage, { name, member, names: [...names] }, random);
+    return await beginAnew(storage, { name, member, names: [...names], floor }, random);
   } finally {
     await storage.close();
   }

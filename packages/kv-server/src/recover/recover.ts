@@ -1,4 +1,4 @@
-import { systemRandom } from '@seaworthy/core';
+import { systemClock, systemRandom } from '@seaworthy/core';
 import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
 
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
@@ -28,7 +28,7 @@ export async function recover(argv: readonly string[]): Promise<number> {
   }
   try {
     const report = argv.includes('--yes')
-      ? await recoverBest(directories, new NodeFileSystem(), systemRandom)
+      ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock)
       : await lookAtAll(directories, new NodeFileSystem());
     process.stdout.write(
       argv.includes('--json') ? `${JSON.stringify(report, null, 2)}\n` : describeReport(report),

@@ -100,6 +100,7 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   expect(await run(file, '--verify')).toMatchObject({ code: EXIT.ok });
   await mkdir(join(directory, 'volume/lost+found'), { recursive: true });
   await symlink('volume', join(directory, 'new'));
+  const earliest = Date.now() * 1_000;
   const made = await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'));
   expect(made).toMatchObject({ code: EXIT.ok });
   expect(await readdir(join(directory, 'volume'))).toContain('identity');
@@ -107,15 +108,17 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   expect(await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'))).toMatchObject({
     code: EXIT.configuration,
   });
+  const floor = Number(/go on at (\d+)/.exec(made.told)?.[1]);
+  expect(floor).toBeGreaterThanOrEqual(earliest);
   const renewed = await start('new');
   expect(await call(renewed, 'GET', 'kv/a')).toMatchObject({
     value: '3',
     modRevision: 4,
-    revision: 1_000_000_004,
+    revision: floor,
   });
   expect(await call(renewed, 'GET', `leases/${Number(lease)}`)).toMatchObject({ ttlMs: 60_000 });
   expect(await call(renewed, 'GET', 'users')).toMatchObject({ users: [{ name: 'root', hasPassword: true }] });
-  expect(await call(renewed, 'PUT', 'kv/c', { value: '4' })).toMatchObject({ revision: 1_000_000_005 });
+  expect(await call(renewed, 'PUT', 'kv/c', { value: '4' })).toMatchObject({ revision: floor + 1 });
   const { identity } = await call(renewed, 'GET', 'members');
   expect(identity).not.toBe((await call(old, 'GET', 'members'))['identity']);
 });

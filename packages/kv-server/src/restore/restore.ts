@@ -4,25 +4,26 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { BackupError, openBackup, type BackupHeader } from '@seaworthy/client/backup';
-import { configuration, isNodeId, logIndex, nodeId, systemRandom, term, type Random } from '@seaworthy/core';
-import { NodeFileSystem, openStorage, StorageError, type FileSystem } from '@seaworthy/storage-fs';
+import { isNodeId, systemClock, systemRandom } from '@seaworthy/core';
+import { NodeFileSystem, openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { SnapshotError } from '../machine/snapshot/snapshot-records.ts';
-import { beginAnew } from '../recover/begin-anew.ts';
 import { commandToStart } from '../recover/commands.ts';
+import { writeSuccessor, type Successor } from './write-successor.ts';
 
 const USAGE = `Usage: seaworthy-server restore FILE --node-id ID [--data-dir DIR] [flags]
 
 Makes a new cluster of a backup: DIR becomes the data directory of its first node. Start that node, then add others to it
-with --join. Clients of the old cluster must read their keys again: revisions go on far above the old ones.
+with --join. Clients of the old cluster must read their keys again: revisions go on far above the old ones,
+at the time of day in microseconds, so the clock of this machine must be right.
 
   --node-id ID        name of the first node
   --data-dir DIR      its new data directory (default: ./data/<node-id>)
   --cluster-id NAME   name of the new cluster (default: seaworthy)
   --key-file FILE     the secret with which the backup was encrypted
-  --skip-revisions N  how far above the backup revisions go on (default: 1000000000)
+  --skip-revisions N  revisions go on at least so far above those of the backup
   --drop-access       without the users of the backup, and with access control off
   --verify            only read all of the backup, and write nothing
 `;
@@ -32,10 +33,14 @@ const OPTIONS = {
   'data-dir': { type: 'string' },
   'cluster-id': { type: 'string', default: 'seaworthy' },
   'key-file': { type: 'string' },
-  'skip-revisions': { type: 'string', default: '1000000000' },
+  'skip-revisions': { type: 'string', default: '0' },
   'drop-access': { type: 'boolean', default: false },
   verify: { type: 'boolean', default: false },
 } as const;
+
+const CLOCK_BEHIND =
+  'the clock of this machine is behind the revisions of the backup, so revisions and fencing tokens may repeat those of an ' +
+  'earlier restore. Set the clock and restore again, or give --skip-revisions';
 
 const UNFINISHED = 'restoring';
 const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
@@ -65,11 +70,14 @@ export async function restore(argv: readonly string[]): Promise<number> {
       process.stdout.write(`${wishes.file} can be restored: ${what}\n`);
       return EXIT.ok;
     }
-    machine.succeed(header.revision + wishes.skip, wishes.keepsAccess);
-    await createNode(machine, wishes.node, new NodeFileSystem(), systemRandom);
     const { name, directory, cluster } = wishes.node;
+    const { keepsAccess, skip } = wishes;
+    const { floor, isClockBehind } = await createNode(wishes.node, (storage) =>
+      writeSuccessor(storage, machine, { name, keepsAccess, skip, random: systemRandom, clock: systemClock }),
+    );
+    if (isClockBehind) process.stderr.write(`seaworthy-server restore: ${CLOCK_BEHIND}\n`);
     process.stdout.write(
-      `${directory} holds ${what}; revisions go on at ${machine.revision}.\n\n` +
+      `${directory} holds ${what}; revisions go on at ${floor}.\n\n` +
         `Start the first node with the flags that it needs:\n  ${commandToStart(name, cluster, directory)}\n` +
         `Then start each other one with an empty directory:\n  ${commandToStart('NAME', cluster)} --join HOST:PORT\n`,
     );
@@ -127,27 +135,18 @@ async function load({ file, key }: Wishes): Promise<{ header: BackupHeader; mach
 }
 
 async function createNode(
-  machine: KvStateMachine,
   { name, directory, cluster }: NonNullable<Wishes['node']>,
-  fileSystem: FileSystem,
-  random: Random,
-): Promise<void> {
+  fill: (storage: Storage) => Promise<Successor>,
+): Promise<Successor> {
   if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))
     throw new Mistake(`${directory} has data already; choose another directory, or move it away`);
   // Within it, as it may be a volume or a link to one.
   const unfinished = join(directory, UNFINISHED);
   await rm(unfinished, { recursive: true, force: true });
   const identity = { clusterId: cluster, nodeId: name };
-  const storage = await openStorage({ directory: unfinished, ...identity, fileSystem, random });
-  try {
-    const member = nodeId(name);
-    const index = logIndex(Math.max(1, machine.lastIndex));
-    const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
-    await storage.snapshotStore.write(meta, machine.snapshot());
-    await beginAnew(storage, { name, member, names: [name] }, random);
-  } finally {
-    await storage.close();
-  }
+  const fileSystem = new NodeFileSystem();
+  const storage = await openStorage({ directory: unfinished, ...identity, fileSystem, random: systemRandom });
+  const successor = await fill(storage).finally(() => storage.close());
   const move = async (entries: readonly string[]): Promise<void> => {
     for (const entry of entries) await rename(join(unfinished, entry), join(directory, entry));
     await fileSystem.syncDirectory(resolve(directory));
@@ -156,4 +155,5 @@ async function createNode(
   await move(readdirSync(unfinished).filter((entry) => entry !== 'identity'));
   await move(['identity']);
   await rm(unfinished, { recursive: true });
+  return successor;
 }

@@ -120,6 +120,8 @@ export class KvServer {
         cluster: clusterId,
         // An empty one says nothing: that of a cluster that release 0.1.0 began.
         ...(this.#membership?.place?.identity ? { identity: this.#membership.place.identity } : {}),
+        ...(stateMachine.floor === 0 ? {} : { floor: stateMachine.floor }),
+        memberUrls: this.#urlsOfOthers(),
         leader: this.#node?.status().leader ?? null,
         ...(this.#tracer === null ? {} : { traces: true }),
       }),
@@ -427,6 +429,11 @@ export class KvServer {
     return node === (this.#node?.id ?? this.#options.id)
       ? this.clientUrl
       : (this.#transport?.peerFacts(node)?.['clientUrl'] ?? null);
+  }
+
+  #urlsOfOthers(): readonly string[] {
+    const { id, voters = [] } = this.#node?.status() ?? {};
+    return voters.flatMap((voter) => (voter === id ? [] : (this.#urlOf(voter) ?? [])));
   }
 
   async #stop(): Promise<void> {

@@ -272,6 +272,8 @@ describe('watches', () => {
     run(compact(1));
     expect(new Watcher(service, 2).events).toEqual(['2 a deleted', '3 b']);
     run(compact(2));
+    expect(new Watcher(service, 2).events).toEqual(['2 a deleted', '3 b']);
+    run(compact(3));
     const late = new Watcher(service, 2);
     expect([late.events, late.refusal]).toEqual([[], 'compacted 3']);
     expect(new Watcher(service, 3).events).toEqual(['3 b']);

@@ -38,6 +38,7 @@ import { Watches, type OnChanges, type OpenWatch } from './watches.ts';
 import { Passwords } from './passwords.ts';
 import { NO_ANSWER, Privileges } from './privileges.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type KvServiceOptions, type Settle } from './service-options.ts';
+import { StallDetector } from './stall-detector.ts';
 import { Submission, type WritesDone } from './submission.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -73,6 +74,7 @@ export class KvService {
   readonly #timeKeeper: TimeKeeper;
   readonly #agreement: Agreement;
   readonly #watches: Watches;
+  readonly #stalls: StallDetector;
   readonly #scans: Scans;
   readonly #order: OrderKeeper;
   readonly #guard: AccessGuard;
@@ -99,6 +101,14 @@ export class KvService {
     this.#logTime = new LogTime(options.clock);
     this.#agreement = new Agreement({ memberLevel: () => NEWEST_LEVEL, ...options });
     this.#watches = new Watches(options.clock, options.stateMachine);
+    this.#stalls = new StallDetector({
+      clock: options.clock,
+      applied: () => options.stateMachine.lastIndex,
+      // A leader applies what it commits, and steps down where it cannot reach a majority.
+      catchUp: (done) => (this.#leads ? done(true) : this.#node?.read(({ ok }) => done(ok))),
+      isNeeded: () => this.#watches.waiting > 0,
+      onChange: (isStalled) => this.#watches.stall(isStalled),
+    });
     this.#scans = new Scans(options.clock, this.rightOfWay);
     const passwords = new Passwords();
     this.#guard = new AccessGuard(options.stateMachine, passwords);
@@ -196,7 +206,7 @@ export class KvService {
     this.#submission.node = node;
     node.subscribe((event) => {
       if (event.type === 'role') this.#onRole(node, event.role, event.leader);
-      else if (event.type === 'failed' || event.type === 'stopped') this.#timeKeeper.stop();
+      else if (event.type === 'failed' || event.type === 'stopped') this.#stopTimers();
     });
     const { role, leader } = node.status();
     this.#onRole(node, role, leader);
@@ -282,7 +292,11 @@ export class KvService {
         else if (goesOn) open?.end();
         else this.#refuse((refused) => onChanges(refused, false), why);
       });
-    return (open = this.#watches.watch(request, tell, inTurn));
+    this.#stalls.start();
+    open = this.#watches.watch(request, tell, inTurn);
+    // Changes that waited were judged before there was a watch to end.
+    if (why !== null) open.end();
+    return open;
   }
 
   /** Carries out what came with feature level 2. */
@@ -390,8 +404,13 @@ export class KvService {
   /** From now on, requests are refused; those in flight go on. */
   refuseNew(): void {
     this.#stopping = true;
-    this.#timeKeeper.stop();
+    this.#stopTimers();
     this.#watches.close();
+  }
+
+  #stopTimers(): void {
+    this.#timeKeeper.stop();
+    this.#stalls.stop();
   }
 
   /** Resolves when no request is in flight. */

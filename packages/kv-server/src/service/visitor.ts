@@ -19,6 +19,8 @@ export interface Visitor {
   readonly trace?: TraceContext | undefined;
   /** The common name in a certificate that an authority of ours has signed. */
   readonly certificate?: string | undefined;
+  /** Whether a login that has expired still counts, as it does for the watches and lease renewals of etcd's clients. */
+  readonly outlivesLogin?: boolean;
   /** How it uses its connection. */
   readonly usage?: Usage;
 }

@@ -111,7 +111,7 @@ describe('a watch', () => {
   it('of what is forgotten is refused with where history begins', () => {
     const { run, put, watch } = setUp();
     for (const value of ['1', '2', '3', '4']) run(put('a', value));
-    run({ do: 'compact', revision: 2 });
+    run({ do: 'compact', revision: 3 });
     expect([told(watch({ since: 2 })), told(watch({ since: 3 }))]).toEqual(['compacted 3', '4: a=3@3 a=4@4']);
   });
 

@@ -54,6 +54,8 @@ const COMPARED_AT_ONCE = 50_000;
 const FAR_BEHIND = 256;
 /** A server that has known no leader for so long may be cut off from the others, and hear of no change. */
 const LEADERLESS_MS = 2_000;
+const CUT_OFF = 'this server has no leader, and may be cut off';
+const STALLED = 'this server does not keep up with its leader; watch on another one';
 const NOTHING = new Uint8Array(0);
 
 /**
@@ -76,6 +78,7 @@ export class Watches {
   /** Stops the wait for a leader; null while there is one. */
   #cancelCutOff: Cancel | null = null;
   #isCutOff = false;
+  #isStalled = false;
 
   constructor(clock: Clock, machine: KvStateMachine) {
     this.#clock = clock;
@@ -98,8 +101,8 @@ export class Watches {
   watch(request: WatchRequest, onChanges: OnChanges, inTurn: InTurn = atOnce): OpenWatch {
     const { range, since, waitMs, previous, only, stays = false } = request;
     const { revision } = this.#machine;
-    if (this.#isCutOff) {
-      onChanges(goElsewhere(), false);
+    if (this.#isCutOff || this.#isStalled) {
+      onChanges(goElsewhere(this.#isCutOff ? CUT_OFF : STALLED), false);
       return { end: () => undefined, told: null };
     }
     if (this.#waiting === 0) this.#seen = Math.max(this.#seen, revision);
@@ -142,8 +145,14 @@ export class Watches {
     } else
       this.#cancelCutOff ??= this.#clock.schedule(LEADERLESS_MS, () => {
         this.#isCutOff = true;
-        this.#endAll(goElsewhere());
+        this.#endAll(goElsewhere(CUT_OFF));
       });
+  }
+
+  /** Sends all clients elsewhere for as long as this server does not apply what the others commit. */
+  stall(isStalled: boolean): void {
+    this.#isStalled = isStalled;
+    if (isStalled) this.#endAll(goElsewhere(STALLED));
   }
 
   close(): void {
@@ -224,9 +233,9 @@ export class Watches {
     const touched = new Set<Group>();
     let [left, through] = [COMPARED_AT_ONCE, revision];
     // Up to here nobody lacks anything that was not put in their turn, however long they have waited.
-    const known = this.#seen < store.since ? 0 : this.#seen;
+    const known = this.#seen < store.changesAfter ? 0 : this.#seen;
     // A snapshot may have taken the place of more than is remembered: then nobody knows who is concerned.
-    if (this.#seen < store.since) for (const group of this.#groups.values()) touched.add(group);
+    if (this.#seen < store.changesAfter) for (const group of this.#groups.values()) touched.add(group);
     else
       for (
         let at = journal.find(this.#seen + 1);
@@ -271,7 +280,7 @@ export class Watches {
     if (!isWanted || waiter.isOver) return;
     const { store, revision } = this.#machine;
     const { since } = waiter;
-    if (since <= store.since) return this.#end(group, waiter, historyLost(since, store.since));
+    if (since <= store.changesAfter) return this.#end(group, waiter, historyLost(since, store.changesAfter));
     const page = this.#told.find(group, since, revision) ?? this.#read(group, since);
     if (page === null) return this.#end(group, waiter, tooLarge(since));
     waiter.since = page.through + 1;
@@ -300,8 +309,8 @@ function answerOf(through: number, goesOn: boolean, result: Uint8Array = NOTHING
   };
 }
 
-function goElsewhere(): Reply {
-  return { ok: false, refusal: refusal('not_leader', 'this server has no leader, and may be cut off') };
+function goElsewhere(why: string): Reply {
+  return { ok: false, refusal: refusal('not_leader', why) };
 }
 
 function historyLost(since: number, store: number): Reply {

@@ -119,14 +119,17 @@ export class Access {
 
   /** Makes a change at a log time, or throws {@link Refused}. */
   apply(change: Exclude<AccessChange, { do: 'open-session' }>, now: number, level: number): void {
-    if (level >= 4 && change.do === 'add-token') this.#makeRoomForToken(now);
+    if (level >= 4 && change.do === 'add-token') this.#makeRoomForToken(now, level);
     this.#make(change, now);
-    this.#dropExpired(now);
+    this.#dropExpired(now, level);
     this.#revision++;
   }
 
-  #dropExpired(now: number): void {
-    this.#dropTokens(({ endsAt }) => endsAt !== null && endsAt <= now);
+  /** From level 5 on an expired login stays until its room is needed: etcd's clients go on renewing leases with it. */
+  #dropExpired(now: number, level: number): void {
+    this.#dropTokens(
+      ({ endsAt, isLogin }) => endsAt !== null && endsAt <= now && !(level >= 5 && isLogin === true),
+    );
   }
 
   #dropTokens(isOver: (token: Token) => boolean): void {
@@ -134,8 +137,8 @@ export class Access {
   }
 
   /** Programs that log in for each call must not lock everybody out: the oldest login ends. */
-  #makeRoomForToken(now: number): void {
-    if (this.#tokens.size >= MAX_NAMES) this.#dropExpired(now);
+  #makeRoomForToken(now: number, level: number): void {
+    if (this.#tokens.size >= MAX_NAMES) this.#dropExpired(now, level);
     if (this.#tokens.size < MAX_NAMES) return;
     let oldest: { readonly id: string; readonly endsAt: number } | null = null;
     for (const [id, { isLogin, endsAt }] of this.#tokens) {

@@ -3,8 +3,9 @@
  * and parts of snapshots used that came with it.
  *
  * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single grants, logins, bounded lists of leases.
+ * 5: succession, watches from the compacted revision, expired logins that still renew leases.
  */
-export const NEWEST_LEVEL = 4;
+export const NEWEST_LEVEL = 5;
 
 /** The first byte of an entry that raises the level; the second is the new one. Servers alone write it. */
 const LEVEL_OPERATION = 0xf2;

@@ -37,8 +37,10 @@ const NO_LEASES: LeasedKeys = { attach: () => undefined, detach: () => undefined
  */
 export class KeyValueStore {
   #revision: number;
-  /** The oldest revision that can be read. */
+  /** Keys are kept as they were at this revision, with all changes after it. */
   #since: number;
+  /** Reads before this revision are refused, though the changes of the revision itself are kept: see {@link compact}. */
+  #compacted = 0;
   /** The records that only older revisions need are given back up to this one. */
   #forgotten: number;
   #keepsHistory = false;
@@ -82,6 +84,11 @@ export class KeyValueStore {
 
   /** The oldest revision that can still be read. */
   get since(): number {
+    return Math.max(this.changesAfter, this.#compacted);
+  }
+
+  /** The changes of all revisions after this one can still be watched. */
+  get changesAfter(): number {
     return this.#keepsHistory ? this.#since : this.#revision;
   }
 
@@ -144,7 +151,7 @@ export class KeyValueStore {
 
   /** The records as they are now, and the changes from which history is made, whatever happens before they are read. */
   capture(): CapturedRecords {
-    return this.#records.capture(this.since, this.#journal.capture());
+    return this.#records.capture(this.changesAfter, this.#journal.capture());
   }
 
   /** Adds a key as it was captured, and says whether it was not there yet. */
@@ -244,11 +251,25 @@ export class KeyValueStore {
     this.#since = Math.max(this.#since, revision);
   }
 
+  /**
+   * Makes `revision` the oldest that can be read, and keeps its own changes: as in etcd, a watch may begin at every revision that a
+   * read can return.
+   */
+  compact(revision: number): void {
+    this.forgetBefore(revision - 1);
+    this.#compacted = Math.max(this.#compacted, revision);
+  }
+
   /** Goes on at a later revision, before which nothing is remembered. */
   skipTo(revision: number): void {
     if (revision < this.#revision) throw new RangeError(`revision ${revision} is over`);
     this.forgetBefore(revision);
     this.#revision = revision;
+  }
+
+  /** Goes on to the next revision without changing a key. */
+  passRevision(): void {
+    this.#revision++;
   }
 
   /** Forgets the oldest revisions until what is kept of the past has no more than `bytes`. */

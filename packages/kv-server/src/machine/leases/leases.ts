@@ -16,6 +16,11 @@ export interface Lease {
   readonly alias: Uint8Array | null;
   /** The log time at which it ends; null where it was renewed at a time that nobody knows, until the next one is known. */
   endsAt: number | null;
+  /**
+   * It was granted by the cluster from whose data this one was made. Its owner may have done things under it that these data lack, so
+   * it cannot be renewed or get more keys. It lasts its time once more, as an owner that has not noticed yet still counts on it.
+   */
+  isInherited: boolean;
   /** One character per byte. */
   readonly keys: Set<string>;
 }
@@ -66,7 +71,7 @@ export class Leases implements LeasedKeys {
 
   /** Begins a lease, or one that was captured, of a number that is free. */
   add(id: number, ttlMs: number, now: number | null, alias: Uint8Array | null = null): Lease {
-    const lease: Lease = { id, ttlMs, alias, endsAt: null, keys: new Set() };
+    const lease: Lease = { id, ttlMs, alias, endsAt: null, isInherited: false, keys: new Set() };
     this.#byId.set(id, lease);
     this.renew(lease, now === null ? null : now + ttlMs);
     return lease;
@@ -75,6 +80,15 @@ export class Leases implements LeasedKeys {
   /** The store chose this number, and will not choose it again. */
   take(chosen: number): void {
     this.#chosen = chosen;
+  }
+
+  /** All leases become inherited ones, and new ones get numbers above `floor`. */
+  inherit(floor: number): void {
+    this.#chosen = floor;
+    for (const lease of this.#byId.values()) {
+      lease.isInherited = true;
+      this.renew(lease, null);
+    }
   }
 
   /** Lets a lease end at `endsAt`, be it later or earlier than before. */

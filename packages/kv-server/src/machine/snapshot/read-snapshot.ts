@@ -33,6 +33,8 @@ export interface RestoredState {
   readonly level: number;
   readonly keepsOrder: boolean;
   readonly access: Access;
+  readonly floor: number;
+  readonly sessionBase: number;
 }
 
 interface Restoring extends RestoredState {
@@ -40,6 +42,7 @@ interface Restoring extends RestoredState {
   readonly expectedSessions: number;
   readonly expectedLeases: number;
   readonly since: number;
+  readonly compacted: number;
   missingChanges: number;
   readonly sessions: Map<number, Session>;
   session: { readonly value: Session; missing: number } | null;
@@ -95,6 +98,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
   const leases = new Leases();
   const store = new KeyValueStore(secret, revision, records, leases);
   const more = (name: string, otherwise: number): number => (isFirst ? otherwise : whole(name, fields[name]));
+  const ofLevel5 = (name: string): number => (level >= 5 ? whole(name, fields[name]) : 0);
   leases.take(more('chosenLease', 0));
   const keepsOrder = fields['keepsOrder'] === true;
   // There are no keys yet, so this is done at once, and every key finds its place as it comes.
@@ -110,6 +114,9 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
     settings,
     marks: isFirst ? [] : marksIn(fields['marks']),
     since: more('since', revision),
+    compacted: ofLevel5('compacted'),
+    floor: ofLevel5('floor'),
+    sessionBase: ofLevel5('sessionBase'),
     expectedKeys: whole('keys', fields['keys']),
     expectedSessions: whole('sessions', fields['sessions']),
     expectedLeases: more('leases', 0),
@@ -149,7 +156,8 @@ function readRecord(state: Restoring, type: number, body: Buffer, checksumBefore
       readChange(state, body);
       return;
     case RECORD.lease:
-      readLease(state, body);
+    case RECORD.inheritedLease:
+      readLease(state, body, type === RECORD.inheritedLease);
       return;
     case RECORD.session:
       readSession(state, body);
@@ -197,16 +205,20 @@ function readChange(state: Restoring, body: Buffer): void {
 }
 
 /** All keys as they were are there; what comes now is what happened to them. */
-function beginHistory({ level, since, store }: Restoring): void {
-  if (level > 1 && !store.keepsHistory) store.keepHistory(since);
+function beginHistory({ level, since, compacted, store }: Restoring): void {
+  if (level === 1 || store.keepsHistory) return;
+  if (compacted > since + 1) throw new SnapshotError(`history begins at ${since}, and not at ${compacted}`);
+  store.keepHistory(since);
+  if (compacted > since) store.compact(compacted);
 }
 
-function readLease({ leases }: Restoring, body: Buffer): void {
+function readLease({ leases }: Restoring, body: Buffer, isInherited: boolean): void {
   const [id, ttlMs, endsAt] = [wholeAt(body, 0), wholeAt(body, 1), numberAt(body, 2)];
   if (leases.get(id) !== undefined) throw new SnapshotError(`lease ${id} is there twice`);
   if (Number.isNaN(endsAt)) throw new SnapshotError(`lease ${id} ends at no time`);
   const alias = new Uint8Array(body.subarray(3 * NUMBER_BYTES));
   const lease = leases.add(id, ttlMs, null, alias.length === 0 ? null : alias);
+  lease.isInherited = isInherited;
   if (endsAt >= 0) leases.renew(lease, endsAt);
 }
 

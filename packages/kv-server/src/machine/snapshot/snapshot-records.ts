@@ -34,6 +34,7 @@ export const RECORD = {
   lease: 6,
   leasedKey: 7,
   change: 8,
+  inheritedLease: 9,
 } as const;
 
 /** Length of the body (4 bytes, little-endian), type (1), body. */

@@ -24,8 +24,14 @@ export interface Captured {
   readonly access: CapturedAccess | null;
   /** Whether all replicas keep their keys in order. */
   readonly keepsOrder: boolean;
-  /** The oldest revision that can be read. */
+  /** Keys are written as they were at this revision, and all changes after it. */
   readonly since: number;
+  /** The oldest revision that can be read. */
+  readonly compacted: number;
+  /** Where numbers went on at the latest succession; 0 if there was none. */
+  readonly floor: number;
+  /** What the id of a new session is more than the index of its entry. */
+  readonly sessionBase: number;
   readonly marks: readonly HistoryMark[];
   readonly chosenLease: number;
   /** In the order of their ids. */
@@ -37,6 +43,7 @@ export interface CapturedLease {
   readonly ttlMs: number;
   readonly endsAt: number | null;
   readonly alias: Uint8Array | null;
+  readonly isInherited: boolean;
 }
 
 /** Little enough that writing down a chunk is over in about a millisecond. */
@@ -62,8 +69,12 @@ export function* writeState(
 ): Generator<Uint8Array, void, undefined> {
   writer.add(RECORD.header, [], Buffer.from(JSON.stringify(headerOf(state))));
   const { level, leases, records, sessions } = state;
-  for (const { id, ttlMs, endsAt, alias } of leases) {
-    writer.add(RECORD.lease, [id, ttlMs, endsAt ?? -1], alias ?? NOTHING);
+  for (const { id, ttlMs, endsAt, alias, isInherited } of leases) {
+    writer.add(
+      isInherited ? RECORD.inheritedLease : RECORD.lease,
+      [id, ttlMs, endsAt ?? -1],
+      alias ?? NOTHING,
+    );
     if (writer.isFull) yield writer.take();
   }
   const type = level === 1 ? RECORD.key : RECORD.leasedKey;
@@ -90,7 +101,7 @@ function headerOf(state: Captured): unknown {
   const first = { revision, logTime, lastIndex, settings, keys, sessions: sessions.length };
   // Members of the first release read this.
   if (state.level === 1) return { format: FORMAT, version: 1, ...first };
-  const { level, since, marks, chosenLease, keepsOrder, access } = state;
+  const { level, since, marks, chosenLease, keepsOrder, access, compacted, floor, sessionBase } = state;
   const more = {
     level,
     since,
@@ -99,6 +110,7 @@ function headerOf(state: Captured): unknown {
     chosenLease,
     keepsOrder,
     leases: leases.length,
+    ...(level >= 5 ? { compacted, floor, sessionBase } : {}),
   };
   return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };
 }

@@ -1,6 +1,7 @@
 import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@seaworthy/client/wire';
 
 import { keyToString } from '../bytes.ts';
+import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome, KeyValueStore } from '../keys/key-value-store.ts';
 import { Refused } from '../refused.ts';
@@ -68,7 +69,7 @@ export class Transactions {
     try {
       const result = this.#choose(transaction);
       this.#store.commit();
-      if (this.#compactTo > 0) this.#store.forgetBefore(this.#compactTo);
+      if (this.#compactTo > 0) compactAt(level, this.#store, this.#compactTo);
       return result;
     } catch (error) {
       this.#store.rollback();
@@ -198,7 +199,7 @@ export class Transactions {
   #checkLease(id: number, key: Uint8Array): void {
     if (id === 0) return;
     const lease = this.#leases.get(id);
-    if (lease === undefined) throw noLease(id);
+    if (lease === undefined || lease.isInherited) throw noLease(id);
     if (lease.keys.size >= MAX_KEYS_OF_LEASE && (this.#level < 4 || !lease.keys.has(keyToString(key))))
       throw tooLarge(`lease ${id} has ${MAX_KEYS_OF_LEASE} keys already`);
   }
@@ -275,7 +276,7 @@ export class Transactions {
 
   #renew(id: number): WrittenOutcome {
     const lease = this.#leases.get(id);
-    if (lease === undefined) return this.#describe(undefined, id, false);
+    if (lease === undefined || lease.isInherited) return this.#describe(undefined, id, false);
     const { endsAt } = lease;
     this.#leases.renew(lease, this.#now === null ? null : this.#now + lease.ttlMs);
     this.#store.onUndo(() => this.#leases.renew(lease, endsAt));

@@ -1,0 +1,70 @@
+import type { Cancel, Clock } from '@seaworthy/core';
+
+/** Between two looks. */
+const LOOK_MS = 1_000;
+/** Looks in a row at which a follower has neither applied an entry nor confirmed that it lacks none. */
+const STALLED_LOOKS = 5;
+
+export interface StallDetectorOptions {
+  readonly clock: Clock;
+  /** The index up to which this node has applied the log. */
+  readonly applied: () => number;
+  /** Calls `done` with true once this node has applied all that the leader had committed (ReadIndex, thesis §6.4). */
+  readonly catchUp: (done: (hasCaughtUp: boolean) => void) => void;
+  /** Whether a client depends on the answer. An idle node asks the leader nothing. */
+  readonly isNeeded: () => boolean;
+  readonly onChange: (isStalled: boolean) => void;
+}
+
+/**
+ * Stall detection. A follower may hear its leader and yet apply nothing: its disk is full, or its own messages are lost. To a watch
+ * that looks like a quiet store, and only the leader's commit index tells the two apart.
+ */
+export class StallDetector {
+  readonly #options: StallDetectorOptions;
+  #cancel: Cancel | null = null;
+  #applied = 0;
+  #silentLooks = 0;
+  #isAsking = false;
+
+  constructor(options: StallDetectorOptions) {
+    this.#options = options;
+  }
+
+  /** Looks from now on, for as long as that is needed or the node is stalled. */
+  start(): void {
+    this.#cancel ??= this.#options.clock.schedule(LOOK_MS, () => this.#look());
+  }
+
+  stop(): void {
+    this.#cancel?.();
+    this.#cancel = null;
+  }
+
+  #look(): void {
+    const { applied, isNeeded, onChange } = this.#options;
+    this.#cancel = null;
+    const before = this.#applied;
+    this.#applied = applied();
+    if (this.#applied > before) this.#moves();
+    else {
+      if (++this.#silentLooks === STALLED_LOOKS) onChange(true);
+      this.#ask();
+    }
+    if (this.#silentLooks > 0 || isNeeded()) this.start();
+  }
+
+  #ask(): void {
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    this.#options.catchUp((hasCaughtUp) => {
+      this.#isAsking = false;
+      if (hasCaughtUp) this.#moves();
+    });
+  }
+
+  #moves(): void {
+    if (this.#silentLooks >= STALLED_LOOKS) this.#options.onChange(false);
+    this.#silentLooks = 0;
+  }
+}
