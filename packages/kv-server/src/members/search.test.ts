@@ -2,7 +2,7 @@ import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import { MembershipError } from './errors.ts';
-import { parseQuestion, type Admission, type Question, type Who } from './questions.ts';
+import { encodeRefusal, parseQuestion, type Admission, type Question, type Who } from './questions.ts';
 import type { Place } from './record.ts';
 import { Search, type Party } from './search.ts';
 
@@ -78,6 +78,18 @@ const list = (...names: string[]): Party => ({
   members: new Map(names.map((name) => [name, `${name}:1`])),
 });
 
+const withData = (name: string, removed: boolean): object => ({
+  name,
+  life: LIFE(name),
+  release: '0',
+  address: `${name}:1`,
+  place: { id: name, identity: LIFE('cluster'), founders: {}, removed },
+  party: null,
+  sees: {},
+  members: null,
+  leader: null,
+});
+
 describe('nodes without data', () => {
   it('begin a cluster once all of their list are there, and agree on it', async () => {
     const here = new Neighbourhood();
@@ -133,13 +145,121 @@ describe('nodes without data', () => {
     expect(here.places.get('a')?.addresses).toEqual({ a: 'a:1', b: 'b:1', c: 'c:1' });
   });
 
-  it('begin none when more answer than were expected', async () => {
+  it('begin none beside a removed member on their list', async () => {
     const here = new Neighbourhood();
-    const party: Party = { kind: 'expected', count: 2, find: () => Promise.resolve(['a:1', 'b:1', 'c:1']) };
-    for (const name of ['a', 'b', 'c']) here.begin(name, party);
+    here.others.set('b', () => ({ ...withData('b', true), party: ['a', 'b'] }));
+    here.begin('a', list('a', 'b'));
     await here.pass();
     expect(here.places.size).toBe(0);
-    expect(here.said.some((line) => /more than --expect allows|have found each other/.test(line))).toBe(true);
+    expect(here.said.at(-1)).toMatch(/b at b:1 has data of a cluster that removed it/);
+  });
+});
+
+describe('nodes without data under one name', () => {
+  const FIVE = ['a', 'b', 'c', 'd', 'e'];
+  const expecting = (count: number, names: () => readonly string[]): Party => ({
+    kind: 'expected',
+    count,
+    find: () => Promise.resolve().then(() => names().map((name) => `${name}:1`)),
+  });
+
+  it('begin exactly one cluster when more answer than were expected', async () => {
+    const here = new Neighbourhood();
+    for (const name of FIVE)
+      here.begin(
+        name,
+        expecting(3, () => FIVE),
+      );
+    await here.pass();
+    const places = FIVE.map((name) => here.places.get(name));
+    expect(places).toMatchObject(FIVE.map((id) => ({ id, names: FIVE })));
+    expect(new Set(places.map((place) => place?.identity)).size).toBe(1);
+  });
+
+  it('begin none while an address is silent, and one when it has left the name', async () => {
+    const here = new Neighbourhood();
+    let names = ['a', 'b', 'c', 'd'];
+    for (const name of ['a', 'b', 'c'])
+      here.begin(
+        name,
+        expecting(3, () => names),
+      );
+    await here.pass();
+    expect(here.places.size).toBe(0);
+    expect(here.said.at(-1)).toMatch(/d:1 does not respond: refused.*remove its address from the name/);
+    names = ['a', 'b', 'c'];
+    await here.pass();
+    expect(here.places.size).toBe(3);
+  });
+
+  it('begin none while others still read their data', async () => {
+    const here = new Neighbourhood();
+    for (const name of ['d', 'e'])
+      here.others.set(name, () => encodeRefusal('no_leader', `${name} is still reading its data`));
+    for (const name of ['a', 'b', 'c'])
+      here.begin(
+        name,
+        expecting(3, () => FIVE),
+      );
+    await here.pass();
+    expect(here.places.size).toBe(0);
+    expect(here.said.at(-1)).toMatch(/d:1 is not ready: d is still reading its data/);
+  });
+
+  it('begin none when only one of them knows of the silent address', async () => {
+    const here = new Neighbourhood();
+    for (const name of ['a', 'b'])
+      here.begin(
+        name,
+        expecting(3, () => ['a', 'b', 'c']),
+      );
+    here.begin(
+      'c',
+      expecting(3, () => FIVE),
+    );
+    await here.pass();
+    expect(here.places.size).toBe(0);
+  });
+
+  it('begin none after they have met a member, even if its address leaves the name', async () => {
+    const here = new Neighbourhood();
+    let names = ['a', 'b', 'c', 'd'];
+    here.others.set('d', ({ ask }) =>
+      ask === 'who' ? withData('d', false) : encodeRefusal('no_leader', 'no leader'),
+    );
+    for (const name of ['a', 'b', 'c'])
+      here.begin(
+        name,
+        expecting(3, () => names),
+      );
+    await here.pass();
+    names = ['a', 'b', 'c'];
+    await here.pass();
+    expect(here.places.size).toBe(0);
+    expect(here.said.at(-1)).toMatch(/cluster of d at d:1.*restart this node/);
+  });
+
+  it('begin none while the name cannot be resolved, and say so once', async () => {
+    const here = new Neighbourhood();
+    here.begin('a', { kind: 'expected', count: 1, find: () => Promise.reject(new Error('EAI_AGAIN')) });
+    await here.pass();
+    expect(here.places.size).toBe(0);
+    expect(here.said).toEqual(['a waits because the DNS lookup of the other nodes failed: EAI_AGAIN']);
+  });
+
+  it('begin none when they expect different numbers, and say which', async () => {
+    const here = new Neighbourhood();
+    here.begin(
+      'a',
+      expecting(1, () => ['a', 'b']),
+    );
+    here.begin(
+      'b',
+      expecting(2, () => ['a', 'b']),
+    );
+    await here.pass();
+    expect(here.places.size).toBe(0);
+    expect(here.said.join()).toContain('2 nodes there, 1 node here');
   });
 });
 

@@ -16,7 +16,7 @@ import type { Place } from './record.ts';
 export type Party =
   /** All that shall begin the cluster, by their names, this node among them. */
   | { readonly kind: 'listed'; readonly members: ReadonlyMap<string, string> }
-  /** As many nodes as are expected begin it, of those that are found at addresses that may change. */
+  /** All nodes that are found, at addresses that may change, begin it once they are at least `count`. */
   | { readonly kind: 'expected'; readonly count: number; readonly find: () => Promise<readonly string[]> }
   /** The cluster is there; it is reached at one of these addresses. */
   | {
@@ -48,6 +48,7 @@ interface Met {
 
 interface Silent {
   readonly address: string;
+  /** A sentence that names the address. */
   readonly why: string;
 }
 
@@ -66,8 +67,10 @@ const VOTER = 'voter';
 export class Search {
   readonly #options: SearchOptions;
   #party: Party;
-  /** Nodes without data, by their names. */
+  /** The nodes without data with which this node would begin a cluster, by their names. */
   #sees: Readonly<Record<string, string>>;
+  /** The member of an existing cluster that this node met last. */
+  #metMember: Met | null = null;
   #said = '';
   #stopped = false;
   #pauseMs = PAUSE_MS;
@@ -117,19 +120,28 @@ export class Search {
 
   async #round(): Promise<Place | null> {
     const addresses = await this.#addresses();
+    if (addresses === null) {
+      this.#sees = livesOf(this.#options, []);
+      this.#pauseMs = PAUSE_MS;
+      return null;
+    }
     const answers = await Promise.all(addresses.map((address) => this.#meet(address)));
     const met = answers.filter((answer): answer is Met => 'who' in answer);
     const silent = answers.filter((answer): answer is Silent => 'why' in answer);
     const others = met.filter(({ who }) => who.life !== this.#options.life);
-    this.#sees = livesOf(this.#options, others);
-    this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
     const settled = others.filter(({ who }) => who.place?.removed === false);
+    this.#metMember = settled[0] ?? this.#metMember;
+    const doubt = this.#whyDataMayExist(others, silent);
+    // The node that decides may get other addresses from DNS, so it must not count on a node that is in doubt.
+    this.#sees = livesOf(this.#options, doubt === null ? others : []);
+    this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
     if (settled.length > 0) return await this.#enter(settled);
+    if (doubt !== null) return this.#wait(doubt);
     switch (this.#party.kind) {
       case 'listed':
         return this.#beginListed(this.#party.members, others, silent);
       case 'expected':
-        return this.#beginExpected(this.#party.count, met, others, silent);
+        return this.#beginExpected(this.#party.count, met, others);
       case 'joining':
         return this.#wait(`waits for a member of the cluster: ${describe(silent, others)}`);
       case 'invited':
@@ -137,7 +149,33 @@ export class Search {
     }
   }
 
-  async #addresses(): Promise<readonly string[]> {
+  /** What keeps this node from beginning a cluster because one may exist, with the remedy; null if nothing does. */
+  #whyDataMayExist(others: readonly Met[], silent: readonly Silent[]): string | null {
+    const { kind } = this.#party;
+    if (kind === 'joining' || kind === 'invited') return null;
+    const removed = others.find(({ who }) => who.place?.removed === true);
+    if (removed !== undefined)
+      return (
+        `waits because ${removed.who.name} at ${removed.address} has data of a cluster that removed it. ` +
+        'Start this node with --join and a member of that cluster; or, for a new cluster, empty the directory of that node'
+      );
+    if (kind === 'listed') return null;
+    // An address leaves the name while its node is moved to another machine, and the data are still there.
+    if (this.#metMember !== null)
+      return (
+        `waits for the cluster of ${this.#metMember.who.name} at ${this.#metMember.address}, of which no member answers now. ` +
+        'Start its members; or, if their data are gone for good, restart this node to allow a new cluster'
+      );
+    if (silent.length > 0)
+      return (
+        `waits for every address of the DNS name, because a node there may have data of an existing cluster: ${describe(silent, [])}. ` +
+        'Start each such node; or, if it is gone for good, remove its address from the name'
+      );
+    return null;
+  }
+
+  /** Null where the lookup failed: this node cannot tell then who else there is. */
+  async #addresses(): Promise<readonly string[] | null> {
     const party = this.#party;
     switch (party.kind) {
       case 'listed':
@@ -152,8 +190,7 @@ export class Search {
         try {
           return await party.find();
         } catch (error) {
-          this.#wait(`waits because the DNS lookup of the other nodes failed: ${reasonOf(error)}`);
-          return [];
+          return this.#wait(`waits because the DNS lookup of the other nodes failed: ${reasonOf(error)}`);
         }
     }
   }
@@ -162,7 +199,9 @@ export class Search {
     try {
       return { address, who: parseWho(unlessRefused(await this.#options.ask(address, { ask: 'who' }))) };
     } catch (error) {
-      return { address, why: reasonOf(error) };
+      const reason = reasonOf(error);
+      const state = error instanceof MembershipError ? 'is not ready' : 'does not respond';
+      return { address, why: reason.startsWith(address) ? reason : `${address} ${state}: ${reason}` };
     }
   }
 
@@ -191,24 +230,28 @@ export class Search {
     return this.#begin(others, new Map(members));
   }
 
-  /** Begins a cluster with those that were found, once they are as many as expected and all see the same ones. */
-  #beginExpected(
-    count: number,
-    met: readonly Met[],
-    others: readonly Met[],
-    silent: readonly Silent[],
-  ): Place | null {
+  /**
+   * Begins a cluster with all that were found, once they are at least as many as expected and all see the same ones. Nodes
+   * beyond `count` are founders too: left out, they could be enough to begin a second cluster.
+   */
+  #beginExpected(count: number, met: readonly Met[], others: readonly Met[]): Place | null {
     const names = Object.keys(this.#sees);
     const lives = new Set(others.map(({ who }) => who.life));
     const found = `waits for ${count} nodes to start the cluster; found: ${names.join(', ')}`;
     if (lives.size + 1 !== names.length)
       return this.#wait(`${found}; two of them have the same name: give each its own --node-id`);
-    if (names.length < count)
-      return this.#wait(silent.length === 0 ? found : `${found}; ${describe(silent, [])}`);
-    if (names.length > count) return this.#wait(`${found}; these are more than --expect allows`);
+    if (names.length < count) return this.#wait(found);
+    const other = others.find(({ who }) => who.party !== count);
+    if (other !== undefined)
+      return this.#wait(
+        `${found}; ${other.who.name} at ${other.address} was started differently: ` +
+          `${describeParty(other.who.party)} there, ${describeParty(count)} here. Give all the same --cluster and --expect`,
+      );
     const sight = sorted(this.#sees);
-    if (others.some(({ who }) => sorted(who.sees) !== sight || who.party !== count))
-      return this.#wait(`${found}; not all of them have found each other yet`);
+    if (others.some(({ who }) => sorted(who.sees) !== sight))
+      return this.#wait(
+        `${found}; not all of them have found each other yet; if this lasts, their logs say what they wait for`,
+      );
     // A node finds its own address among them, as the others have it.
     const own = met.find(({ who }) => who.life === this.#options.life)?.address;
     const addresses = new Map([[this.#options.name, own ?? this.#options.address()]]);
@@ -358,16 +401,15 @@ function sorted(lives: Readonly<Record<string, string>>): string {
 }
 
 function describe(silent: readonly Silent[], others: readonly Met[]): string {
-  const lines = silent.map(({ address, why }) =>
-    why.startsWith(address) ? why : `${address} does not respond: ${why}`,
-  );
+  const lines = silent.map(({ why }) => why);
   const empty = others.map(({ address, who }) => `${who.name} at ${address} has no data either`);
   return [...lines, ...empty].join('; ');
 }
 
 function describeParty(party: Who['party']): string {
   if (party === null) return 'to be added to one';
-  return typeof party === 'number' ? `${party} nodes` : party.join(', ');
+  if (typeof party !== 'number') return party.join(', ');
+  return party === 1 ? '1 node' : `${party} nodes`;
 }
 
 function reasonOf(error: unknown): string {

@@ -67,6 +67,8 @@ export class Machine {
   peers = '';
   clients = '';
   readonly directory: string;
+  /** Environment variables of its node. */
+  env: Record<string, string> = {};
   readonly #file: string;
   #program: Program | null = null;
 
@@ -105,7 +107,7 @@ export class Machine {
   start(...flags: readonly string[]): this {
     const own = ['--node-id', this.name, '--data-dir', this.directory];
     const listen = ['--listen-clients', this.clients, '--listen-peers', this.peers];
-    this.#program = new Program(this.#file, [...own, ...listen, ...PACE, ...flags]);
+    this.#program = new Program(this.#file, [...own, ...listen, ...PACE, ...flags], this.env);
     return this;
   }
 

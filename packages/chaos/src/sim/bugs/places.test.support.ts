@@ -112,8 +112,8 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: SEARCH,
-        find: '    if (silent.length > 0)\n',
-        replace: '    if (silent.length > members.size)\n',
+        find: '    if (silent.length > 0)\n      return this.#wait(',
+        replace: '    if (silent.length > members.size)\n      return this.#wait(',
       },
       {
         file: SEARCH,

@@ -1,0 +1,81 @@
+import { rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+
+import { ask, Site, untilVoters, type Machine } from './site.test.support.ts';
+import { Writer } from './writer.test.support.ts';
+
+const BY_NAME = ['--cluster', '_peers._tcp.seaworthy.invalid', '--expect', '3'];
+const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'] as const;
+
+/** Loaded into each node, so that it reads the SRV records from a file and asks no DNS server. */
+const RESOLVER = `
+import dns from 'node:dns/promises';
+import { readFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+dns.resolveSrv = async () => JSON.parse(await readFile(new URL('records.json', import.meta.url), 'utf8'));
+syncBuiltinESMExports();
+`;
+
+let site: Site;
+
+beforeAll(async () => {
+  site = await Site.open();
+  await writeFile(join(site.directory, 'resolver.mjs'), RESOLVER);
+});
+afterEach(() => site.clear());
+afterAll(() => site.close());
+
+/** From now on the name leads to these machines. */
+async function publish(...machines: readonly Machine[]): Promise<void> {
+  const records = machines.map(({ peers }) => ({ name: '127.0.0.1', port: Number(peers.split(':')[1]) }));
+  const file = join(site.directory, 'records.json');
+  await writeFile(`${file}.new`, JSON.stringify(records));
+  await rename(`${file}.new`, file);
+  const resolver = pathToFileURL(join(site.directory, 'resolver.mjs'));
+  for (const machine of machines) machine.env = { NODE_OPTIONS: `--import=${resolver.href}` };
+}
+
+describe('nodes under one DNS name, with --expect 3', () => {
+  it('form one cluster when five start at once', async () => {
+    const nodes = await site.machines(...FIVE);
+    await publish(...nodes);
+    for (const node of nodes) node.start(...BY_NAME);
+    await untilVoters(nodes[0], ...FIVE);
+    const writer = new Writer(...nodes);
+    await writer.write();
+    await writer.confirm(...nodes);
+  });
+
+  it('form no second cluster when three of five have lost their disks', async () => {
+    const nodes = await site.machines(...FIVE);
+    const [first, later] = [nodes.slice(0, 3), nodes.slice(3)];
+    await publish(...first);
+    for (const node of first) node.start(...BY_NAME);
+    await untilVoters(nodes[0], 'n1', 'n2', 'n3');
+    await publish(...nodes);
+    for (const node of later) node.start(...BY_NAME);
+    await untilVoters(nodes[0], ...FIVE);
+    await new Writer(...nodes).write();
+
+    for (const node of nodes) await node.kill();
+    for (const node of first) await node.empty();
+    for (const node of first) node.start(...BY_NAME);
+    // Each has found the other two, and names only the silent addresses.
+    for (const node of first)
+      await node.program.until(({ lines }) =>
+        lines
+          .map(({ msg }) => String(msg))
+          .find(
+            (said) =>
+              said.includes('waits for every address of the DNS name') &&
+              nodes.every((other) => said.includes(other.peers) === later.includes(other)),
+          ),
+      );
+    for (const node of later) node.start(...BY_NAME);
+    for (const node of first) await node.says(/is trying to join the cluster/);
+    for (const node of nodes) expect((await ask(node.url, 'GET', '/readyz'))?.status).toBe(503);
+  });
+});
