@@ -1,12 +1,34 @@
 // Plants every known bug in turn, lets the simulator hunt for it, and prints when and by which check each was caught.
 // `node plant-bugs.mjs [ID …]` tries only some. Exits with 1 if one is not caught, or the sound system raises an alarm.
-import { mkdtemp, rm } from 'node:fs/promises';
+//   --generated   uses the plans of the seeds as they are, without any bug's schedule or settings; a miss is then no failure
+//   --seeds N     tries N seeds for each bug
+//   --from N      begins with seed N
+//   --workers N   hunts N bugs at a time
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { parseArgs } from 'node:util';
 
 import { build } from 'esbuild';
 
+const { values, positionals: wanted } = parseArgs({
+  options: {
+    generated: { type: 'boolean' },
+    seeds: { type: 'string' },
+    from: { type: 'string' },
+    workers: { type: 'string' },
+  },
+  allowPositionals: true,
+});
+const options = {
+  generated: values.generated,
+  seeds: countOf('seeds'),
+  from: countOf('from'),
+  workers: countOf('workers'),
+};
 const here = dirname(fileURLToPath(import.meta.url));
+// npm puts all dependencies into the root, so a fresh clone has no such folder here.
+await mkdir(join(here, 'node_modules'), { recursive: true });
 const folder = await mkdtemp(join(here, 'node_modules', '.plant-bugs-'));
 try {
   const outfile = join(folder, 'main.mjs');
@@ -20,25 +42,39 @@ try {
     logLevel: 'error',
   });
   const { plantBugs, PLANTED_BUGS } = await import(pathToFileURL(outfile).href);
-  const wanted = process.argv.slice(2);
   const bugs = wanted.length === 0 ? PLANTED_BUGS : PLANTED_BUGS.filter(({ id }) => wanted.includes(id));
   const unknown = wanted.filter((id) => !PLANTED_BUGS.some((bug) => bug.id === id));
   if (unknown.length > 0) throw new Error(`there is no planted bug ${unknown.join(', ')}`);
   let done = 0;
-  const outcomes = await plantBugs(dirname(here), bugs, (outcome) => {
-    console.log(`${String(++done).padStart(3)}/${bugs.length} ${line(outcome)}`);
-  });
+  const print = (outcome) => console.log(`${String(++done).padStart(3)}/${bugs.length} ${line(outcome)}`);
+  const outcomes = await plantBugs(dirname(here), bugs, print, options);
   const caught = outcomes.filter((outcome) => outcome.caught !== null && outcome.error === null);
   const alarms = outcomes.filter((outcome) => outcome.falseAlarm !== null);
   const walls = caught.map((outcome) => outcome.caught.wallMs).sort((a, b) => a - b);
   const seconds = (ms) => `${((ms ?? 0) / 1_000).toFixed(1)} s`;
   console.log(
-    `${caught.length} of ${bugs.length} caught, median ${seconds(walls[Math.floor(walls.length / 2)])}, worst ${seconds(walls.at(-1))}; ` +
+    `${caught.length} of ${bugs.length} caught${options.generated ? ' by generated plans alone' : ''}, median ${seconds(walls[Math.floor(walls.length / 2)])}, worst ${seconds(walls.at(-1))}; ` +
       `${alarms.length} false alarms of the sound system over the same seeds`,
   );
-  if (caught.length < bugs.length || alarms.length > 0) process.exitCode = 1;
+  if (!options.generated) {
+    const unaided = caught.filter(({ bug }) => bug.overrides?.faults === undefined);
+    console.log(
+      `${unaided.length} of them without a hand-written schedule; --generated tries all without one`,
+    );
+  }
+  const hasFailed = options.generated
+    ? outcomes.some(({ error }) => error !== null)
+    : caught.length < bugs.length;
+  if (hasFailed || alarms.length > 0) process.exitCode = 1;
 } finally {
   await rm(folder, { recursive: true, force: true });
+}
+
+function countOf(name) {
+  const given = values[name];
+  if (given === undefined) return undefined;
+  if (!/^[1-9]\d*$/.test(given)) throw new Error(`--${name}: expected a whole number above 0, got ${given}`);
+  return Number(given);
 }
 
 function line({ bug, caught, falseAlarm, error }) {

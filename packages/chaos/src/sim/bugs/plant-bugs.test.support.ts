@@ -20,39 +20,80 @@ export interface Outcome {
   readonly error: string | null;
 }
 
+export interface HuntOptions {
+  /** Whether the plans are exactly those of the seeds: what a bug prescribes for them is ignored. Default false. */
+  readonly generated?: boolean | undefined;
+  /** The first seed that is tried. Default 1. */
+  readonly from?: number | undefined;
+  /** How many seeds are tried for each bug. Default: 60, or what the bug prescribes. */
+  readonly seeds?: number | undefined;
+  /** How many bugs are hunted at a time. Default: one for each processor. */
+  readonly workers?: number | undefined;
+}
+
+/** The first alarm of the sound system over the seeds from the first one to `to`. */
+type Control = (overrides: Hunt['overrides'], to: number) => Promise<Catch | null>;
+
 /** Plants each bug in turn and lets seeds run until it is caught. `packages` is the directory of all packages. */
 export async function plantBugs(
   packages: string,
   bugs: readonly PlantedBug[],
   onOutcome: (outcome: Outcome) => void,
+  options: HuntOptions = {},
 ): Promise<readonly Outcome[]> {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-bugs-'));
   try {
     const sound = join(folder, 'sound.mjs');
     await bundle({ packages, entry: HUNT, outfile: sound, bug: null });
+    const control = controlWith(sound, options.from ?? 1);
     const waiting = [...bugs];
     const outcomes: Outcome[] = [];
     const worker = async (): Promise<void> => {
       for (let bug = waiting.shift(); bug !== undefined; bug = waiting.shift()) {
-        const outcome = await tryBug(packages, folder, sound, bug);
+        const outcome = await tryBug(packages, folder, control, bug, options);
         outcomes.push(outcome);
         onOutcome(outcome);
       }
     };
-    await Promise.all(Array.from({ length: availableParallelism() }, worker));
+    await Promise.all(Array.from({ length: options.workers ?? availableParallelism() }, worker));
     return outcomes;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-async function tryBug(packages: string, folder: string, sound: string, bug: PlantedBug): Promise<Outcome> {
+/** Many bugs are hunted with the same plans, which the sound system needs to run only once. */
+function controlWith(sound: string, from: number): Control {
+  const done = new Map<string, { readonly to: number; readonly alarm: Promise<Catch | null> }>();
+  return async (overrides, to) => {
+    const key = JSON.stringify(overrides);
+    let known = done.get(key) ?? { to: from - 1, alarm: Promise.resolve(null) };
+    if (known.to < to) {
+      const rest = { overrides, from: known.to + 1, to };
+      known = { to, alarm: known.alarm.then((alarm) => alarm ?? hunt(sound, rest)) };
+      done.set(key, known);
+    }
+    const alarm = await known.alarm;
+    return alarm !== null && alarm.seed <= to ? alarm : null;
+  };
+}
+
+async function tryBug(
+  packages: string,
+  folder: string,
+  control: Control,
+  bug: PlantedBug,
+  options: HuntOptions,
+): Promise<Outcome> {
   const file = join(folder, `${bug.id}.mjs`);
-  const { overrides = {}, seeds = MAX_SEEDS } = bug;
+  const prescribed: Partial<PlantedBug> = options.generated === true ? {} : bug;
+  const { from = 1 } = options;
+  const overrides = prescribed.overrides ?? {};
+  const seeds = options.seeds ?? prescribed.seeds ?? MAX_SEEDS;
   try {
     await bundle({ packages, entry: HUNT, outfile: file, bug });
-    const caught = await hunt(file, { overrides, from: 1, to: seeds });
-    const falseAlarm = caught === null ? null : await hunt(sound, { overrides, from: 1, to: caught.seed });
+    const caught = await hunt(file, { overrides, from, to: from + seeds - 1 });
+    const falseAlarm = caught === null ? null : await control(overrides, caught.seed);
     return { bug, caught, falseAlarm, error: null };
   } catch (error) {
     return { bug, caught: null, falseAlarm: null, error: String(error) };
