@@ -17,6 +17,8 @@ import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
 import { get, NEEDS, put, query, txn, watch } from './access-needs.test.support.ts';
 import { FakeNode } from './fake-node.test.support.ts';
+import { hashOfSecret } from './identities.ts';
+import { atOnce } from './in-turn.ts';
 import { KvService } from './kv-service.ts';
 import { refusal } from './refusals.ts';
 import type { Visitor } from './visitor.ts';
@@ -241,5 +243,62 @@ describe('access control', () => {
     expect(copy.hash()).toBe(machine.hash());
     const damaged = new KvStateMachine();
     expect(damaged.access.isOn).toBe(false);
+  });
+});
+
+it('ends a watch without the right that has changes waiting as it begins', async () => {
+  const { ask, change, service, codeOf } = await setUp();
+  ask(txn(put), visitor('root'));
+  await change({ do: 'set-user', name: 'u', roles: [] });
+  const range = { key: put.key, end: null };
+  const body = encodeWatch({ range, since: 1, waitMs: 10_000, previous: false, only: 'all', stays: true });
+  const heard: string[] = [];
+  service.watch(
+    encodeCommand({ op: 'watch', body }),
+    (reply) => heard.push(codeOf(reply)),
+    atOnce,
+    visitor('u'),
+  );
+  expect([heard, service.watching]).toEqual([['permission_denied'], 0]);
+});
+
+describe('a login that has expired', () => {
+  async function expired() {
+    const all = await setUp();
+    const password = `scrypt$32768$8$3$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
+    const hash = hashOfSecret('secret');
+    await all.change(
+      { do: 'set-role', name: 'r', permissions: [permit('a', 'read')] },
+      { do: 'set-user', name: 'u', roles: ['r'], password },
+      { do: 'add-token', id: 'login', user: 'u', hash, ttlMs: 1_000, note: '', password },
+      { do: 'add-token', id: 'token', user: 'u', hash, ttlMs: 1_000, note: '' },
+    );
+    all.clock.advance(2_000);
+    await all.change({ do: 'set-role', name: 'other', permissions: [] });
+    const bearer = (id: string, outlivesLogin: boolean): Visitor => ({
+      ...visitor(),
+      authorization: `Bearer ${id}.secret`,
+      outlivesLogin,
+    });
+    return { ...all, bearer, reads: (who: Visitor) => all.codeOf(all.ask(query(get), who)) };
+  }
+
+  it('counts only for what outlives it, unlike a token', async () => {
+    const { bearer, reads } = await expired();
+    const visitors = [bearer('login', true), bearer('login', false), bearer('token', true)];
+    expect(visitors.map(reads)).toEqual(['ok', 'unauthenticated', 'unauthenticated']);
+  });
+
+  it.each<[AccessChange, string]>([
+    [{ do: 'set-user', name: 'u', roles: [] }, 'permission_denied'],
+    [{ do: 'set-user', name: 'u', password: null }, 'unauthenticated'],
+    [{ do: 'delete-user', name: 'u' }, 'unauthenticated'],
+    [{ do: 'delete-token', id: 'login' }, 'unauthenticated'],
+  ])('ends with %j', async (taken, code) => {
+    const { bearer, reads, change } = await expired();
+    const stream = bearer('login', true);
+    expect(reads(stream)).toBe('ok');
+    await change(taken);
+    expect(reads(stream)).toBe(code);
   });
 });

@@ -21,15 +21,6 @@ interface Finding {
   /** In log time. */
   readonly endsAt: number;
   readonly result: Identity | Refusal;
-  /** Of a visitor that outlives its login. */
-  readonly login?: Login;
-}
-
-interface Login {
-  readonly user: string;
-  /** What was stored for the password that it was given for. */
-  readonly password: string | null;
-  readonly endsAt: number;
 }
 
 /** Passwords that fit are remembered, as programs send them with each request. */
@@ -90,8 +81,7 @@ export class Identities {
     return examined;
   }
 
-  #find(visitor: Visitor): Finding | null {
-    const { authorization, certificate, credentials } = visitor;
+  #find({ authorization, certificate, credentials, outlivesLogin = false }: Visitor): Finding | null {
     if (credentials !== undefined) return this.#findByPassword(...credentials);
     if (authorization === undefined) {
       if (certificate === undefined) return this.#finding(refusal('unauthenticated', WHO));
@@ -101,7 +91,7 @@ export class Identities {
       );
     }
     const token = /^bearer +(\S+)$/i.exec(authorization)?.[1];
-    if (token !== undefined) return this.#findByToken(token, visitor);
+    if (token !== undefined) return this.#findByToken(token, outlivesLogin);
     const basic = basicIn(authorization);
     if (basic === null)
       return this.#finding(refusal('unauthenticated', 'expected Authorization to be Basic or Bearer'));
@@ -114,30 +104,16 @@ export class Identities {
     return this.#identify(user, WRONG.message);
   }
 
-  #findByToken(text: string, visitor: Visitor): Finding {
-    const { access, logTime } = this.#machine;
+  #findByToken(text: string, outlivesLogin: boolean): Finding {
     const [id = '', secret = ''] = text.split('.');
-    const token = access.tokens.get(id);
-    if (token === undefined) return this.#findByEvictedLogin(visitor);
-    if (!timingSafeEqual(Buffer.from(token.hash), Buffer.from(hashOfSecret(secret))))
-      return this.#finding(NO_TOKEN);
-    const { user } = token;
-    const endsAt = token.endsAt ?? Infinity;
-    const finding = this.#identify(user, 'the user of the token is gone');
-    if (token.isLogin === true && visitor.outlivesLogin === true)
-      return { ...finding, login: { user, password: access.users.get(user)?.password ?? null, endsAt } };
-    return logTime < endsAt ? { ...finding, endsAt } : this.#finding(NO_TOKEN);
-  }
-
-  /** Expired logins make room for new ones. A stream that was opened with one goes on until its user or the password is gone. */
-  #findByEvictedLogin(visitor: Visitor): Finding {
-    const { access, logTime } = this.#machine;
-    const login = this.#findings.get(visitor)?.login;
-    const holds =
-      login !== undefined &&
-      login.endsAt <= logTime &&
-      access.users.get(login.user)?.password === login.password;
-    return holds ? { ...this.#identify(login.user, NO_TOKEN.message), login } : this.#finding(NO_TOKEN);
+    const token = this.#machine.access.tokens.get(id);
+    const endsAt = outlivesLogin && token?.isLogin === true ? Infinity : (token?.endsAt ?? Infinity);
+    const isRight =
+      token !== undefined &&
+      this.#machine.logTime < endsAt &&
+      timingSafeEqual(Buffer.from(token.hash), Buffer.from(hashOfSecret(secret)));
+    if (!isRight) return this.#finding(refusal('unauthenticated', 'the token is unknown, or has expired'));
+    return { ...this.#identify(token.user, 'the user of the token is gone'), endsAt };
   }
 
   #identify(user: string, otherwise: string): Finding {
@@ -168,7 +144,6 @@ export class Identities {
   }
 }
 
-const NO_TOKEN = refusal('unauthenticated', 'the token is unknown, or has expired');
 const WRONG = refusal('unauthenticated', 'the user name or the password is wrong');
 /** Of a password that nobody has, as nobody can make this digest. */
 const NOBODY = `scrypt$32768$8$3$${'A'.repeat(22)}==$${'A'.repeat(43)}=`;

@@ -8,6 +8,7 @@ import {
   type Reply,
   type WatchRequest,
 } from '@seaworthy/client/wire';
+import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
@@ -28,7 +29,8 @@ function setUp() {
     settings: INITIAL_SETTINGS,
     findUrl: () => null,
   });
-  service.attach(new FakeNode(machine, clock));
+  const node = new FakeNode(machine, clock);
+  service.attach(node);
   clock.runDeferred();
   const send = (request: Parameters<typeof encodeCommand>[0]): Reply[] => {
     const replies: Reply[] = [];
@@ -56,7 +58,7 @@ function setUp() {
     const all = { range, since: 0, waitMs: 500, previous: false, only: 'all' as const, ...request };
     return send({ op: 'watch', body: encodeWatch(all) });
   };
-  return { clock, machine, service, run, put, remove, watch };
+  return { clock, machine, node, service, run, put, remove, watch };
 }
 
 /** The revision up to which a watch was answered, and its changes as text. */
@@ -179,4 +181,51 @@ it('ends a watch at a revision that is too large to be sent, and only that watch
     { code: 'compacted', since: machine.revision + 1 },
   ]);
   expect(without).toMatchObject([{ answer: { revision: machine.revision } }]);
+});
+
+describe('a watch from the revision of a read', () => {
+  it('is accepted after a long quiet, also just after the write that ended it', () => {
+    const { clock, machine, run, put, watch } = setUp();
+    run(put('a', '1'));
+    run(put('a', '2'));
+    for (let minutes = 0; minutes < 60; minutes++) {
+      clock.advance(60_000);
+      run();
+    }
+    expect(machine.store.since).toBe(2);
+    expect(told(watch({ since: 2 }))).toBe('2: a=2@2');
+    run(put('a', '3'));
+    expect([told(watch({ since: 1 })), told(watch({ since: 2 }))]).toEqual(['compacted 2', '3: a=2@2 a=3@3']);
+  });
+});
+
+describe('watches on a follower', () => {
+  function onFollower() {
+    const all = setUp();
+    all.node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+    const pass = (seconds: number): void => {
+      for (let second = 0; second < seconds; second++) {
+        all.clock.advance(1_000);
+        all.clock.runDeferred();
+      }
+    };
+    return { ...all, pass };
+  }
+
+  it('wait for as long as the store is quiet', () => {
+    const { watch, pass } = onFollower();
+    const replies = watch({ waitMs: 30_000 });
+    pass(29);
+    expect(told(replies)).toBe('waits');
+  });
+
+  it('are sent elsewhere for as long as it does not apply what its leader has committed', () => {
+    const { node, watch, pass } = onFollower();
+    const replies = watch({ waitMs: 30_000 });
+    node.held = true;
+    pass(7);
+    expect([told(replies), told(watch())]).toEqual(['not_leader', 'not_leader']);
+    node.release();
+    expect(told(watch())).toBe('waits');
+  });
 });
