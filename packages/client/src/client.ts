@@ -29,7 +29,7 @@ import { SessionKeeper } from './connection/session-keeper.ts';
 import { Slab } from './slab.ts';
 import { fetchStatus, type EndpointStatus, type ServerStatus } from './status.ts';
 import { traceCall } from './tracing.ts';
-import { encodeWatch, type Answer, type Request } from './wire/index.ts';
+import { encodeWatch, type Answer, type Request, type Welcome } from './wire/index.ts';
 
 const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = {
   onConnect: () => undefined,
@@ -51,7 +51,7 @@ export class Client extends Keyspace {
   /** Users, roles and tokens: who may do what. */
   readonly access: AccessControl;
   readonly #settings: Settings;
-  readonly #book = new AddressBook();
+  readonly #book: AddressBook;
   readonly #events: Emitter<ClientEvents>;
   readonly #channel: Channel;
   readonly #keeper: SessionKeeper;
@@ -63,6 +63,8 @@ export class Client extends Keyspace {
   /** Attempts to open a session. They are not the caller's calls, so they do not count as such. */
   readonly #openings: OpenCalls<Pending>;
   readonly #end = new AbortController();
+  /** Aborted, and replaced, when the client changes over to another cluster. */
+  #cluster = new AbortController();
   #leader: string | null = null;
 
   /** @internal Use {@link createClient} or {@link connect}. */
@@ -73,6 +75,7 @@ export class Client extends Keyspace {
     this.members = new Membership(this.#settings, this.#end.signal);
     this.access = new AccessControl(this.#settings, this.#end.signal);
     const { ports, backoff, endpoints, timeoutMs } = this.#settings;
+    this.#book = new AddressBook(endpoints, (endpoint, welcome) => this.#onClusterChange(endpoint, welcome));
     this.#open = new OpenCalls(ports.clock, timeoutMs);
     this.#openings = new OpenCalls(ports.clock, timeoutMs);
     this.#events = new Emitter(ports.clock.defer.bind(ports.clock));
@@ -294,6 +297,7 @@ export class Client extends Keyspace {
       clock,
       random,
       end: this.#end.signal,
+      cluster: () => this.#cluster.signal,
     };
   }
 
@@ -369,13 +373,34 @@ export class Client extends Keyspace {
     hooks: Omit<ChannelHooks, 'onSessionExpired'>,
   ): Channel {
     const { attemptTimeoutMs, backoff, discover, ports } = this.#settings;
-    const options = { endpoints, leader, discover, attemptTimeoutMs, backoff, ports, book: this.#book };
+    // A read that was sent to an endpoint of choice is not to be answered by another one.
+    const anyMember = endpoints === this.#settings.endpoints;
+    const book = this.#book;
+    const options = { endpoints, leader, discover, anyMember, attemptTimeoutMs, backoff, ports, book };
     return new Channel(options, {
       ...hooks,
       onSessionExpired: (call) => {
         this.#keeper.expired(call);
       },
     });
+  }
+
+  /** Nothing that the old cluster gave out is taken along: leases, locks and watches end by the signal, and writes get a new session. */
+  #onClusterChange(endpoint: Endpoint, { node, floor = 0 }: Welcome): void {
+    const message = `the cluster was replaced by another one, which answers at ${endpoint}`;
+    const error = new SeaworthyError('cluster_changed', message, { since: Math.max(1, floor) });
+    const channels = [this.#channel, ...this.#local.values(), ...this.#watching.channels];
+    const open = channels.map((channel) => [channel, channel.leaveCluster(error)] as const);
+    this.#keeper.forget();
+    const left = this.#cluster;
+    this.#cluster = new AbortController();
+    left.abort(error);
+    for (const [channel, calls] of open)
+      for (const call of calls) {
+        call.leaveCluster(error);
+        if (!call.settled) (call.mark === undefined ? channel : this.#keeper).submit(call);
+      }
+    this.#events.emit('clusterChange', { endpoint, node });
   }
 
   #onLeader(leader: string): void {

@@ -14,6 +14,8 @@ export type ClientErrorCode =
   | 'invalid_argument'
   /** The server does not speak the protocol, or belongs to another cluster. */
   | 'protocol'
+  /** The servers that answer belong to another cluster of the same name: it was restored, recovered or begun anew. */
+  | 'cluster_changed'
   /** The server is of a release that cannot do this, or a port that it needs was not given; nothing was done. */
   | 'unsupported';
 

@@ -36,7 +36,7 @@ export type { Draft } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';
 export type { DeleteRangeResult } from './keys/delete-all.ts';
 export type { IncrementResult, Keyspace } from './keys/keyspace.ts';
-export type { Lease, LeaseOptions } from './keys/lease.ts';
+export type { Lease, LeaseOptions, ReleaseOptions } from './keys/lease.ts';
 export type { ListOptions, RangeOptions } from './keys/list.ts';
 export type { Lock, LockOptions } from './keys/lock.ts';
 export type { TransactionPart, TransactionResult } from './keys/results.ts';

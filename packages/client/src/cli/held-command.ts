@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { ProcessTree } from './process-tree.ts';
@@ -6,7 +7,9 @@ import { exitCodeOf } from './signals.ts';
 
 /** A command that was asked to end is given so long. */
 const GRACE_MS = 5_000;
-const LOOK_MS = 50;
+const LOOK_MS = 100;
+/** In the environment of the command, and so of all that it starts. */
+const MARK = 'SEAWORTHY_LOCK_OWNER';
 
 /** The command could not be started. */
 export class NotStarted extends Error {
@@ -29,19 +32,23 @@ export interface HeldCommand {
   readonly ownsTerminal: boolean;
   /** Ends the command, and what it has started, when aborted. */
   readonly lost: AbortSignal;
-  /** Gets the way to pass signals on. */
-  readonly onStart: (pass: (signal: NodeJS.Signals) => void) => void;
+  /** Gets the way to pass signals on. `hasArrived`: the terminal has sent the signal to the command as well. */
+  readonly onStart: (pass: (signal: NodeJS.Signals, hasArrived?: boolean) => void) => void;
   readonly graceMs?: number;
 }
 
-/** Runs a command to its end; returns its exit code, or what shells put in the place of one. Throws {@link NotStarted}. */
+/**
+ * Runs a command until it and all processes that it started have ended; returns its exit code, or what shells put in the place of one.
+ * Processes that outlive a command that was signalled are ended, and others are waited for. Throws {@link NotStarted}.
+ */
 export async function runHeldCommand(
   command: string,
   args: readonly string[],
   { env, ownsTerminal, lost, onStart, graceMs = GRACE_MS }: HeldCommand,
 ): Promise<number> {
+  const mark = randomUUID();
   const child = spawn(command, args, {
-    env,
+    env: { ...env, [MARK]: mark },
     detached: !ownsTerminal,
     stdio: [ownsTerminal ? 'inherit' : 'ignore', 'inherit', 'inherit'],
   });
@@ -50,19 +57,18 @@ export async function runHeldCommand(
     else if (child.pid !== undefined) kill(-child.pid, signal);
   };
   // A shell that is ended leaves its commands running. In a group of their own they would lose the terminal.
-  const tree = new ProcessTree(child.pid ?? 0);
+  const tree = new ProcessTree(child.pid ?? 0, `${MARK}=${mark}`);
   const sendAll = (signal: NodeJS.Signals): void => {
     const ids = tree.look();
-    if (ownsTerminal && ids.length > 0) for (const id of ids) kill(id, signal);
+    if (ids.length > 0) for (const id of ids) kill(id, signal);
     else send(signal);
   };
   let killing: NodeJS.Timeout | undefined;
   const end = (): void => {
+    if (killing !== undefined) return;
     sendAll('SIGTERM');
-    killing = setTimeout(() => {
-      sendAll('SIGKILL');
-      killing = undefined;
-    }, graceMs);
+    // Again and again: a process may start another one between the look and the signal.
+    killing = setInterval(() => sendAll('SIGKILL'), graceMs);
   };
   const ended = new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
@@ -72,16 +78,25 @@ export async function runHeldCommand(
       resolve(code ?? exitCodeOf(signal as NodeJS.Signals));
     });
   });
-  onStart(send);
+  let wasSignalled = false;
+  onStart((signal, hasArrived = false) => {
+    wasSignalled = true;
+    // Before their parent ends: it is the only link to processes that have cleared their environment.
+    tree.look();
+    if (!hasArrived) send(signal);
+  });
   lost.addEventListener('abort', end, { once: true });
   if (lost.aborted) end();
   try {
     const code = await ended;
-    while (killing !== undefined && tree.look().length > 0) await delay(LOOK_MS);
+    while (tree.look().length > 0) {
+      if (wasSignalled) end();
+      await delay(LOOK_MS);
+    }
     return code;
   } finally {
     lost.removeEventListener('abort', end);
-    clearTimeout(killing);
+    clearInterval(killing);
   }
 }
 

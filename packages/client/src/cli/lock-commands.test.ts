@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -81,6 +81,29 @@ describe('lock', () => {
     });
     expect(await ended).toMatchObject({ code: 9 });
     expect(kv.model.leases.size).toBe(0);
+  });
+
+  it('is held until what the command left running has ended', async () => {
+    const [go, done] = [join(folder, 'go'), join(folder, 'done')];
+    const worker = `(while [ ! -e ${go} ]; do sleep 0.01; done; : > ${done}) >/dev/null 2>&1 &`;
+    const ended = kv.cli('lock', 'jobs', '--', ...script(worker));
+    await begun();
+    expect((await kv.cli('lock', 'jobs', '--timeout', '500ms', '--', 'true')).code).toBe(1);
+    writeFileSync(go, '');
+    expect(await ended).toMatchObject({ code: 0 });
+    expect(existsSync(done)).toBe(true);
+  });
+
+  it('ends what outlives a command that was signalled, before the lock is free', async () => {
+    const stopped = join(folder, 'stopped');
+    const worker = script(`trap ": > ${stopped}; exit" TERM`, WAIT);
+    const ended = await runHeldCommand('sh', ['-c', '"$@"; true', 'sh', ...worker], {
+      env: process.env,
+      ownsTerminal: true,
+      lost: new AbortController().signal,
+      onStart: (pass) => void begun().then(() => pass('SIGTERM')),
+    });
+    expect([ended, existsSync(stopped)]).toEqual([143, true]);
   });
 
   it('ends the command if the lock is lost', async () => {

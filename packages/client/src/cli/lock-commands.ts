@@ -31,6 +31,7 @@ export function addLockCommands(program: Command, context: CommandContext): void
       'after',
       '\nWaits until the lock is free, or for --timeout. The command gets SEAWORTHY_LOCK_KEY and\n' +
         'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder. It is ended if the lock is lost.\n' +
+        'The lock is freed when the command and all processes that it started have ended.\n' +
         '\nExit codes: that of the command; 126 or 127 if it cannot be run; 1 no lock, or lost; 130 interrupted.',
     )
     .action((name: string, command: readonly string[], { ttl }: TtlFlag) =>
@@ -73,9 +74,7 @@ async function lock(
       ownsTerminal: context.ownsTerminal,
       lost,
       onStart: (pass) => {
-        held.receive = (signal) => {
-          if (!context.ownsTerminal || !reachesChildren(signal)) pass(signal);
-        };
+        held.receive = (signal) => pass(signal, context.ownsTerminal && reachesChildren(signal));
       },
     });
     checkNotLost(held.lock, `no longer holding ${name}`);
@@ -169,13 +168,12 @@ function checkNotLost({ signal }: Lock, message: string): void {
 
 /** Where that fails, the lock is free once its time is over; what was done under it is done all the same. */
 async function release(context: CommandContext, lock: Lock): Promise<void> {
-  try {
-    await lock.release();
-  } catch (error) {
-    context.stderr.write(
-      `the lock could not be released, and ends by itself: ${printable(messageOf(error))}\n`,
-    );
-  }
+  await lock.release({
+    onError: (error) =>
+      context.stderr.write(
+        `the lock could not be released, and ends by itself: ${printable(messageOf(error))}\n`,
+      ),
+  });
 }
 
 async function watchLeader(context: CommandContext, name: string, value: string | undefined): Promise<void> {

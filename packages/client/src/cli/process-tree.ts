@@ -3,37 +3,72 @@ import { readdirSync, readFileSync } from 'node:fs';
 interface Running {
   readonly id: number;
   readonly parent: number;
+  readonly group: number;
   /** Tells it from a later process with the same id. */
   readonly start: string;
 }
 
-/** A process and all that it has started, also once their parents are gone. Empty where the system has no `/proc`. */
+/**
+ * A process and all that it has started. A process whose parent has ended is known from an earlier look, by its process group, or by a variable that it has
+ * inherited. Empty where the system has no `/proc`.
+ */
 export class ProcessTree {
   readonly #starts = new Map<number, string>();
+  /** Those whose environment was read, and lacks the variable. */
+  readonly #others = new Map<number, string>();
+  readonly #variable: string;
+  readonly #root: number;
 
-  constructor(root: number) {
-    for (const { id, start } of read(root)) this.#starts.set(id, start);
+  /** `variable` is `NAME=value`, and in the environment of no other process. */
+  constructor(root: number, variable: string) {
+    this.#variable = variable;
+    this.#root = root;
+    for (const { id, start } of read(root, true)) this.#starts.set(id, start);
   }
 
   /** The ids of those that run now. */
   look(): readonly number[] {
     if (this.#starts.size === 0) return [];
-    const all = readdirSync('/proc').map(Number).filter(Number.isInteger).flatMap(read);
-    const found = new Set(all.filter(({ id, start }) => this.#starts.get(id) === start));
+    const all = readdirSync('/proc')
+      .map(Number)
+      .filter(Number.isInteger)
+      .flatMap((id) => read(id));
+    const found = new Set(
+      all.filter(
+        (each) =>
+          this.#starts.get(each.id) === each.start || each.group === this.#root || this.#hasVariable(each),
+      ),
+    );
     for (const { id, start } of found) {
       this.#starts.set(id, start);
       for (const other of all) if (other.parent === id) found.add(other);
     }
     return [...found].map(({ id }) => id);
   }
+
+  #hasVariable({ id, start }: Running): boolean {
+    if (this.#others.get(id) === start) return false;
+    try {
+      const environment = readFileSync(`/proc/${id}/environ`, 'latin1');
+      if (environment.split('\0').includes(this.#variable)) return true;
+      // It reads as empty for a moment while a process starts another program.
+      if (environment === '') return false;
+    } catch {
+      // It is another user's, or has ended.
+    }
+    this.#others.set(id, start);
+    return false;
+  }
 }
 
-function read(id: number): Running[] {
+function read(id: number, evenIfEnded = false): Running[] {
   try {
     const stat = readFileSync(`/proc/${id}/stat`, 'latin1');
     // Its name comes before, and may hold anything.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return fields[0] === 'Z' ? [] : [{ id, parent: Number(fields[1]), start: fields[19] ?? '' }];
+    return fields[0] === 'Z' && !evenIfEnded
+      ? []
+      : [{ id, parent: Number(fields[1]), group: Number(fields[2]), start: fields[19] ?? '' }];
   } catch {
     return [];
   }

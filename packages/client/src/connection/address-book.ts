@@ -1,44 +1,44 @@
-import { SeaworthyError } from '../errors.ts';
 import type { Endpoint } from '../endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
-
-/** A cluster whose servers were silent for so long may have been replaced by another one of its name, as after a recovery. */
-const FORGOTTEN_MS = 30_000;
+import { ClusterIdentity } from './cluster-identity.ts';
 
 /** What a client has learned about its servers; shared by its connections. */
 export class AddressBook {
+  readonly cluster: ClusterIdentity;
   readonly #nodes = new Map<Endpoint, string>();
   readonly #suspects = new Map<Endpoint, number>();
-  #cluster: string | undefined;
-  #identity: string | undefined;
-  #heardAt = -Infinity;
+  #memberUrls: readonly string[] = [];
 
-  /**
-   * Notes who answers at `endpoint`. Throws if it is another cluster than before: sessions mean nothing there, and what is
-   * written there is not in the other one.
-   */
-  learn(endpoint: Endpoint, { node, cluster, identity }: Welcome, now: number): void {
-    if (cluster !== (this.#cluster ??= cluster)) {
-      const text = `${endpoint} belongs to cluster ${JSON.stringify(cluster)}, expected ${JSON.stringify(this.#cluster)}`;
-      throw new SeaworthyError('protocol', text);
-    }
-    if (identity !== undefined && identity !== this.#identity) {
-      if (now < this.#heardAt + FORGOTTEN_MS)
-        throw new SeaworthyError(
-          'protocol',
-          `${endpoint} belongs to a different cluster with the same name, ${JSON.stringify(cluster)}, than the server that answered before`,
-        );
-      this.#identity = identity;
-    }
-    if (identity !== undefined) this.#heardAt = now;
+  /** `onClusterChange` is called before the first server of another cluster is used. */
+  constructor(
+    endpoints: readonly Endpoint[],
+    onClusterChange: (endpoint: Endpoint, welcome: Welcome) => void,
+  ) {
+    this.cluster = new ClusterIdentity(endpoints, (endpoint, welcome) => {
+      this.#nodes.clear();
+      this.#memberUrls = [];
+      onClusterChange(endpoint, welcome);
+    });
+  }
+
+  /** Where the members are reached, as the server said that answered last and knew a leader. */
+  get memberUrls(): readonly string[] {
+    return this.#memberUrls;
+  }
+
+  /** Notes who answers at `endpoint`. Throws if it belongs to a cluster that the client does not work with. */
+  learn(endpoint: Endpoint, welcome: Welcome, now: number): void {
+    this.cluster.admit(endpoint, welcome, now);
+    const {
+      node,
+      leader,
+      leaderUrl,
+      memberUrls = typeof leaderUrl === 'string' ? [leaderUrl] : [],
+    } = welcome;
+    if (leader !== null) this.#memberUrls = memberUrls;
     this.#nodes.delete(endpoint);
     this.#nodes.set(endpoint, node);
     this.#suspects.delete(endpoint);
-  }
-
-  /** A server of this cluster was there until now. */
-  heard(now: number): void {
-    if (this.#identity !== undefined) this.#heardAt = now;
   }
 
   nodeAt(endpoint: Endpoint): string | undefined {

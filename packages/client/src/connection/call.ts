@@ -103,6 +103,11 @@ export class Call extends Pending {
     return 'settled';
   }
 
+  /** Ends the call if it may have taken effect in the cluster that the client leaves: the next one cannot tell. */
+  leaveCluster(error: SeaworthyError): void {
+    if (this.mayHaveHappened) this.#failUnknown('the cluster was replaced before it answered', error);
+  }
+
   /** Ends a call that no server would accept, or that the client cannot send. */
   refuse(error: SeaworthyError): void {
     if (!this.mayHaveHappened) this.fail(error);
@@ -114,6 +119,8 @@ export class Call extends Pending {
     const after = `within ${this.timeoutMs} ms`;
     if (this.mayHaveHappened) {
       this.#failUnknown(`no definite answer ${after}`, cause);
+    } else if (this.#channel.failure?.code === 'cluster_changed') {
+      this.fail(this.#channel.failure);
     } else if (this.#attemptOpen || this.unclearAttempts > 0 || cause === undefined) {
       this.fail(new SeaworthyError('timeout', `no answer ${after}`, { cause }));
     } else {

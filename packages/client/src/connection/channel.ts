@@ -31,7 +31,7 @@ export class Channel implements LinkOwner {
   readonly #readyWaits = new Set<ReadyWait>();
   /** Links that are used no more, but still owe answers. */
   readonly #draining = new Set<Link>();
-  readonly #delays = new Set<Cancel>();
+  readonly #delays = new Map<Call, Cancel>();
   #queue: Call[] = [];
   #sorted = true;
   #current: Link | undefined;
@@ -61,7 +61,7 @@ export class Channel implements LinkOwner {
 
   /** Why there is no connection, where that is so and known. */
   get failure(): SeaworthyError | undefined {
-    return this.#current === undefined ? this.#failure : undefined;
+    return this.#current === undefined ? (this.#options.book.cluster.stranger ?? this.#failure) : undefined;
   }
 
   submit(call: Call): void {
@@ -85,13 +85,23 @@ export class Channel implements LinkOwner {
     this.#seeker.start();
   }
 
+  /** The client changes over to another cluster: drops the connections to the old one, and gives back all calls that are open. */
+  leaveCluster(error: SeaworthyError): readonly Call[] {
+    for (const link of [...this.#draining]) link.abort(error);
+    this.#current?.abort(error);
+    for (const cancel of this.#delays.values()) cancel();
+    const calls = [...this.#queue.splice(0), ...this.#delays.keys()];
+    this.#delays.clear();
+    return calls.filter(({ settled }) => !settled).sort((a, b) => a.order - b.order);
+  }
+
   /** Ends all connections. `last`, if given, is sent first where that is possible at once. */
   close(last?: Uint8Array): void {
     this.#closed = true;
     this.#seeker.stop();
     this.#probe.stop();
     this.#pause?.();
-    for (const cancel of this.#delays) cancel();
+    for (const cancel of this.#delays.values()) cancel();
     for (const link of this.#draining) link.close();
     const link = this.#current;
     this.#current = undefined;
@@ -107,6 +117,7 @@ export class Channel implements LinkOwner {
   onReply(link: Link, call: Call, reply: Reply): void {
     if (reply.ok) {
       this.#seeker.succeeded();
+      if (this.#options.leader) this.#options.book.cluster.confirm();
       this.#pauses = 0;
       if (link.passesOn) this.#probe.look();
     }
@@ -167,10 +178,10 @@ export class Channel implements LinkOwner {
     const { backoff, ports } = this.#options;
     const delayMs = backoffDelay(backoff, isUpgrade ? Infinity : call.unclearAttempts - 1, ports.random);
     const cancel = ports.clock.schedule(delayMs, () => {
-      this.#delays.delete(cancel);
+      this.#delays.delete(call);
       if (!call.settled) this.#enqueue(call);
     });
-    this.#delays.add(cancel);
+    this.#delays.set(call, cancel);
   }
 
   /** What a refusal says about the server that gave it. */
@@ -180,7 +191,8 @@ export class Channel implements LinkOwner {
     if (refusal.code !== 'not_leader' && refusal.code !== 'shutting_down') return;
     this.#leave(link, error);
     this.#draining.add(link);
-    if (refusal.code === 'shutting_down') this.#seeker.failed(link.endpoint, error);
+    // Watches need no leader: a server that refuses them is cut off, or does not keep up.
+    if (refusal.code === 'shutting_down' || !this.#options.leader) this.#seeker.failed(link.endpoint, error);
     else {
       if (refusal.leader !== null) this.#hooks.onLeader(refusal.leader);
       this.#seeker.follow(refusal, error);

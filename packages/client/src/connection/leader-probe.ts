@@ -1,5 +1,4 @@
 import type { Endpoint } from '../endpoint.ts';
-import { isSeaworthyError } from '../errors.ts';
 import type { Welcome } from '../wire/index.ts';
 import { Link, type LinkOwner } from './link.ts';
 import { namedEndpoint, type SeekerOptions } from './seeker.ts';
@@ -55,13 +54,12 @@ export class LeaderProbe implements LinkOwner {
 
   onWelcome(link: Link, welcome: Welcome): void {
     this.#attempt = undefined;
-    try {
-      this.#options.book.learn(link.endpoint, welcome, this.#options.ports.clock.monotonicNow());
-    } catch (error) {
-      if (!isSeaworthyError(error)) throw error;
+    const { book, ports } = this.#options;
+    if (!book.cluster.includes(welcome)) {
       link.close();
       return;
     }
+    book.learn(link.endpoint, welcome, ports.clock.monotonicNow());
     if (welcome.leader === welcome.node) {
       this.#onFound(link);
       return;

@@ -159,6 +159,11 @@ export class Link {
     if (this.#end()) this.#socket.destroy();
   }
 
+  /** Ends the connection at once, as if it had broken. */
+  abort(error: SeaworthyError): void {
+    this.#fail(error, true);
+  }
+
   #transmit(frame: Uint8Array): void {
     this.#unsentBytes += frame.length;
     this.#socket.send(frame, () => {
@@ -199,7 +204,8 @@ export class Link {
     if (call === undefined) throw new WireError('invalid_request', `a reply to no open request (${id})`);
     checkReply(call.request.op, reply);
     if (!call.staysOpenAfter(reply)) this.#inFlight.delete(id);
-    if (reply.ok) this.#lastProgress = this.#ports.clock.monotonicNow();
+    // A user with few rights is refused the watch by which the client asks for a sign of life; the refusal is one too.
+    if (reply.ok || call.request.op === 'watch') this.#lastProgress = this.#ports.clock.monotonicNow();
     if (this.#timed?.call === call) {
       // A refusal is quick, and says nothing about how long it takes to do something.
       if (reply.ok) this.#answerMs = this.#lastProgress - this.#timed.since;

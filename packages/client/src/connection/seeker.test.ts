@@ -169,7 +169,8 @@ describe('the search for the leader', () => {
     await world.clock.advance(60_000);
     world.network.place('n1:1', undefined);
     world.network.place('n2:1', stranger);
-    expect(await world.failure(client.put('k', 'w'))).toMatchObject({ code: 'unavailable', outcome: 'none' });
+    const failure = await world.failure(client.put('k', 'w'));
+    expect(failure).toMatchObject({ code: 'cluster_changed', outcome: 'none', retryable: false });
     expect(stranger.received).toEqual([]);
     await world.clock.advance(30_000);
     await world.until(client.put('k', 'w'));

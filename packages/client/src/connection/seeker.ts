@@ -12,6 +12,8 @@ export interface SeekerOptions {
   readonly leader: boolean;
   /** Addresses that servers name may be used, besides `endpoints`. */
   readonly discover: boolean;
+  /** Where none of `endpoints` will do, the other members are asked too, if addresses that servers name may be used. */
+  readonly anyMember: boolean;
   readonly attemptTimeoutMs: number;
   readonly backoff: Backoff;
   readonly ports: ClientPorts;
@@ -41,10 +43,17 @@ export function namedEndpoint(
   if (url === null || url === undefined) return undefined;
   try {
     const endpoint = parseEndpoint(url);
-    return discover || endpoints.includes(endpoint) ? endpoint : undefined;
+    if (endpoints.includes(endpoint)) return endpoint;
+    // A client that was given TLS alone sends its credentials nowhere in clear.
+    const isDowngrade = !isTls(endpoint) && endpoints.every(isTls);
+    return discover && !isDowngrade ? endpoint : undefined;
   } catch {
     return undefined; // A server's mistake about another server's address is no reason to fail.
   }
+}
+
+function isTls(endpoint: Endpoint): boolean {
+  return endpoint.startsWith('https:');
 }
 
 /**
@@ -90,7 +99,7 @@ export class Seeker implements LinkOwner {
 
   /** The link that was found is of no use any more. */
   failed(endpoint: Endpoint, error: SeaworthyError): void {
-    this.#options.book.heard(this.#options.ports.clock.monotonicNow());
+    this.#options.book.cluster.heard(this.#options.ports.clock.monotonicNow());
     this.#suspect(endpoint);
     this.#missed(error);
   }
@@ -221,12 +230,24 @@ export class Seeker implements LinkOwner {
 
   /** The next endpoint in turn that is not being asked; those that failed just now come last. */
   #rotate(): Endpoint | undefined {
-    const { endpoints } = this.#options;
+    // Members may name addresses that lead nowhere from here, so every configured endpoint has its chance first.
+    const { endpoints: configured, leader } = this.#options;
+    const isExhausted = configured.every(
+      (each) => this.#asked.has(each) || (!leader && this.#isSuspect(each)),
+    );
+    const endpoints = isExhausted ? [...configured, ...this.#otherMembers()] : configured;
     const turns = endpoints.map((_, step) => endpoints[(this.#cursor + step) % endpoints.length] as Endpoint);
     const free = turns.filter((endpoint) => !this.#attempts.has(endpoint));
     const chosen = free.find((endpoint) => !this.#isSuspect(endpoint)) ?? free[0];
     if (chosen !== undefined) this.#cursor = (endpoints.indexOf(chosen) + 1) % endpoints.length;
     return chosen;
+  }
+
+  #otherMembers(): readonly Endpoint[] {
+    const { anyMember, book, endpoints } = this.#options;
+    if (!anyMember) return [];
+    const named = book.memberUrls.flatMap((url) => namedEndpoint(url, this.#options) ?? []);
+    return named.filter((endpoint) => !endpoints.includes(endpoint));
   }
 
   /** A configured endpoint of which nobody knows whose it is. */

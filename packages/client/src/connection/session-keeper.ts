@@ -52,6 +52,12 @@ export class SessionKeeper {
     this.submit(call);
   }
 
+  /** The session was one of another cluster, where the same id may be that of another client. */
+  forget(): void {
+    this.#session = undefined;
+    this.#barren = 0;
+  }
+
   /** Ends the keeping; returns the command that tells the server so, if there is a session. */
   close(): Uint8Array | undefined {
     this.#closed = true;

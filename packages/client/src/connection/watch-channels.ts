@@ -50,6 +50,10 @@ export class WatchChannels {
     return call;
   }
 
+  get channels(): readonly Channel[] {
+    return this.#places.map(({ channel }) => channel);
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const { channel } of this.#places) channel.close();

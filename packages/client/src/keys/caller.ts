@@ -34,6 +34,8 @@ export interface Caller {
   readonly random: ClientRandom;
   /** Aborted when the client is closed. */
   readonly end: AbortSignal;
+  /** A signal that is aborted, with a `cluster_changed`, when the client leaves the cluster that it works with now. */
+  readonly cluster: () => AbortSignal;
 }
 
 export type TransactionPlan = PlainTransaction<Bytes>;

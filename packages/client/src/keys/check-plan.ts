@@ -1,5 +1,5 @@
 import { invalidArgument, SeaworthyError } from '../errors.ts';
-import { checkTimeout } from '../options.ts';
+import { checkTimeout, MAX_TIMER_MS } from '../options.ts';
 import { MAX_DEPTH } from '../wire/index.ts';
 
 /*
@@ -60,6 +60,10 @@ const WATCH = shape({
   ...BOUNDS,
   key: bytes,
   since: whole,
+  maxSilenceMs: expecting(
+    `from 100 to ${MAX_TIMER_MS} milliseconds, or Infinity`,
+    (value) => value === Infinity || (typeof value === 'number' && value >= 100 && value <= MAX_TIMER_MS),
+  ),
   previous: flag,
   only: oneOf('puts', 'deletes'),
   timeoutMs: option,

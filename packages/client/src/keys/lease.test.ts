@@ -25,6 +25,7 @@ describe('a lease', () => {
       throw new SeaworthyError('quota_exceeded', 'for the test');
     };
     const caller: Caller = {
+      cluster: () => new AbortController().signal,
       ...{ transact, query: transact, timeoutMs: 5_000, clock },
       watch: () => ({ promise: Promise.resolve(), stop: () => undefined }),
       ...{ random: seededRandom(1), end: new AbortController().signal },

@@ -1,13 +1,19 @@
+import { linkSignals } from '../abort.ts';
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
-import type { Encoding } from '../wire/index.ts';
+import type { Answer, Encoding } from '../wire/index.ts';
 import { bodyOf, pause, type Caller, type TransactionPlan } from './caller.ts';
 import { onlyOutcome } from './results.ts';
 
 export interface LeaseOptions extends CallOptions {
   /** The lease ends when nobody was heard of for so long, in milliseconds. Default 10 s. */
   readonly ttlMs?: number | undefined;
+}
+
+export interface ReleaseOptions extends CallOptions {
+  /** Hears why the cluster could not be told. The lease then ends when its time is over. */
+  readonly onError?: ((error: SeaworthyError) => void) | undefined;
 }
 
 /** A lease is renewed so many times while it would last. */
@@ -25,6 +31,8 @@ export class Lease implements AsyncDisposable {
   readonly #encoding: Encoding<Bytes>;
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
+  /** Aborted when the cluster that granted the lease was replaced: the id may be that of another lease now. */
+  readonly #replaced: AbortSignal;
   /** When the lease ends as far as this process knows: its time began no earlier than the renewal was sent. */
   #endsAt: number;
 
@@ -34,6 +42,7 @@ export class Lease implements AsyncDisposable {
     this.id = id;
     this.ttlMs = ttlMs;
     this.#endsAt = sentAt + ttlMs;
+    this.#replaced = caller.cluster();
     void this.#keepAlive();
   }
 
@@ -50,15 +59,19 @@ export class Lease implements AsyncDisposable {
     return this.#lost.signal;
   }
 
-  /** Ends the lease, and with it its keys. Safe to call twice. */
-  async release(options: CallOptions = {}): Promise<void> {
+  /**
+   * Ends the lease, and with it its keys. Safe to call twice. It does not reject where the cluster cannot be told, as that would hide
+   * the error for which a `finally` was reached: the lease is renewed no more, and ends by its time. `onError` hears of that.
+   */
+  async release({ onError, ...options }: ReleaseOptions = {}): Promise<void> {
     if (this.#released.signal.aborted) return;
     this.#released.abort();
     if (this.#lost.signal.aborted) return;
     try {
-      await this.#caller.transact(this.#bodyOf({ revoke: this.id }), options);
+      await this.#transact({ revoke: this.id }, options);
     } catch (error) {
-      if (!isSeaworthyError(error) || error.code !== 'lease_not_found') throw error;
+      if (!isSeaworthyError(error)) throw error;
+      if (error.code !== 'lease_not_found') onError?.(error);
     }
   }
 
@@ -71,9 +84,16 @@ export class Lease implements AsyncDisposable {
     const released = this.#released.signal;
     while (!released.aborted) {
       const untilEndMs = Math.max(0, this.#endsAt - clock.monotonicNow());
-      await pause(clock, Math.min(this.ttlMs / RENEWALS, untilEndMs, MAX_TIMER_MS), released, end);
+      await pause(
+        clock,
+        Math.min(this.ttlMs / RENEWALS, untilEndMs, MAX_TIMER_MS),
+        released,
+        end,
+        this.#replaced,
+      );
       const leftMs = this.#endsAt - clock.monotonicNow();
       if (released.aborted) return;
+      if (this.#replaced.aborted) return this.#lost.abort(this.#replaced.reason);
       if (end.aborted)
         return this.#lost.abort(
           new SeaworthyError('closed', `the client was closed, so lease ${this.id} will end`),
@@ -88,7 +108,7 @@ export class Lease implements AsyncDisposable {
     const sentAt = clock.monotonicNow();
     try {
       const options = { timeoutMs: Math.min(leftMs, MAX_TIMER_MS), signal: this.#released.signal };
-      const answer = await this.#caller.transact(this.#bodyOf({ renew: this.id }), options);
+      const answer = await this.#transact({ renew: this.id }, options);
       if (onlyOutcome(answer, 'lease').ttlMs === 0) return false;
       this.#endsAt = sentAt + this.ttlMs;
       return true;
@@ -102,7 +122,15 @@ export class Lease implements AsyncDisposable {
       this.#lost.abort(new SeaworthyError('lease_not_found', `lease ${this.id} has ended, or may have`));
   }
 
-  #bodyOf(action: NonNullable<TransactionPlan['then']>[number]): Uint8Array {
-    return bodyOf({ then: [action] }, this.#encoding);
+  async #transact(
+    action: NonNullable<TransactionPlan['then']>[number],
+    options: CallOptions,
+  ): Promise<Answer> {
+    const { signal, unlink } = linkSignals(options.signal, this.#replaced);
+    try {
+      return await this.#caller.transact(bodyOf({ then: [action] }, this.#encoding), { ...options, signal });
+    } finally {
+      unlink();
+    }
   }
 }

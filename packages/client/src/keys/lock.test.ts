@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { createClient, type Client } from '../client.ts';
 import { isSeaworthyError } from '../errors.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
@@ -39,6 +39,23 @@ describe('a lock', () => {
     expect((await second).token).toBeGreaterThan(first.token);
     await (await second).release();
     expect([...model.leases.keys()]).toEqual([]);
+  });
+
+  it.each([
+    ['deleted', (key: string) => kv.delete(key)],
+    ['put without its lease', (key: string) => kv.put(key, 'mine')],
+  ])('is lost when its key is %s, and its lease is given back', async (_, take) => {
+    const lock = await kv.lock('jobs');
+    await take(lock.key);
+    await vi.waitUntil(() => lock.signal.aborted && model.leases.size === 0, 60_000);
+    expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
+  });
+
+  it('is not lost by being released', async () => {
+    const lock = await kv.lock('jobs');
+    await lock.release();
+    await (await kv.lock('jobs')).release();
+    expect(lock.signal.aborted).toBe(false);
   });
 
   it('that is not free in time is a timeout, and leaves nothing behind', async () => {

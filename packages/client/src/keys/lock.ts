@@ -1,12 +1,13 @@
-import { linkSignals } from '../abort.ts';
+import { linkSignals, onAbort } from '../abort.ts';
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
 import { bodyOf, type Caller } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
-import { Lease, type LeaseOptions } from './lease.ts';
+import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
 import { list, type ListOptions } from './list.ts';
+import { isInQueue, untilLost } from './lock-key.ts';
 import { Watch } from './watch.ts';
 
 export interface LockOptions extends LeaseOptions {
@@ -25,11 +26,14 @@ export class Lock implements AsyncDisposable {
   /** Higher than that of every earlier holder. */
   readonly token: number;
   readonly #lease: Lease;
+  readonly #lost = new AbortController();
+  readonly #released = new AbortController();
 
   private constructor(key: string, token: number, lease: Lease) {
     this.key = key;
     this.token = token;
     this.#lease = lease;
+    onAbort(lease.signal, () => this.#lost.abort(lease.signal.reason));
   }
 
   /** @internal Waits in line, which is fair, until all before have gone. */
@@ -50,9 +54,12 @@ export class Lock implements AsyncDisposable {
       const plan = { then: [{ put: key, value, lease: lease.id }] };
       const answer = await caller.transact(bodyOf(plan, encoding), { signal: end });
       await waitForTurn(caller, encoding, name, answer.revision, end);
-      return new Lock(key, answer.revision, lease);
+      lease.signal.throwIfAborted();
+      const lock = new Lock(key, answer.revision, lease);
+      void lock.#watchKey(caller, encoding);
+      return lock;
     } catch (error) {
-      await lease.release().catch(() => undefined);
+      await lease.release();
       if (late.signal.aborted)
         throw new SeaworthyError('timeout', `the lock ${name} was not free within ${timeoutMs} ms`, {
           cause: error,
@@ -72,21 +79,30 @@ export class Lock implements AsyncDisposable {
 
   /** Aborted when the lock was lost, or may have been, without having been released. */
   get signal(): AbortSignal {
-    return this.#lease.signal;
+    return this.#lost.signal;
   }
 
-  /** Lets the next one have it. Safe to call twice. */
-  async release(options: CallOptions = {}): Promise<void> {
+  /** Lets the next one have it. Safe to call twice, and does not reject where the cluster cannot be told: see {@link Lease.release}. */
+  async release(options: ReleaseOptions = {}): Promise<void> {
+    this.#released.abort();
     await this.#lease.release(options);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
-}
 
-/** What follows the name of a lock in the key of somebody who holds it or waits for it. */
-const LEASE_ID = /^[0-9a-f]{14}$/;
+  /** Another client may delete the key, or take it from the lease, which then lives on while the next in line holds the lock. */
+  async #watchKey(caller: Caller, encoding: Encoding<Bytes>): Promise<void> {
+    const { signal, unlink } = linkSignals(this.#released.signal, this.#lease.signal);
+    const holder = { key: this.key, token: this.token, lease: this.#lease.id };
+    const why = await untilLost(caller, encoding, holder, signal).finally(unlink);
+    if (why === null) return;
+    this.#lost.abort(why);
+    // A holder that may only have lost sight of its key is still at work, so the key stays until the lock is released.
+    if (why.code === 'lease_not_found') await this.#lease.release();
+  }
+}
 
 /** All who hold a lock or wait for it. Other keys may begin alike, as those of a lock of which it is a folder. */
 async function* queueOf(
@@ -101,7 +117,7 @@ async function* queueOf(
     timeoutMs: options.timeoutMs,
     signal: options.signal,
   }))
-    if (each.lease !== 0 && LEASE_ID.test(each.key.slice(prefix.length))) yield each;
+    if (isInQueue(each.key.slice(prefix.length), each.lease)) yield each;
 }
 
 /** Whoever put its key first holds the lock. Each waits for the one before, so that an end wakes only the next. */
@@ -122,23 +138,26 @@ async function waitForTurn(
     }
     // Its lease may have ended while it waited, and others may be ahead of it now.
     if (!isThere)
-      throw new SeaworthyError('lease_not_found', `the lease ended before the lock ${name} was free`);
+      throw new SeaworthyError(
+        'lease_not_found',
+        `the lease ended, or its key was deleted, before the lock ${name} was free`,
+      );
     if (before === undefined) return;
-    await untilDeleted(caller, encoding, before.keyBytes, revision, signal);
+    await untilChanged(caller, encoding, before.keyBytes, revision, signal);
     if (signal.aborted)
       throw new SeaworthyError('aborted', 'the wait for the lock was aborted', { cause: signal.reason });
   }
 }
 
-/** Resolves when a key that was there at `revision` is gone, or may be. */
-async function untilDeleted(
+/** Resolves when a key that was there at `revision` is changed or gone, or may be. */
+async function untilChanged(
   caller: Caller,
   encoding: Encoding<Bytes>,
   key: Uint8Array,
   revision: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const watch = new Watch(caller, encoding, { key, since: revision + 1, only: 'deletes', signal });
+  const watch = new Watch(caller, encoding, { key, since: revision + 1, maxSilenceMs: Infinity, signal });
   try {
     for await (const _ of watch) return;
   } catch (error) {

@@ -35,6 +35,7 @@ describe('a lock', () => {
         return { revision: 8, outcome: leaseOf(7, 1_000) };
       },
       () => {
+        if (line.length === 1) return { promise: new Promise(() => undefined), stop: () => undefined };
         line = [own];
         const error = new SeaworthyError('compacted', 'history begins at 12', { since: 12 });
         return { promise: Promise.reject(error), stop: () => undefined };
@@ -43,6 +44,33 @@ describe('a lock', () => {
     const lock = await caller.clock.until(Lock.acquire(caller, PLAIN, 'jobs', {}));
     expect(lock.token).toBe(9);
     await lock.release();
+  });
+
+  it.each([
+    ['its Go library', 'jobs/1f', 31],
+    ['the elections of etcd3', 'jobs/31', 31],
+    ['an id of 63 bits', 'jobs/694d7a2b3c4d5e6f', 2 ** 52 + 5],
+  ])('is held by a client of etcd: %s', async (_, key, lease) => {
+    const caller = storeWith(item('jobs/7', 1, 12), item(key, 2, lease), item('jobs/00000000000007', 9, 7));
+    expect((await holderOf(caller, PLAIN, 'jobs', {}))?.key).toBe(key);
+  });
+
+  it('is lost where its key went while history was forgotten', async () => {
+    let line = [item('jobs/00000000000007', 9, 7)];
+    const caller = scripted(
+      (action) => {
+        if (action.do === 'get') return { revision: 12, outcome: found(...line) };
+        if (action.do === 'put') return { revision: 9, outcome: { did: 'put', previous: null } };
+        return { revision: 8, outcome: leaseOf(7, 1_000) };
+      },
+      () => {
+        line = [];
+        return { promise: Promise.reject(new SeaworthyError('compacted', 'gone')), stop: () => undefined };
+      },
+    );
+    const lock = await caller.clock.until(Lock.acquire(caller, PLAIN, 'jobs', {}));
+    await caller.clock.advance(1);
+    expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
   });
 
   it('is not held by one whose lease ended while it waited', async () => {

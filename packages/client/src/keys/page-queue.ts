@@ -21,11 +21,8 @@ export class PageQueue {
     return this.#bytes < MAX_BYTES;
   }
 
-  end(): void {
-    this.fail(undefined);
-  }
-
-  fail(error: Error | undefined): void {
+  /** There will be no more pages; `error` says why, if that is a failure. */
+  end(error?: Error): void {
     this.#end ??= { error };
     this.#wake();
   }

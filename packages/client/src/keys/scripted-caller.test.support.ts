@@ -35,6 +35,7 @@ export function scripted(
     clock: new VirtualClock(),
     random: seededRandom(1),
     end: new AbortController().signal,
+    cluster: () => new AbortController().signal,
   };
 }
 

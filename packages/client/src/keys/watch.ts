@@ -1,3 +1,4 @@
+import { linkSignals } from '../abort.ts';
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import {
@@ -16,6 +17,7 @@ import { checkWatch } from './check-plan.ts';
 import { ReadKey, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue } from './page-queue.ts';
+import { SilenceTimer } from './silence-timer.ts';
 
 export interface WatchOptions extends RangeOptions {
   /** A single key, in the place of a range. */
@@ -25,6 +27,11 @@ export interface WatchOptions extends RangeOptions {
   /** Whether events tell what a key was before. */
   readonly previous?: boolean | undefined;
   readonly only?: 'puts' | 'deletes' | undefined;
+  /**
+   * The watch fails with `unavailable` when no server has served it for so long, in milliseconds; a quiet store is no such silence.
+   * Default 30 s; `Infinity` waits for ever.
+   */
+  readonly maxSilenceMs?: number | undefined;
   /** Ends the watch. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -46,12 +53,16 @@ export interface RevisionEvents {
 const RETRY_MS = 200;
 /** How often a watch that hears nothing is told how far the store has come. */
 const MARK_MS = 10_000;
+const MAX_SILENCE_MS = 30_000;
+/** A server tells a watch at least so many times within its limit of silence how far the store has come. */
+const MARKS = 3;
 const NO_BYTES = new Uint8Array(0);
 
 /**
  * Changes of keys as they happen, in their order, none left out and none twice, whatever happens to connections and leaders. Fails with
  * `compacted` if the reader is so late that the store has forgotten what comes next; the error's `since` says from where on it can be
- * watched again, after reading the keys anew.
+ * watched again, after reading the keys anew. It fails likewise when the cluster was restored or replaced, and with `unavailable` when no
+ * server serves it for `maxSilenceMs`; a new watch can go on behind its `revision` then.
  */
 export class Watch implements AsyncIterable<KeyEvent> {
   readonly #caller: Caller;
@@ -61,6 +72,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
   /** The first revision that is still to come; settled once the watch has begun. */
   readonly #begun: Promise<number>;
   #next = 0;
+  /** Aborted when the cluster whose revisions the watch counts in was replaced. */
+  #replaced: AbortSignal;
   /** What is left of the revision before that, for a reader of single events; the last first. */
   #rest: KeyEvent[] = [];
 
@@ -69,6 +82,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     checkWatch(options);
     this.#caller = caller;
     this.#options = options;
+    this.#replaced = caller.cluster();
     this.#scopeBytes = encoding.scope.length;
     this.#range =
       options.key === undefined
@@ -102,12 +116,14 @@ export class Watch implements AsyncIterable<KeyEvent> {
     this.#next = Math.max(this.#next, await this.#begun);
     if (this.#rest.length > 0) yield { revision: this.#next - 1, events: this.#rest.splice(0).reverse() };
     while (!this.#isOver) {
+      if (this.#replaced.aborted) throw historyReplaced(this.#replaced.reason as SeaworthyError);
       const pages = new PageQueue();
       const following = this.#follow(pages);
       try {
         for (let page = await pages.next(); page !== null; page = await pages.next()) yield* this.#read(page);
       } catch (error) {
-        if (!(await this.#goesOn(error))) throw error;
+        if (!this.#isOver && !this.#replaced.aborted) throw error;
+        if (this.#caller.end.aborted) throw error;
       } finally {
         following.stop();
       }
@@ -121,30 +137,38 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   #follow(pages: PageQueue): Following {
-    const { previous = false, only = 'all' } = this.#options;
+    const { previous = false, only = 'all', maxSilenceMs = MAX_SILENCE_MS } = this.#options;
     const request: WatchRequest = {
       range: this.#range,
       since: this.#next,
-      waitMs: MARK_MS,
+      waitMs: Math.min(MARK_MS, Math.ceil(maxSilenceMs / MARKS)),
       previous,
       only,
       stays: true,
     };
+    const { signal, unlink } = linkSignals(this.#options.signal, this.#replaced);
+    const silence = new SilenceTimer(this.#caller.clock, maxSilenceMs, () => {
+      pages.end(new SeaworthyError('unavailable', `no server has served the watch for ${maxSilenceMs} ms`));
+      following.stop();
+    });
     const onPage = (answer: Answer): void => {
+      silence.heard();
       // Who reads slowly is to have little in memory, and reads on from the history of the store.
       if (!pages.add(answer)) following.stop();
     };
-    const following = this.#caller.watch(encodeWatch(request), this.#next, onPage, {
-      signal: this.#options.signal,
-    });
-    following.promise.then(
-      () => {
-        pages.end();
-      },
-      (error: Error) => {
-        pages.fail(error);
-      },
-    );
+    const end = (error?: Error): void => {
+      silence.stop();
+      unlink();
+      pages.end(error);
+    };
+    let following: Following;
+    try {
+      following = this.#caller.watch(encodeWatch(request), this.#next, onPage, { signal });
+    } catch (error) {
+      end();
+      throw error;
+    }
+    following.promise.then(() => end(), end);
     return following;
   }
 
@@ -158,13 +182,17 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   async #findNow(): Promise<number> {
+    const { clock } = this.#caller;
+    const givesUpAt = clock.monotonicNow() + (this.#options.maxSilenceMs ?? MAX_SILENCE_MS);
     for (;;) {
       try {
         const { revision } = await this.#caller.query(encodeTransaction(NOTHING), {
           signal: this.#options.signal,
         });
+        this.#replaced = this.#caller.cluster();
         return revision + 1;
       } catch (error) {
+        if (!this.#isOver && clock.monotonicNow() >= givesUpAt) throw error;
         if (!(await this.#goesOn(error))) throw error;
         // It ends before it has begun, and tells nothing.
         if (this.#isOver) return 0;
@@ -179,6 +207,14 @@ export class Watch implements AsyncIterable<KeyEvent> {
     await pause(this.#caller.clock, RETRY_MS, this.#options.signal, this.#caller.end);
     return true;
   }
+}
+
+/** To a reader it is the same as history that was forgotten: it reads the keys again. */
+function historyReplaced(cause: SeaworthyError): SeaworthyError {
+  return new SeaworthyError('compacted', `${cause.message}; read the keys again`, {
+    cause,
+    since: cause.since ?? 1,
+  });
 }
 
 const NOTHING = { if: [], then: [], else: [] } as const;

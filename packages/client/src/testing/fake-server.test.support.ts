@@ -37,6 +37,8 @@ export class FakeServer {
   cluster = 'test';
   /** As servers of the first release, it tells none. */
   identity: string | undefined;
+  floor = 0;
+  memberUrls: readonly string[] = [];
   leader: string | null;
   limits: Limits = DEFAULT_LIMITS;
   /** What it says first; null for nothing. */
@@ -45,6 +47,8 @@ export class FakeServer {
       node: this.node,
       cluster: this.cluster,
       ...(this.identity === undefined ? {} : { identity: this.identity }),
+      floor: this.floor,
+      memberUrls: this.memberUrls,
       leader: this.leader,
       limits: this.limits,
     });

@@ -1,0 +1,152 @@
+import { describe, expect, it } from 'vitest';
+
+import { KeysModel } from '../keys/keys-model.test.support.ts';
+import { FakeServer } from '../testing/fake-server.test.support.ts';
+import { World } from '../testing/world.test.support.ts';
+import { decodeWatch } from '../wire/index.ts';
+import { namedEndpoint } from './seeker.ts';
+
+/** Puts a cluster of one server at an address, in the place of what was there. */
+function place(world: World, address: string, identity: string, floor = 0) {
+  const model = new KeysModel();
+  const server = new FakeServer('n1', model);
+  Object.assign(server, { identity, floor });
+  model.serve(server);
+  world.network.place(address, server);
+  return { model, server };
+}
+
+describe.each([
+  ['restored', 1_000_000],
+  ['new', 0],
+])('a client that meets a %s cluster', (_, floor) => {
+  it('ends its lease, lock and watch, and takes none of their ids along', async () => {
+    const world = new World(0);
+    const old = place(world, 'n1:1', 'a');
+    await using client = world.client({ endpoints: 'n1:1' });
+    const changes: string[] = [];
+    client.on('clusterChange', ({ endpoint }) => changes.push(endpoint));
+    const lease = await world.until(client.lease({ ttlMs: 600_000 }));
+    const lock = await world.until(client.lock('job', { ttlMs: 600_000 }));
+    const watch = (await world.until(client.watch({ key: 'k' }).ready())).revisions().next();
+    const unread = await world.until(client.watch({ key: 'k' }).ready());
+
+    const { server, model } = place(world, 'n1:1', 'b', floor);
+    old.server.cutAll();
+    expect(await world.failure(watch)).toMatchObject({ code: 'compacted' });
+    expect(await world.failure(unread.revisions().next())).toMatchObject({ code: 'compacted' });
+    await world.clock.advance(1);
+    expect([lease.signal.reason, lock.signal.reason]).toMatchObject([
+      { code: 'cluster_changed' },
+      { code: 'cluster_changed' },
+    ]);
+    model.leases.set(lease.id, 1_000);
+    await world.until(Promise.all([lease.release(), lock.release(), client.put('k', 'v')]));
+    const sent = server.received.map(({ command }) => command.request.op).filter((op) => op !== 'watch');
+    expect(sent).toEqual(['open-session', 'put']);
+    expect(changes).toEqual(['http://n1:1']);
+  });
+
+  it('makes a write that waited within its time, and does not repeat one that the old cluster may have made', async () => {
+    const world = new World(0);
+    const old = place(world, 'n1:1', 'a');
+    await using client = world.client({ endpoints: 'n1:1' });
+    await world.until(client.put('k', 'v'));
+    old.server.onRequest = () => undefined;
+    const unclear = client.append('sent', 'x');
+    await world.clock.advance(10);
+    const { server } = place(world, 'n1:1', 'b', floor);
+    old.server.cutAll();
+    await world.clock.advance(10);
+    const waiting = client.put('waiting', 'x');
+    expect(await world.failure(unclear)).toMatchObject({ code: 'outcome_unknown', outcome: 'unknown' });
+    await world.until(waiting);
+    expect(server.received.map(({ command }) => command.request.op)).toEqual(['open-session', 'put']);
+  });
+});
+
+it('does not go back to the cluster that a restored one replaced', async () => {
+  const world = new World(0);
+  const old = place(world, 'n1:1', 'a');
+  await using client = world.client({ endpoints: 'n1:1,n2:1' });
+  await world.until(client.get('k'));
+  const restored = place(world, 'n2:1', 'b', 1_000_000);
+  world.network.place('n1:1', undefined);
+  old.server.cutAll();
+  await world.until(client.put('k', 'v'));
+  world.network.place('n1:1', old.server);
+  world.network.place('n2:1', undefined);
+  restored.server.cutAll();
+  await world.clock.advance(60_000);
+  expect(await world.failure(client.get('k'))).toMatchObject({ code: 'cluster_changed', retryable: false });
+});
+
+describe('a watch whose only endpoint dies', () => {
+  it('goes on at a member that the endpoint named', async () => {
+    const world = new World(0);
+    const { server, model } = place(world, 'n1:1', 'a');
+    const other = new FakeServer('n2', model);
+    model.serve(other);
+    world.network.place('n2:1', other);
+    server.memberUrls = ['http://n2:1'];
+    await using client = world.client({ endpoints: 'n1:1' });
+    const next = (await world.until(client.watch({ key: 'k' }).ready())).revisions().next();
+    await world.clock.advance(10);
+    world.network.place('n1:1', undefined);
+    server.cutAll();
+    await using writer = world.client({ endpoints: 'n2:1' });
+    await world.until(writer.put('k', 'v'));
+    expect(await world.until(next)).toMatchObject({ value: { events: [{ key: 'k' }] } });
+  });
+
+  it('fails where there is no other, be it before it has begun', async () => {
+    const world = new World(0);
+    const { server } = place(world, 'n1:1', 'a');
+    await using client = world.client({ endpoints: 'n1:1' });
+    const next = (await world.until(client.watch().ready())).revisions().next();
+    world.network.place('n1:1', undefined);
+    server.cutAll();
+    expect(await world.failure(next)).toMatchObject({ code: 'unavailable' });
+    expect(world.clock.monotonicNow()).toBeGreaterThan(30_000);
+    expect(await world.failure(client.watch().ready())).toMatchObject({ code: 'unavailable' });
+    expect(() => client.watch({ maxSilenceMs: Number.NaN })).toThrow('maxSilenceMs');
+  });
+});
+
+it('keeps the connection of a watch where the server refuses the request for a sign of life', async () => {
+  const world = new World(1);
+  const server = world.server(1);
+  const refusal = { code: 'permission_denied', message: '', leader: null, leaderUrl: null } as const;
+  server.onRequest = ({ command: { request }, reply }) => {
+    if (request.op === 'watch' && decodeWatch(request.body).stays !== true)
+      world.clock.schedule(500, () => reply({ ok: false, refusal }));
+  };
+  const client = world.client();
+  const next = client.watch({ key: 'k', since: 1 }).revisions().next();
+  await world.clock.advance(10_000);
+  expect(server.connections).toBe(1);
+  await client.close();
+  expect(await world.failure(next)).toMatchObject({ code: 'closed' });
+});
+
+it('releases a lock without hiding the error of what was done under it', async () => {
+  const world = new World(0);
+  const { server } = place(world, 'n1:1', 'a');
+  await using client = world.client({ endpoints: 'n1:1' });
+  const lock = await world.until(client.lock('job', { ttlMs: 600_000 }));
+  server.onRequest = () => undefined;
+  const errors: string[] = [];
+  const work = client
+    .increment('n')
+    .finally(() => lock.release({ onError: ({ code }) => errors.push(code) }));
+  expect(await world.failure(work)).toMatchObject({ outcome: 'unknown' });
+  expect(errors).toHaveLength(1);
+});
+
+it('follows no address in clear when it was given TLS alone', () => {
+  const options = { discover: true, endpoints: ['https://a:1'] };
+  expect(['http://b:1', 'https://b:1'].map((url) => namedEndpoint(url, options))).toEqual([
+    undefined,
+    'https://b:1',
+  ]);
+});

@@ -1,0 +1,100 @@
+import type { Endpoint } from '../endpoint.ts';
+import { SeaworthyError } from '../errors.ts';
+import type { Welcome } from '../wire/index.ts';
+
+/** Another cluster must answer for so long, and the client's own not at all, before the client goes on with it. */
+const CONFIRM_MS = 1_000;
+/** A cluster whose servers were silent for so long is given up for any other of its name. */
+const FORGOTTEN_MS = 30_000;
+
+/** A cluster that answers in the place of the client's own. */
+interface Candidate {
+  readonly identity: string;
+  readonly firstSeenAt: number;
+  readonly endpoints: Set<Endpoint>;
+}
+
+/**
+ * Which cluster a client works with. Another one of the same name is either its replacement, or a mistake: a wrong endpoint, or a
+ * wiped node that runs alone. The client changes over only when its own cluster has stopped answering, and the other one was
+ * restored or recovered later, answers at every endpoint, or has been the only one for long.
+ */
+export class ClusterIdentity {
+  readonly #endpoints: readonly Endpoint[];
+  readonly #onChange: (endpoint: Endpoint, welcome: Welcome) => void;
+  readonly #former = new Set<string>();
+  #name: string | undefined;
+  #identity: string | undefined;
+  #floor = 0;
+  #heardAt = -Infinity;
+  #candidate: Candidate | undefined;
+  #stranger: SeaworthyError | undefined;
+
+  constructor(endpoints: readonly Endpoint[], onChange: (endpoint: Endpoint, welcome: Welcome) => void) {
+    this.#endpoints = endpoints;
+    this.#onChange = onChange;
+  }
+
+  /** Set while only servers of another cluster answer. */
+  get stranger(): SeaworthyError | undefined {
+    return this.#stranger;
+  }
+
+  /** Whether a server belongs to the client's cluster, as far as it tells. */
+  includes({ cluster, identity, floor = 0 }: Welcome): boolean {
+    if (this.#name === undefined) return true;
+    if (cluster !== this.#name) return false;
+    // A cluster that release 0.1.0 began has no identity, and its successor has a floor.
+    if (this.#identity === undefined) return floor === 0 || this.#heardAt === -Infinity;
+    return identity === undefined || identity === this.#identity;
+  }
+
+  /** Throws unless the client may work with the server, be it after changing over to its cluster. */
+  admit(endpoint: Endpoint, welcome: Welcome, now: number): void {
+    const { cluster, identity, floor = 0, leader } = welcome;
+    if (cluster !== (this.#name ??= cluster)) {
+      const text = `${endpoint} belongs to cluster ${JSON.stringify(cluster)}, expected ${JSON.stringify(this.#name)}`;
+      throw new SeaworthyError('protocol', text);
+    }
+    if (!this.includes(welcome)) this.#changeOver(endpoint, welcome, now);
+    this.#identity = identity ?? this.#identity;
+    this.#floor = Math.max(this.#floor, floor);
+    // What is left of a cluster that has lost its majority must not keep the client from the recovered one.
+    if (leader === null) return;
+    this.heard(now);
+    this.confirm();
+  }
+
+  /** A server of the client's cluster was there until now. */
+  heard(now: number): void {
+    this.#heardAt = now;
+  }
+
+  /** The client's cluster is at work. */
+  confirm(): void {
+    this.#candidate = undefined;
+    this.#stranger = undefined;
+  }
+
+  #changeOver(endpoint: Endpoint, welcome: Welcome, now: number): void {
+    const { cluster, identity = '', floor = 0 } = welcome;
+    const text = `${endpoint} belongs to a different cluster with the same name, ${JSON.stringify(cluster)}, than the server that answered before`;
+    this.#stranger = new SeaworthyError('cluster_changed', text);
+    // Back to the cluster that was replaced, revisions and fencing tokens would go back.
+    if (this.#former.has(identity) && floor < this.#floor) throw this.#stranger;
+    if (this.#candidate?.identity !== identity)
+      this.#candidate = { identity, firstSeenAt: now, endpoints: new Set() };
+    const { firstSeenAt, endpoints } = this.#candidate;
+    endpoints.add(endpoint);
+    const isReplacement =
+      floor > this.#floor ||
+      this.#endpoints.every((each) => endpoints.has(each)) ||
+      now >= this.#heardAt + FORGOTTEN_MS;
+    if (!isReplacement || now < firstSeenAt + CONFIRM_MS) throw this.#stranger;
+    if (this.#identity !== undefined) this.#former.add(this.#identity);
+    this.#identity = identity;
+    this.#floor = floor;
+    this.confirm();
+    this.#onChange(endpoint, welcome);
+  }
+}

@@ -1,0 +1,70 @@
+import type { Bytes } from '../bytes.ts';
+import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import type { Encoding } from '../wire/index.ts';
+import { bodyOf, type Caller } from './caller.ts';
+import { onlyOutcome } from './results.ts';
+import { Watch } from './watch.ts';
+
+/** Leases from this number on stand for ids of etcd's clients that have more than 53 bits. */
+const FIRST_LONG_LEASE = 2 ** 52;
+
+/** The key of a client that holds a lock. */
+export interface Holder {
+  readonly key: string;
+  /** The revision at which the key was created. */
+  readonly token: number;
+  readonly lease: number;
+}
+
+/**
+ * Whether a key holds a lock or waits for it, by what follows the lock's name in it. That is the id of its lease: this client writes
+ * 14 hexadecimal digits, etcd's Go library and Lock service write no leading zeros, and the elections of npm's `etcd3` write decimal.
+ */
+export function isInQueue(suffix: string, lease: number): boolean {
+  if (lease === 0) return false;
+  if (lease >= FIRST_LONG_LEASE) return /^[0-9a-f]{14,19}$/.test(suffix);
+  return /^[0-9a-f]{14}$/.test(suffix) || suffix === lease.toString(16) || suffix === String(lease);
+}
+
+/** Resolves with why the key is, or may be, the holder's no more; with null if `signal` is aborted or the client closed before. */
+export async function untilLost(
+  caller: Caller,
+  encoding: Encoding<Bytes>,
+  holder: Holder,
+  signal: AbortSignal,
+): Promise<SeaworthyError | null> {
+  const isOver = (): boolean => signal.aborted || caller.end.aborted;
+  const replaced = caller.cluster();
+  try {
+    await untilChanged(caller, encoding, holder, signal);
+    const message = `the key ${holder.key} of the lock was deleted, or taken from its lease`;
+    return isOver() ? null : new SeaworthyError('lease_not_found', message);
+  } catch (error) {
+    if (!isSeaworthyError(error)) throw error;
+    // The lease tells of a cluster that was replaced.
+    return isOver() || replaced.aborted ? null : error;
+  }
+}
+
+async function untilChanged(
+  caller: Caller,
+  encoding: Encoding<Bytes>,
+  { key, token, lease }: Holder,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let since = token + 1; ;) {
+    try {
+      // Without a server the lease ends, which aborts the signal.
+      const watch = new Watch(caller, encoding, { key, since, maxSilenceMs: Infinity, signal });
+      for await (const event of watch) if (event.type === 'delete' || event.lease !== lease) return;
+      return;
+    } catch (error) {
+      if (!isSeaworthyError(error) || error.code !== 'compacted') throw error;
+    }
+    const body = bodyOf({ then: [{ get: key, want: 'keys' }] }, encoding);
+    const answer = await caller.query(body, { signal, timeoutMs: Infinity });
+    const [now] = onlyOutcome(answer, 'get').items;
+    if (now?.createRevision !== token || now.lease !== lease) return;
+    since = answer.revision + 1;
+  }
+}
