@@ -124,6 +124,24 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
     overrides: BORN_APART,
   },
   {
+    id: 'birth-beside-silent-addresses',
+    what: 'empty nodes begin a cluster once they are as many as expected, although other addresses of their DNS name are silent',
+    precedent: 'this server, grown from three nodes to five, after three volumes were lost',
+    edits: [
+      {
+        file: SEARCH,
+        find: '    if (silent.length > 0)\n      return (\n',
+        replace: '    if (silent.length < 0)\n      return (\n',
+      },
+    ],
+  },
+  {
+    id: 'no-birth-beyond-expected',
+    what: 'empty nodes that are more than expected wait for ever',
+    precedent: 'this server, with five replicas and --expect 3',
+    edits: [{ file: SEARCH, find: 'if (names.length < count)', replace: 'if (names.length !== count)' }],
+  },
+  {
     id: 'unborn-while-reading',
     what: 'a node that still reads its data answers like one that has none',
     precedent: 'a node that is asked before it has recovered',

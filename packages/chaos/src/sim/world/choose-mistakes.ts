@@ -1,6 +1,7 @@
-import type { SeededRandom } from '@seaworthy/core/testing';
+import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault, Plan, Target } from '../plan.ts';
+import { outgrownExpect } from './launch.ts';
 
 /** What operators do, by mistake and on purpose. */
 export const OPERATIONS = ['emptied-disk', 'old-disk', 'copied-disk', 'wrong-list', 'members'] as const;
@@ -40,6 +41,33 @@ export function chooseOperation(
       ];
     case 'members':
       return Array.from({ length: random.pick([1, 1, 2]) }, () => chooseChange(random, plan, atMs, target));
+  }
+}
+
+/**
+ * Where a DNS name leads to more nodes than `--expect` says: that many lose their disks, and come back while those with data are
+ * down, cut off, or slow to read them. The empty nodes are enough to begin a second cluster, and must not.
+ */
+export function chooseOutages(plan: Plan): readonly Fault[] {
+  const expect = outgrownExpect(plan);
+  if (expect === null) return [];
+  const random = new SeededRandom(plan.seed ^ 0xd25);
+  const others = Array.from({ length: plan.size }, (_, position) => position + 1);
+  const emptied = Array.from({ length: expect }, () => others.splice(random.below(others.length), 1)).flat();
+  const atMs = 3_000 + random.below(Math.max(1, Math.floor(plan.durationMs / 2) - 5_000));
+  const loss: Fault = { type: 'emptied-disk', atMs, forMs: 100, nodes: emptied };
+  const outage = { atMs: atMs + 1, forMs: 5_000 };
+  switch (random.pick(['down', 'cut off', 'reading'] as const)) {
+    case 'down':
+      return [loss, { type: 'crash', ...outage, nodes: others, survival: 1 }];
+    case 'cut off':
+      return [loss, { type: 'partition', ...outage, isolate: emptied, direction: 'both' }];
+    case 'reading':
+      return [
+        loss,
+        ...others.map((node): Fault => ({ type: 'slow-disk', ...outage, node, factor: 1_000 })),
+        { type: 'crash', ...outage, forMs: 50, nodes: others, survival: 1 },
+      ];
   }
 }
 

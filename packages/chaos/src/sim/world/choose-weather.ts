@@ -10,6 +10,8 @@ import {
   type Plan,
   type Target,
 } from '../plan.ts';
+import { hurtOneNode } from './choose-alone.ts';
+import { chooseOutages } from './choose-mistakes.ts';
 import { INSTANT } from './instant.ts';
 
 /** Faults of which each comes at each moment in some seed, whatever else a plan draws. */
@@ -30,10 +32,9 @@ export function roughen(plan: Plan): Plan {
   const history = chooseHistory(keys, keysLoad);
   const limits = random.chance(0.5) ? { ...chooseLimits(random), ...history } : null;
   const load = random.chance(0.5) ? chooseLoad(random, plan.link.reordering > 0) : null;
-  const faults = [
-    ...plan.faults.flatMap((fault) => meet(random, plan, fault)),
-    ...(plan.size === 1 ? [] : steer(random, plan)),
-  ];
+  const met = plan.faults.flatMap((fault) => meet(random, plan, fault));
+  const faults =
+    plan.size === 1 ? hurtOneNode(plan, met) : [...met, ...steer(random, plan), ...chooseOutages(plan)];
   const pace = random.chance(0.6) ? SLOW : {};
   // What people do is said over messages alone.
   const mayConnect = plan.changedBy !== 'operators' && plan.isOld !== true && plan.byName !== true;

@@ -1,7 +1,7 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 import { INITIAL_SETTINGS, type Address, type KvServerOptions } from '@seaworthy/kv-server';
 
-import type { Limits } from '../plan.ts';
+import type { Limits, Plan } from '../plan.ts';
 
 /** What a server is told of its cluster when it is started. Every node listens at a host of its name. */
 export type Launch =
@@ -17,6 +17,15 @@ export type Launch =
   | { readonly type: 'waits'; readonly members: readonly NodeId[] };
 
 const PORT = 1;
+
+/**
+ * The `--expect` of operators whose DNS name leads to more nodes than that, as after growing: a minority of the nodes, so that as
+ * many disks can be emptied without losing the cluster. Null where a plan has no such name.
+ */
+export function outgrownExpect({ size, changedBy, byName, isOld }: Plan): number | null {
+  const hasName = changedBy === 'operators' && byName === true && isOld !== true;
+  return hasName && size >= 3 ? Math.floor((size - 1) / 2) : null;
+}
 
 export function addressOf(host: string): string {
   return `${host}:${PORT}`;

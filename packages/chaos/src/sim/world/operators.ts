@@ -5,7 +5,7 @@ import type { MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Fault } from '../plan.ts';
 import { canLose } from './keepers.ts';
-import { addressOf, hostsIn, type Launch } from './launch.ts';
+import { addressOf, hostsIn, outgrownExpect, type Launch } from './launch.ts';
 import { membersOf } from './members.ts';
 import { OldDisks, type Hands } from './old-disks.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -46,7 +46,9 @@ export class Operators implements Hands {
     this.#world = world;
     this.oldDisks = new OldDisks(world, this, hasCuts);
     this.#transport = world.network.transport(nodeId('operators'), { address: 'operators:1' });
+    const expect = outgrownExpect(world.plan);
     for (const node of world.nodes) {
+      if (expect !== null && node.launch?.type === 'found') node.launch = { ...node.launch, expect };
       const { launch } = node;
       const usual = launch ?? { type: 'joins', by: world.founders, as: 'voter' };
       this.#posts.set(node, { usual, wanted: launch !== null, removable: false });

@@ -1,0 +1,72 @@
+import { SeededRandom } from '@seaworthy/core/testing';
+
+import type { Fault, Moment, Plan } from '../plan.ts';
+
+/** What is under way on a node that has no peers. */
+const MOMENTS_ALONE: readonly Moment[] = ['write', 'sync', 'rename'];
+const STEERED_PER_RUN = 2;
+
+/**
+ * The faults of a plan that begins with one node. A partition, a transfer or a follower's crash does nothing to such a cluster, and
+ * a run that met nothing has no verdict. So faults that need a peer are replaced until one may have joined, and one crash is certain.
+ */
+export function hurtOneNode(plan: Plan, faults: readonly Fault[]): readonly Fault[] {
+  const random = new SeededRandom(plan.seed ^ 0xa10e);
+  const growsAtMs = Math.min(...faults.filter(addsMember).map(({ atMs }) => atMs));
+  const anyTime = (): number => 2_000 + random.below(Math.max(1, plan.durationMs - 8_000));
+  return [
+    ...faults.map((fault) => (fault.atMs < growsAtMs ? withoutPeers(random, fault) : fault)),
+    crash(random, anyTime()),
+    ...Array.from({ length: STEERED_PER_RUN }, () => ({
+      ...chooseHarm(random, anyTime()),
+      when: random.pick(MOMENTS_ALONE),
+    })),
+  ];
+}
+
+function addsMember(fault: Fault): boolean {
+  if (fault.type === 'join') return fault.node > 1;
+  return fault.type === 'membership' && [...fault.add, ...fault.addLearners].some((node) => node > 1);
+}
+
+function withoutPeers(random: SeededRandom, fault: Fault): Fault {
+  const aimed = aimAtOneNode(random, fault);
+  return fault.when === undefined ? aimed : { ...aimed, when: random.pick(MOMENTS_ALONE) };
+}
+
+function aimAtOneNode(random: SeededRandom, fault: Fault): Fault {
+  switch (fault.type) {
+    case 'partition':
+    case 'transfer':
+      return chooseHarm(random, fault.atMs);
+    case 'crash':
+      return { ...fault, nodes: [1] };
+    case 'pause':
+    case 'clock-rate':
+    case 'clock-jump':
+    case 'slow-disk':
+    case 'snapshot':
+      return { ...fault, node: 1 };
+    default:
+      return fault;
+  }
+}
+
+/** No damage to the disk: there is no second copy to repair it from. */
+function chooseHarm(random: SeededRandom, atMs: number): Fault {
+  const type = random.pick(['crash', 'crash', 'disk-full', 'sync-failure'] as const);
+  if (type === 'crash') return crash(random, atMs);
+  return type === 'disk-full'
+    ? { type, atMs, forMs: random.pick([100, 1_200]), node: 1 }
+    : { type, atMs, node: 1 };
+}
+
+function crash(random: SeededRandom, atMs: number): Fault {
+  return {
+    type: 'crash',
+    atMs,
+    forMs: random.pick([50, 400]),
+    nodes: [1],
+    survival: random.pick([0, 0.5, 1]),
+  };
+}
