@@ -78,6 +78,31 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     overrides: LOST_ANSWERS,
   },
   {
+    id: 'expired-session-revived',
+    what: 'a write of an expired session is carried out as if the session were new, also one that was carried out before',
+    precedent: 'thesis 6.3',
+    edits: [
+      {
+        file: 'kv-server/src/machine/sessions/once.ts',
+        find: '  const session = sessions.use(id, now);',
+        replace:
+          '  if (sessions.get(id) === undefined) sessions.open(id, now, settings.maxSessions);\n  const session = sessions.use(id, now);',
+      },
+    ],
+  },
+  {
+    id: 'repeated-in-a-new-session',
+    what: 'the client repeats a write of unknown outcome in a new session when the old one has expired',
+    precedent: 'thesis 6.3',
+    edits: [
+      {
+        file: 'client/src/connection/call.ts',
+        find: "        if (this.#mark !== undefined && !this.mayHaveHappened) return 'expired';",
+        replace: "        this.unclearAttempts = 0;\n        if (this.#mark !== undefined) return 'expired';",
+      },
+    ],
+  },
+  {
     id: 'sessions-evicted-by-batch',
     what: 'a session ends by what one node happens to apply at a time',
     precedent: 'thesis 6.3, expiry must be agreed upon',

@@ -33,3 +33,11 @@ export function withLongValues(operation: StoreOperation, bytes: number): StoreO
 export function shorten(stored: string | null): string | null {
   return stored?.replaceAll(FILLING, '') ?? null;
 }
+
+/** The token that was written last into a stored value, as the workload knows it. */
+export function lastToken(stored: Uint8Array): string {
+  const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.length);
+  const start = Math.max(0, bytes.lastIndexOf('+'));
+  const end = bytes.indexOf(FILLING, start);
+  return bytes.toString('latin1', start, end === -1 ? bytes.length : end);
+}

@@ -6,6 +6,7 @@ import type { Recorder } from '../../history/recorder.ts';
 import { changesOf } from '../../workload/keys/wire-calls.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
+import { WriteWitness } from './write-witness.ts';
 
 /** How often a node tells how far it has come where nothing changes. */
 const WAIT_MS = 1_000;
@@ -27,11 +28,13 @@ export class Witnesses {
   readonly #world: World;
   readonly #recorder: Recorder;
   readonly #witnesses: readonly Witness[];
+  readonly #writes: WriteWitness;
   readonly tellings: Telling[] = [];
 
   constructor(world: World, recorder: Recorder) {
     this.#world = world;
     this.#recorder = recorder;
+    this.#writes = new WriteWitness(world);
     this.#witnesses = world.nodes.map((node) => ({
       node,
       incarnation: 0,
@@ -44,9 +47,10 @@ export class Witnesses {
   }
 
   start(): void {
-    this.#world.onChanged = ({ number }) => {
-      const witness = this.#witnesses[number - 1];
+    this.#world.onChanged = (node) => {
+      const witness = this.#witnesses[node.number - 1];
       if (witness !== undefined) this.#look(witness);
+      this.#writes.look(node);
     };
   }
 
@@ -56,6 +60,7 @@ export class Witnesses {
       const through = witness.watch?.told ?? -1;
       if (through >= witness.next - 1) this.#keep(witness, { told: [], through });
     }
+    this.#writes.end(this.#recorder.events);
   }
 
   #look(witness: Witness): void {
