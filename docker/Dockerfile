@@ -11,7 +11,7 @@ WORKDIR /repository
 COPY . .
 RUN if [ -f seaworthy-server.mjs ]; then mv seaworthy-server.mjs /; else \
       if [ ! -f packages/kv-server/bundle/seaworthy-server.mjs ]; then \
-        npm ci --ignore-scripts && node packages/kv-server/bundle.mjs; \
+        npm ci --ignore-scripts && npm run page --workspaces --if-present && node packages/kv-server/bundle.mjs; \
       fi && mv packages/kv-server/bundle/seaworthy-server.mjs /; \
     fi
 

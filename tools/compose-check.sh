@@ -1,20 +1,24 @@
 #!/usr/bin/env bash
 # Starts the cluster of docker/docker-compose.yml as a user would, writes, kills each container in turn, and reads.
+# The image is built from `git archive HEAD`, where nothing is installed, generated or bundled; uncommitted changes are not in it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export COMPOSE_PROJECT_NAME=seaworthy-check
+work=$(mktemp -d)
 compose() {
-  if docker compose version >/dev/null 2>&1; then docker compose -f docker/docker-compose.yml "$@"; else docker-compose -f docker/docker-compose.yml "$@"; fi
+  local file=$work/clone/docker/docker-compose.yml
+  if docker compose version >/dev/null 2>&1; then docker compose -f "$file" "$@"; else docker-compose -f "$file" "$@"; fi
 }
 seaworthy() { node packages/client/dist/cli.js "$@"; }
-trap 'compose down -v --remove-orphans >/dev/null 2>&1' EXIT
+trap 'compose down -v --remove-orphans >/dev/null 2>&1; rm -rf "$work"' EXIT
+mkdir "$work/clone"
+git archive HEAD | tar -x -C "$work/clone"
 
 if [ -z "${BASE_IMAGE:-}" ] && docker image inspect seaworthy-base:bookworm >/dev/null 2>&1; then
   export BASE_IMAGE=seaworthy-base:bookworm
 fi
 # The classic builder is there in every engine; BuildKit is not.
 docker buildx version >/dev/null 2>&1 || export DOCKER_BUILDKIT=0 COMPOSE_DOCKER_CLI_BUILD=0
-npx nx run kv-server:bundle
 compose up -d --build
 
 for _ in $(seq 60); do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds a base image on a Debian machine that reaches Debian's mirrors but no container registry: a minimal bookworm
-# with the fault tools of the chaos image, and the Node.js binary of this machine. Does nothing if the image is there
-# and holds this very Node.js; --force builds it again. Needs root, debootstrap and a Docker engine.
+# with the fault tools of the chaos image, and the Node.js and npm of this machine. Does nothing if the image is there
+# and holds these very two; --force builds it again. Needs root, debootstrap and a Docker engine.
 set -euo pipefail
 
 image=${SEAWORTHY_BASE_IMAGE:-seaworthy-base:bookworm}
@@ -22,7 +22,8 @@ case ${1:-} in
 esac
 
 node=$(readlink -f "$(command -v node)") || fail 'expected node on the PATH'
-version=$(node --version)
+npm=$(readlink -f "$(command -v npm)") || fail 'expected npm on the PATH'
+version="$(node --version) and npm $(npm --version)"
 docker info >/dev/null 2>&1 || fail 'expected a Docker engine that answers'
 present=$(docker image inspect -f '{{index .Config.Labels "seaworthy.node"}}' "$image" 2>/dev/null || true)
 if [ -z "$force" ] && [ "$present" = "$version" ]; then
@@ -38,13 +39,20 @@ root=$work/root
 debootstrap --variant=minbase --include="$packages" "$suite" "$root" ${mirror:+"$mirror"} >"$work/log" 2>&1 ||
   { tail -n 20 "$work/log" >&2; fail "debootstrap failed"; }
 install -m 0755 "$node" "$root/usr/local/bin/node"
-chroot "$root" /usr/local/bin/node --version >/dev/null || fail "Node.js $version of this machine does not run on $suite"
+mkdir -p "$root/usr/local/lib/node_modules"
+cp -RL "${npm%/bin/npm-cli.js}" "$root/usr/local/lib/node_modules/npm"
+ln -s ../lib/node_modules/npm/bin/npm-cli.js "$root/usr/local/bin/npm"
+# A machine without a container registry often reaches npm's through a proxy, whose authority npm must trust in the image too.
+authorities=/etc/ssl/certs/ca-certificates.crt
+if [ -f "${NODE_EXTRA_CA_CERTS:-}" ]; then cat "$NODE_EXTRA_CA_CERTS" >>"$root$authorities"; fi
+PATH=/usr/local/bin:$PATH chroot "$root" npm --version >/dev/null || fail "Node.js $version of this machine does not run on $suite"
 rm -rf "$root"/var/cache/apt/archives/*.deb "$root"/var/lib/apt/lists/* "$root"/usr/share/{doc,man,locale}/*
 
 tar -C "$root" --numeric-owner --exclude='./proc/*' --exclude='./sys/*' --exclude='./dev/*' -c . |
   docker import \
     --change 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' \
-    --change "LABEL seaworthy.node=$version" \
+    --change "ENV NODE_EXTRA_CA_CERTS=$authorities" \
+    --change "LABEL seaworthy.node=\"$version\"" \
     --change 'CMD ["node"]' \
     - "$image" >/dev/null
 echo "$image: $suite with Node.js $version"
