@@ -1,13 +1,35 @@
 import type { Endpoint } from './endpoint.ts';
 import { SeaworthyError } from './errors.ts';
 import { Fields } from './fields.ts';
+import { withConnection, type KeptConnection } from './kept-connection.ts';
 import { isClear, refusalOf } from './members/refusal.ts';
 import { checkTimeout, type CallOptions, type Settings } from './options.ts';
-import type { JsonRequest } from './ports.ts';
+import type { JsonAnswer, JsonRequest } from './ports.ts';
 import { answerWithin, pause, type AnswerTime } from './within.ts';
 
 /** A request to whichever server answers. `path` follows `/v1/`. */
-export type JsonCall = Pick<JsonRequest, 'method' | 'body'> & { readonly path: string };
+export type JsonCall = Pick<JsonRequest, 'method' | 'body'> & {
+  readonly path: string;
+  /** It changes no data, so it may be repeated when its answer is lost, as every GET. */
+  readonly isHarmless?: boolean;
+  /** Statuses of errors that the caller deals with itself. */
+  readonly expected?: readonly number[];
+};
+
+export interface AskOptions extends CallOptions {
+  /** How long one server may take for what can be repeated. Default: its share of `timeoutMs`. */
+  readonly attemptMs?: number;
+  /** Stays open to the server that answered; the caller closes it. Default: one for this call alone. */
+  readonly connection?: KeptConnection;
+}
+
+export interface Answered {
+  readonly endpoint: Endpoint;
+  readonly status: number;
+  readonly answer: Fields;
+}
+
+const STATUS: JsonCall = { method: 'GET', path: 'status' };
 
 /** Asks servers over HTTP for what the native protocol does not know. */
 export class JsonApi {
@@ -31,49 +53,90 @@ export class JsonApi {
   /** Asks one server after the other, or only `endpoints`, until one answers or time is up. */
   async ask(
     call: JsonCall,
-    { signal, timeoutMs = this.#settings.timeoutMs }: CallOptions,
+    options: AskOptions,
     endpoints: readonly Endpoint[] = this.#settings.endpoints,
-  ): Promise<{ readonly endpoint: Endpoint; readonly answer: Fields }> {
+  ): Promise<Answered> {
+    const { connection } = options;
+    return await (connection === undefined
+      ? withConnection((own) => this.#ask(call, options, endpoints, own))
+      : this.#ask(call, options, endpoints, connection));
+  }
+
+  /** Lets the longest backoff pass. */
+  async pause({ signal }: CallOptions): Promise<void> {
+    const { backoff, ports } = this.#settings;
+    await pause(ports.clock, backoff.maxMs, this.#end, ...(signal === undefined ? [] : [signal]));
+  }
+
+  async #ask(
+    call: JsonCall,
+    options: AskOptions,
+    endpoints: readonly Endpoint[],
+    connection: KeptConnection,
+  ): Promise<Answered> {
+    const { signal, timeoutMs = this.#settings.timeoutMs } = options;
     const { backoff, ports } = this.#settings;
     const { clock } = ports;
     const endsAt = clock.monotonicNow() + checkTimeout(timeoutMs);
     const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
-    // A change cannot be repeated elsewhere, so it goes to a server that has answered.
-    if (call.method !== 'GET' && this.#answered === '' && endpoints.length > 1)
-      await this.ask({ method: 'GET', path: 'status' }, { signal, timeoutMs }, endpoints);
+    // A server that hangs must leave time for the others, which may also be behind the same address.
+    const { attemptMs = Math.ceil(timeoutMs / Math.max(2, endpoints.length)) } = options;
+    const within = (ms: number): AnswerTime => ({
+      clock,
+      timeoutMs: Math.max(1, Math.min(ms, endsAt - clock.monotonicNow())),
+      signals,
+    });
     const first = Math.max(0, endpoints.indexOf(this.#answered));
-    // A server that hangs must leave time for the others.
-    const eachMs = call.method === 'GET' ? Math.ceil(timeoutMs / endpoints.length) : Infinity;
     for (let attempt = 0; ; attempt++) {
       const endpoint = endpoints[(first + attempt) % endpoints.length] as Endpoint;
-      const leftMs = Math.max(1, Math.min(eachMs, endsAt - clock.monotonicNow()));
       try {
-        const answer = await this.#attempt(endpoint, call, { clock, timeoutMs: leftMs, signals });
+        // A change cannot be repeated elsewhere, so it goes over a connection on which a server has just answered.
+        if (!isRepeatable(call)) await this.#send(endpoint, STATUS, within(attemptMs), connection);
+        const time = within(isRepeatable(call) ? attemptMs : Infinity);
+        const answered = await this.#attempt(endpoint, call, time, connection);
         this.#answered = endpoint;
-        return { endpoint, answer };
+        return answered;
       } catch (error) {
         this.#answered = '';
+        connection.close();
         const mayGoOn = error instanceof SeaworthyError && error.retryable;
         if (!mayGoOn || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
       }
-      if ((attempt + 1) % endpoints.length === 0) await pause(clock, backoff.maxMs, ...signals);
+      if ((attempt + 1) % endpoints.length === 0) await this.pause(options);
     }
   }
 
-  async #attempt(endpoint: Endpoint, { method, path, body }: JsonCall, time: AnswerTime): Promise<Fields> {
-    const request = { method, url: `${endpoint}/v1/${path}`, body };
-    const { requestJson } = this.#settings.ports;
-    const answer = await answerWithin(endpoint, time, (signal) => requestJson(request, signal)).catch(
-      (error: unknown) => {
-        // A server that was not reached has done nothing.
-        const isLost = error instanceof SeaworthyError && error.code === 'unavailable' && !wasRefused(error);
-        throw method === 'GET' || !isLost ? error : unclear(error);
-      },
-    );
-    if (answer.status < 300) return new Fields(endpoint, 'the answer', answer.body);
+  async #attempt(
+    endpoint: Endpoint,
+    call: JsonCall,
+    time: AnswerTime,
+    connection: KeptConnection,
+  ): Promise<Answered> {
+    const answer = await this.#send(endpoint, call, time, connection).catch((error: unknown) => {
+      // A server that was not reached has done nothing.
+      const isLost = error instanceof SeaworthyError && error.code === 'unavailable' && !wasRefused(error);
+      throw isRepeatable(call) || !isLost ? error : unclear(error);
+    });
+    const { status, body } = answer;
+    if (status < 300 || call.expected?.includes(status) === true)
+      return { endpoint, status, answer: new Fields(endpoint, 'the answer', body) };
     const refusal = refusalOf(endpoint, answer, this.#what);
-    throw method === 'GET' || isClear(answer) ? refusal : unclear(refusal);
+    throw isRepeatable(call) || isClear(answer) ? refusal : unclear(refusal);
   }
+
+  async #send(
+    endpoint: Endpoint,
+    { method, path, body }: JsonCall,
+    time: AnswerTime,
+    connection: KeptConnection,
+  ): Promise<JsonAnswer> {
+    const request = { method, url: `${endpoint}/v1/${path}`, body, connection: connection.signal };
+    return await answerWithin(endpoint, time, (signal) => this.#settings.ports.requestJson(request, signal));
+  }
+}
+
+function isRepeatable({ method, isHarmless = false }: JsonCall): boolean {
+  return method === 'GET' || isHarmless;
 }
 
 function unclear(cause: SeaworthyError): SeaworthyError {

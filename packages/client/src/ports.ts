@@ -47,6 +47,11 @@ export interface JsonRequest {
   readonly url: string;
   /** Sent as JSON; undefined for nothing. */
   readonly body?: unknown;
+  /**
+   * Requests with the same signal should share one connection, which is closed when the signal is aborted: behind a balancer
+   * they then reach the same server. Undefined: a connection of its own.
+   */
+  readonly connection?: AbortSignal | undefined;
 }
 
 /** What a server answered, be it an error or not. */

@@ -35,6 +35,10 @@ export async function fetchStatus(
 ): Promise<ServerStatus> {
   const time = { clock, timeoutMs, signals };
   const body = await answerWithin(endpoint, time, (signal) => fetchJson(statusUrl(endpoint), signal));
+  return readStatus(endpoint, body);
+}
+
+export function readStatus(endpoint: Endpoint, body: unknown): ServerStatus {
   const status = new Fields(endpoint, 'the status', body);
   return {
     endpoint,

@@ -37,6 +37,8 @@ export interface BackupHeader {
   readonly keys: number;
   /** Of the server that wrote the state. */
   readonly release: string;
+  /** True where it may lack writes that were acknowledged before it began. Older releases do not tell. */
+  readonly possiblyStale?: boolean;
   /** Where it came from, and as what: an interrupted backup goes on there. */
   readonly source?: { readonly endpoint: string; readonly id: string };
   /** Base64; null where the backup is not encrypted. */

@@ -1,8 +1,10 @@
 import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { invalidArgument, SeaworthyError } from '../errors.ts';
 import type { JsonApi } from '../json-api.ts';
+import { withConnection } from '../kept-connection.ts';
+import { BackupCalls } from './backup-calls.ts';
 import { BackupError, BackupWriter, type BackupHeader } from './backup-file.ts';
 
 export interface BackupProgress {
@@ -14,48 +16,63 @@ export interface BackupOptions {
   readonly signal?: AbortSignal | undefined;
   /** A secret of at least 16 characters with which the file is encrypted. Default: it is not. */
   readonly key?: string | undefined;
+  /**
+   * `serializable`: what one server has applied, also without a majority; the backup is marked as `possiblyStale`. Default
+   * `linearizable`: with every write that was acknowledged before.
+   */
+  readonly consistency?: 'linearizable' | 'serializable' | undefined;
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
 }
 
-/** How long a server may take for one piece, attempts included. */
-const PIECE_MS = 30_000;
-
 /** Reads the state of a cluster from one server into a file, which has its name only when it is whole. */
 export async function takeBackup(api: JsonApi, file: string, options: BackupOptions): Promise<BackupHeader> {
-  const { signal, key = null, onProgress } = options;
-  const part = `${file}.part`;
-  const calls = { signal, timeoutMs: PIECE_MS };
   try {
-    const writer = (await goOn(api, part, key, calls)) ?? (await begin(api, part, key, calls));
-    const { source, revision } = writer.header;
-    if (source === undefined) throw new Error('a backup that was begun has a source');
-    const path = `backups/${source.id}`;
-    let bytes = 0;
-    try {
-      for (;;) {
-        const call = { method: 'GET', path: `${path}/${writer.count}` } as const;
-        const { answer } = await api.ask(call, calls, [source.endpoint]);
-        if (answer.flag('isLast')) break;
-        const piece = Buffer.from(answer.text('data'), 'base64');
-        await writer.add(piece);
-        bytes += piece.length;
-        onProgress?.({ bytes, revision });
-      }
-      await writer.finish();
-    } catch (error) {
-      await writer.close();
-      throw error;
-    }
-    await rename(part, file);
-    await syncName(file);
-    // It would end by itself.
-    await api.ask({ method: 'DELETE', path }, calls, [source.endpoint]).catch(() => undefined);
-    return writer.header;
+    return await withConnection((connection) =>
+      take(new BackupCalls(api, connection, options.signal), file, options),
+    );
   } catch (error) {
     if (error instanceof BackupError)
       throw new SeaworthyError('invalid_argument', error.message, { cause: error });
     throw error;
   }
+}
+
+async function take(calls: BackupCalls, file: string, options: BackupOptions): Promise<BackupHeader> {
+  const { key = null, onProgress } = options;
+  const serializable = isSerializable(options);
+  const part = `${file}.part`;
+  const writer =
+    (await goOn(calls, part, key, serializable)) ??
+    (await BackupWriter.create(part, await calls.begin(serializable), key));
+  const { source, revision } = writer.header;
+  if (source === undefined) throw new Error('a backup that was begun has a source');
+  let bytes = 0;
+  try {
+    for (;;) {
+      const piece = await calls.read(source, writer.count);
+      if (piece === null) break;
+      await writer.add(piece);
+      bytes += piece.length;
+      onProgress?.({ bytes, revision });
+    }
+    await writer.finish();
+  } catch (error) {
+    await writer.close();
+    throw error;
+  }
+  await rename(part, file);
+  await syncName(file);
+  // It would end by itself.
+  await calls.end(source).catch(() => undefined);
+  return writer.header;
+}
+
+function isSerializable({ consistency = 'linearizable' }: BackupOptions): boolean {
+  if (consistency !== 'linearizable' && consistency !== 'serializable')
+    throw invalidArgument(
+      `expected consistency to be linearizable or serializable, got ${JSON.stringify(consistency)}`,
+    );
+  return consistency === 'serializable';
 }
 
 /** Older backups may be deleted next. Not every system lets a directory be synced. */
@@ -65,42 +82,25 @@ async function syncName(file: string): Promise<void> {
   await directory?.close();
 }
 
-type Calls = Parameters<JsonApi['ask']>[1];
-
-async function begin(api: JsonApi, part: string, key: string | null, calls: Calls): Promise<BackupWriter> {
-  const members = await api.ask({ method: 'GET', path: 'members' }, calls);
-  const { endpoint, answer } = await api.ask({ method: 'POST', path: 'backups' }, calls);
-  const header = {
-    cluster: members.answer.text('cluster'),
-    createdAt: Date.now(),
-    revision: answer.whole('revision'),
-    keys: answer.whole('keys'),
-    release: answer.text('release'),
-    source: { endpoint, id: answer.text('id') },
-  };
-  return await BackupWriter.create(part, header, key);
-}
-
-/** Null where there is nothing to go on with: no file, one of another key, or one whose server has given it up. */
+/**
+ * Null where there is nothing to go on with: no file, one of another key, one whose server has given it up, or a possibly stale one
+ * where a current one is wanted.
+ */
 async function goOn(
-  api: JsonApi,
+  calls: BackupCalls,
   part: string,
   key: string | null,
-  calls: Calls,
+  serializable: boolean,
 ): Promise<BackupWriter | null> {
   const writer = await BackupWriter.resume(part, key);
   if (writer === null) return null;
-  const { source } = writer.header;
+  const { source, possiblyStale = false } = writer.header;
+  let isOpen = false;
   try {
-    // It may be of another cluster.
-    if (source !== undefined && api.knows(source.endpoint)) {
-      const path = `backups/${source.id}/${writer.count}`;
-      await api.ask({ method: 'GET', path }, { ...calls, timeoutMs: PIECE_MS / 10 }, [source.endpoint]);
-      return writer;
-    }
-  } catch (error) {
-    if (!isSeaworthyError(error) || calls.signal?.aborted === true) throw error;
+    isOpen =
+      source !== undefined && (serializable || !possiblyStale) && (await calls.isOpen(source, writer.count));
+  } finally {
+    if (!isOpen) await writer.close();
   }
-  await writer.close();
-  return null;
+  return isOpen ? writer : null;
 }

@@ -38,3 +38,52 @@ it('keeps the newest backup of a series, and those that somebody named', async (
     named,
   ]);
 });
+
+/** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */
+async function earlierRelease(revisions: { read: number; backup: number }): Promise<string> {
+  let turn = 0;
+  return await serve(({ method, url = '' }, response) => {
+    const send = (status: number, body: object): void =>
+      void response.writeHead(status).end(JSON.stringify(body));
+    const isHolder = turn++ % 3 === 1;
+    if (url === '/v1/status') return send(200, { cluster: 'c' });
+    if (url.startsWith('/v1/kv?')) return send(200, { revision: revisions.read });
+    if (method === 'POST') return send(200, { id: 'i', revision: revisions.backup, keys: 1, release: '' });
+    if (!isHolder) return send(404, { code: 'not_found', error: 'the backup has ended on this server' });
+    send(200, { data: 'AAAA', isLast: url.endsWith('/4') });
+  });
+}
+
+async function newFile(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backups-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  return join(folder, 'backup');
+}
+
+it.each([
+  ['is current', { read: 7, backup: 7 }, [], false],
+  ['is behind a linearizable read', { read: 7, backup: 6 }, [], true],
+  ['was asked for with --serializable', { read: 7, backup: 7 }, ['--serializable'], true],
+])(
+  'finds the holder among earlier servers behind one address, and tells of a backup that %s',
+  async (_, revisions, flags, possiblyStale) => {
+    const [endpoints, file] = [await earlierRelease(revisions), await newFile()];
+    expect(await runProgram({ args: ['backup', file, ...flags], endpoints })).toMatchObject({ code: 0 });
+    const json = await runProgram({ args: ['backup', 'verify', file, '--json'], endpoints });
+    expect(JSON.parse(json.stdout)).toMatchObject({ cluster: 'c', bytes: 12, possiblyStale });
+    const { stdout } = await runProgram({ args: ['backup', 'verify', file], endpoints });
+    expect(stdout.includes('possibly stale')).toBe(possiblyStale);
+  },
+);
+
+it('does not blame the release where the server has given the backup up', async () => {
+  const begun = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '' };
+  const endpoints = await serve(({ url = '' }, response) => {
+    const ended = url.startsWith('/v1/backups/');
+    response
+      .writeHead(ended ? 404 : 200)
+      .end(JSON.stringify(ended ? { code: 'not_found', error: '', holder: 'n1' } : begun));
+  });
+  const { code, stderr } = await runProgram({ args: ['backup', await newFile()], endpoints });
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/take the backup again \(unavailable\)/)]);
+});

@@ -5,6 +5,8 @@ import { setTimeout } from 'node:timers/promises';
 
 import type { Command } from 'commander';
 import { BackupError, openBackup, type BackupHeader } from '../backup/backup-file.ts';
+import type { BackupOptions } from '../backup/take-backup.ts';
+import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CommandContext } from './commands.ts';
 import { untilInterrupted } from './interruption.ts';
 import { EXIT, UsageError } from './io.ts';
@@ -17,6 +19,7 @@ const MIB = 1_048_576;
 
 interface BackupFlags {
   readonly keyFile?: string;
+  readonly serializable?: true;
   readonly every?: number;
   readonly keep?: number;
 }
@@ -26,9 +29,12 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
   const backup = program
     .command('backup')
     .description('write everything that the cluster holds to a file')
-    .usage('<file> [--key-file <file>]\n       seaworthy backup <directory> --every 1h [--keep 24]')
+    .usage(
+      '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> --every 1h [--keep 24]',
+    )
     .argument('<file>', 'where to; with --every, a directory')
     .option('--key-file <file>', KEY_FILE)
+    .option('--serializable', 'take what one server has, also without a majority; marked as possibly stale')
     .option(
       '--every <time>',
       'take a backup now and then again after this time, until Ctrl-C',
@@ -60,7 +66,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
 async function takeOne(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
   if (flags.keep !== undefined) throw new UsageError('--keep needs --every');
   await untilInterrupted(context, async (signal) => {
-    const header = await take(context, file, keyIn(flags), signal);
+    const header = await take(context, file, optionsIn(flags), signal);
     context.printer().result(`${file}: ${inWords(header)}`, describe(file, header));
   });
 }
@@ -68,14 +74,19 @@ async function takeOne(context: CommandContext, file: string, flags: BackupFlags
 async function take(
   context: CommandContext,
   file: string,
-  key: string | undefined,
+  options: BackupOptions,
   signal: AbortSignal,
 ): Promise<BackupHeader> {
   const line = new TerminalLine(context.stderr);
   const onProgress = ({ bytes }: { readonly bytes: number }): void =>
     line.show(`${(bytes / MIB).toFixed(1)} MiB`);
   try {
-    return await context.client().backup(file, { signal, key, onProgress });
+    return await context.client().backup(file, { ...options, signal, onProgress });
+  } catch (error) {
+    if (!isSeaworthyError(error) || error.code !== 'not_leader' || options.consistency === 'serializable')
+      throw error;
+    const text = `${error.message}. Without a majority, --serializable takes a backup that is possibly stale`;
+    throw new SeaworthyError(error.code, text);
   } finally {
     line.clear();
   }
@@ -84,7 +95,7 @@ async function take(
 /** A backup that fails is told, and the next one is taken all the same. */
 async function takeMany(context: CommandContext, directory: string, flags: BackupFlags): Promise<void> {
   const { every = 0, keep = Infinity } = flags;
-  const key = keyIn(flags);
+  const options = optionsIn(flags);
   const printer = context.printer();
   await mkdir(directory, { recursive: true });
   await untilInterrupted(context, async (signal) => {
@@ -93,7 +104,7 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
       const file = join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
       try {
         await removeUnfinished(directory);
-        const header = await take(context, file, key, signal);
+        const header = await take(context, file, options, signal);
         printer.result(`${file}: ${inWords(header)}`, describe(file, header));
         await removeOld(directory, keep);
       } catch (error) {
@@ -139,6 +150,10 @@ async function verify(context: CommandContext, file: string, flags: BackupFlags)
   }
 }
 
+function optionsIn(flags: BackupFlags): BackupOptions {
+  return { key: keyIn(flags), consistency: flags.serializable === true ? 'serializable' : 'linearizable' };
+}
+
 function keyIn({ keyFile }: BackupFlags): string | undefined {
   if (keyFile === undefined) return undefined;
   try {
@@ -148,12 +163,14 @@ function keyIn({ keyFile }: BackupFlags): string | undefined {
   }
 }
 
-function inWords({ cluster, keys, revision, createdAt, salt }: BackupHeader): string {
+function inWords({ cluster, keys, revision, createdAt, salt, possiblyStale }: BackupHeader): string {
   const of = `${keys} ${keys === 1 ? 'key' : 'keys'} of the cluster ${cluster} at revision ${revision}`;
-  return `${of}, ${new Date(createdAt).toISOString()}${salt === null ? '' : ', encrypted'}`;
+  const stale = possiblyStale === true ? ', possibly stale: it may lack acknowledged writes' : '';
+  return `${of}, ${new Date(createdAt).toISOString()}${salt === null ? '' : ', encrypted'}${stale}`;
 }
 
-function describe(file: string, { cluster, keys, revision, createdAt, release, salt }: BackupHeader): object {
+function describe(file: string, header: BackupHeader): object {
+  const { cluster, keys, revision, createdAt, release, salt, possiblyStale = false } = header;
   const created = new Date(createdAt).toISOString();
-  return { file, cluster, keys, revision, created, release, encrypted: salt !== null };
+  return { file, cluster, keys, revision, created, release, encrypted: salt !== null, possiblyStale };
 }

@@ -193,6 +193,26 @@ describe('status', () => {
     expect(lines).toHaveLength(5);
   });
 
+  it('asks through the endpoint for members that it cannot reach, or that advertise the endpoint itself', async () => {
+    model.set('n2', { clientUrl: `http://${listening.endpoint}` });
+    model.set('n3', { clientUrl: null });
+    answer = (request) => {
+      const id = /members\/(\w+)\/status$/.exec(request.url)?.[1];
+      return id === undefined ? model.answer(request) : { status: 200, body: { status: statusOf(id) } };
+    };
+    const { stdout } = await run({ args: ['status'] });
+    expect(
+      stdout
+        .split('\n')
+        .slice(1, -1)
+        .map((line) => line.split(/ {2,}/).slice(0, 2)),
+    ).toEqual([
+      [listening.endpoint, 'n1'],
+      [`via ${listening.endpoint}`, 'n2'],
+      [`via ${listening.endpoint}`, 'n3'],
+    ]);
+  });
+
   it('names a member that does not answer', async () => {
     model.members.pop();
     model.set('n2', { clientUrl: 'http://127.0.0.1:1' });

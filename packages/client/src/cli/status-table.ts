@@ -1,8 +1,9 @@
 import type { ServerStatus, UnreachableServer } from '../status.ts';
 import { table } from './table.ts';
 
-/** A server that does not answer may be known as a member all the same. */
-export type ShownServer = ServerStatus | (UnreachableServer & { readonly node?: string });
+/** `relayed`: another server at `endpoint` asked this one. A server that does not answer may be known as a member all the same. */
+export type ShownServer =
+  (ServerStatus & { readonly relayed?: true }) | (UnreachableServer & { readonly node?: string });
 
 const COLUMNS = ['endpoint', 'node', 'role', 'term', 'leader', 'commit', 'applied', 'last'] as const;
 
@@ -15,7 +16,16 @@ export function statusTable(servers: readonly ShownServer[]): string {
       return [endpoint, `unreachable: ${reasonOf(server)}${name}`];
     }
     const { node, role, term, leader, commit, applied, last } = server;
-    return [endpoint, node, role, term, leader ?? '-', commit, applied, last].map(String);
+    return [
+      server.relayed === true ? `via ${endpoint}` : endpoint,
+      node,
+      role,
+      term,
+      leader ?? '-',
+      commit,
+      applied,
+      last,
+    ].map(String);
   });
   return table(COLUMNS, rows);
 }

@@ -8,8 +8,8 @@ import { EXIT } from './io.ts';
 import { statusTable, type ShownServer } from './status-table.ts';
 
 const MAX_STATUS_MS = 2000;
-/** Only a leader knows the members, and there need not be one. */
-const MAX_MEMBERS_MS = 1000;
+/** Only a leader knows the members, and there need not be one. It leaves time to pass over one server that hangs. */
+const MAX_MEMBERS_MS = 2000;
 
 /** Shows every server that is an endpoint, and the other members of their cluster. */
 export async function status(context: CommandContext): Promise<void> {
@@ -21,10 +21,11 @@ export async function status(context: CommandContext): Promise<void> {
     membersOf(client, { ...options, timeoutMs: Math.min(timeoutMs, MAX_MEMBERS_MS) }),
   ]);
   const others = await othersOf(client, endpoints, members, options);
-  const servers = [...endpoints, ...others].map((server): ShownServer => {
-    const node = members.find(({ clientUrl, id }) => (clientUrl ?? id) === server.endpoint)?.id;
+  const named = endpoints.map((server): ShownServer => {
+    const node = members.find(({ clientUrl }) => clientUrl === server.endpoint)?.id;
     return server.reachable || node === undefined ? server : { ...server, node };
   });
+  const servers = [...named, ...others];
   const objects = servers.map((server) =>
     server.reachable ? server : { ...server, error: server.error.message, code: server.error.code },
   );
@@ -48,10 +49,23 @@ async function othersOf(
   endpoints: readonly EndpointStatus[],
   members: readonly Member[],
   options: CallOptions,
-): Promise<EndpointStatus[]> {
-  const known = new Set(endpoints.flatMap((each) => [each.endpoint, ...(each.reachable ? [each.node] : [])]));
-  const missing = members.filter(({ id, clientUrl }) => !known.has(id) && !known.has(clientUrl ?? id));
-  return await Promise.all(missing.map((member) => statusOf(client, member, options)));
+): Promise<ShownServer[]> {
+  const shown = new Set(endpoints.flatMap((each) => (each.reachable ? [each.node] : [])));
+  const failed = new Set(endpoints.flatMap((each) => (each.reachable ? [] : [each.endpoint])));
+  const missing = members.filter(({ id }) => !shown.has(id));
+  const others = await Promise.all(
+    missing.map(async (member): Promise<ShownServer[]> => {
+      const own = failed.has(member.clientUrl ?? '') ? null : await statusOf(client, member, options);
+      if (own?.reachable === true) return [own];
+      const relayed = await client.members.status(member, options).catch((error: unknown) => {
+        if (!isSeaworthyError(error)) throw error;
+        return null;
+      });
+      if (relayed !== null) return [{ ...relayed, relayed: true }];
+      return own === null ? [] : [{ ...own, node: member.id }];
+    }),
+  );
+  return others.flat();
 }
 
 async function statusOf(
@@ -61,7 +75,10 @@ async function statusOf(
 ): Promise<EndpointStatus> {
   try {
     if (clientUrl === null) throw new SeaworthyError('unavailable', 'no server knows its client address');
-    return await client.status(clientUrl, options);
+    const told = await client.status(clientUrl, options);
+    // Members may all advertise one address, such as that of a balancer.
+    if (told.node !== id) throw new SeaworthyError('unavailable', `${told.node} answers at this address`);
+    return told;
   } catch (error) {
     if (!isSeaworthyError(error)) throw error;
     return { endpoint: clientUrl ?? id, reachable: false, error };

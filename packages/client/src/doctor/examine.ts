@@ -1,6 +1,8 @@
 import type { Endpoint } from '../endpoint.ts';
 import { isSeaworthyError, messageOf } from '../errors.ts';
+import { KeptConnection } from '../kept-connection.ts';
 import type { Member } from '../members/member.ts';
+import { askThroughEndpoints } from '../members/relayed-status.ts';
 import type { CallOptions, Settings } from '../options.ts';
 import { answerWithin } from '../within.ts';
 
@@ -10,12 +12,17 @@ interface Seen {
   readonly status: Status | null;
   /** Why there is no status. */
   readonly failure: string | null;
+  /** Whether it told its status, or else the leader hears from it and no other member found it silent. */
+  readonly runs: boolean;
+  /** Whether its status came through the endpoints instead of its own address. */
+  readonly isRelayed: boolean;
   readonly conditions: readonly Condition[];
   /** How far its clock is ahead of that of this computer, as far as that can be known. */
   readonly clockLeadMs: number | null;
 }
 
 interface Status {
+  readonly node: string;
   readonly version?: string;
   readonly leader: string | null;
   readonly applied: number;
@@ -55,6 +62,7 @@ export async function examine(
   const seen = await Promise.all(members.map((member) => look(settings, member, signals)));
   return [
     ...findNodes(seen),
+    ...findAddresses(seen),
     findQuorum(seen),
     findLeader(seen),
     findLag(seen),
@@ -66,45 +74,92 @@ export async function examine(
   ];
 }
 
-async function look(
+/** Asks a member at its own address and, where that fails, through the endpoints: the client may be outside of its network. */
+async function look(settings: Settings, member: Member, signals: readonly AbortSignal[]): Promise<Seen> {
+  const own = await lookDirectly(settings, member, signals);
+  if (own.status !== null) return own;
+  const told = await askThroughEndpoints(settings, member, settings.timeoutMs, signals);
+  if ('failure' in told) return { ...own, runs: member.active && !told.isSilent };
+  const status = told.status as Status;
+  return {
+    member,
+    status,
+    failure: null,
+    runs: true,
+    isRelayed: true,
+    conditions: told.conditions as readonly Condition[],
+    clockLeadMs: leadOf(status, told.tookMs, told.answeredAt),
+  };
+}
+
+async function lookDirectly(
   { ports, attemptTimeoutMs }: Settings,
   member: Member,
   signals: readonly AbortSignal[],
 ): Promise<Seen> {
-  const nothing = { member, status: null, conditions: [], clockLeadMs: null };
+  const nothing = { member, status: null, runs: false, isRelayed: false, conditions: [], clockLeadMs: null };
   const url = member.clientUrl;
   if (url === null) return { ...nothing, failure: 'nobody knows where its clients go' };
   const { clock, requestJson } = ports;
+  const connection = new KeptConnection();
   const get = async (path: string): Promise<unknown> => {
     const time = { clock, timeoutMs: 2 * attemptTimeoutMs, signals };
-    const request = { method: 'GET', url: `${url}${path}` } as const;
+    const request = { method: 'GET', url: `${url}${path}`, connection: connection.signal } as const;
     return (await answerWithin(url, time, (until) => requestJson(request, until))).body;
   };
   try {
     // The first answer waits for the connection; the second shows how long one takes.
     const health = (await get('/readyz?verbose')) as { conditions?: readonly Condition[] } | undefined;
     const began = clock.monotonicNow();
-    const sentAt = Date.now();
-    const status = (await get('/v1/status')) as Partial<Status> & { readonly error?: string };
+    const status = ((await get('/v1/status')) ?? {}) as Partial<Status> & { readonly error?: string };
     const tookMs = clock.monotonicNow() - began;
     if (typeof status.applied !== 'number')
       return { ...nothing, failure: status.error ?? 'it tells no status' };
-    const wallMs = status.clock?.wallMs;
+    // Members may all advertise one address, such as that of a balancer.
+    if (status.node !== member.id) return { ...nothing, failure: `${status.node} answers at ${url}` };
     return {
       member,
       status: status as Status,
       failure: null,
+      runs: true,
+      isRelayed: false,
       conditions: health?.conditions ?? [],
-      clockLeadMs: wallMs === undefined ? null : wallMs - (sentAt + tookMs / 2),
+      clockLeadMs: leadOf(status, tookMs, Date.now()),
     };
   } catch (error) {
     if (isSeaworthyError(error) && error.code !== 'unavailable') throw error;
     return { ...nothing, failure: messageOf(error) };
+  } finally {
+    connection.close();
   }
 }
 
+/** The server read its clock at some moment of the request, so a slow answer tells too little. */
+function leadOf({ clock }: Partial<Status>, tookMs: number, answeredAt: number): number | null {
+  return clock === undefined || tookMs > CLOCKS_APART_MS ? null : clock.wallMs - (answeredAt - tookMs / 2);
+}
+
+function findAddresses(seen: readonly Seen[]): Finding[] {
+  const who = (all: readonly Seen[]): string => all.map(({ member }) => member.id).join(', ');
+  const relayed = seen.filter(({ isRelayed }) => isRelayed);
+  const unseen = seen.filter(({ runs, status }) => runs && status === null);
+  const texts = [
+    ...(relayed.length === 0
+      ? []
+      : [
+          `${who(relayed)}: examined through the endpoints, as the advertised address does not lead there from here. That is usual behind a balancer or outside of the cluster's network; otherwise set --advertise-clients`,
+        ]),
+    ...(unseen.length === 0
+      ? []
+      : [
+          `${who(unseen)}: running, as the leader says, but not examined. Run this command where the advertised address can be reached`,
+        ]),
+  ];
+  return texts.map((text) => note('addresses', text));
+}
+
 function findNodes(seen: readonly Seen[]): Finding[] {
-  const silent = seen.filter(({ status }) => status === null);
+  const silent = seen.filter(({ runs }) => !runs);
   if (silent.length === 0) return [good('nodes', `all ${seen.length} answer`)];
   return silent.map(({ member, failure }) => {
     const what =
@@ -117,7 +172,7 @@ function findNodes(seen: readonly Seen[]): Finding[] {
 
 function findQuorum(seen: readonly Seen[]): Finding {
   const voters = seen.filter(({ member }) => member.role === 'voter');
-  const up = voters.filter(({ status }) => status !== null).length;
+  const up = voters.filter(({ runs }) => runs).length;
   const majority = Math.floor(voters.length / 2) + 1;
   const spare = up - majority;
   const of = `${up} of ${voters.length} voters run, ${majority} are needed`;

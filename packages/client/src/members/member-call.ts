@@ -1,5 +1,6 @@
 import type { Endpoint } from '../endpoint.ts';
 import { SeaworthyError } from '../errors.ts';
+import type { KeptConnection } from '../kept-connection.ts';
 import type { Settings } from '../options.ts';
 import type { JsonAnswer, JsonRequest } from '../ports.ts';
 import { abortedBy, answerWithin, pause } from '../within.ts';
@@ -23,13 +24,16 @@ export class MemberCall {
   readonly #settings: Settings;
   readonly #endpoints: Endpoint[];
   readonly #signal: AbortSignal;
+  /** To the server that told the members last. Behind a balancer, a new one might lead to a server that is down. */
+  readonly #connection: KeptConnection;
   /** Why the last attempt failed. */
   #failure: SeaworthyError | undefined;
   /** Why no clear answer came to a change that was sent. */
   #lost: SeaworthyError | undefined;
 
-  /** `endpoints` are those of all calls: whoever fails goes to their end. `signal` ends the call. */
-  constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal) {
+  /** `endpoints` are those of all calls: whoever fails goes to their end. `signal` ends the call. The caller closes `connection`. */
+  constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal, connection: KeptConnection) {
+    this.#connection = connection;
     this.#settings = settings;
     this.#endpoints = endpoints;
     this.#signal = signal;
@@ -93,6 +97,7 @@ export class MemberCall {
   }
 
   async #list(endpoint: Endpoint): Promise<Members | SeaworthyError> {
+    this.#connection.close();
     try {
       const request = { method: 'GET', url: `${endpoint}${MEMBERS_PATH}` } as const;
       const answer = await this.#request(endpoint, request, this.#settings.attemptTimeoutMs);
@@ -120,7 +125,9 @@ export class MemberCall {
   async #request(endpoint: Endpoint, request: JsonRequest, timeoutMs: number): Promise<JsonAnswer> {
     const { clock, requestJson } = this.#settings.ports;
     const time = { clock, timeoutMs, signals: [this.#signal] };
-    return await answerWithin(endpoint, time, (signal) => requestJson(request, signal));
+    return await answerWithin(endpoint, time, (signal) =>
+      requestJson({ ...request, connection: this.#connection.signal }, signal),
+    );
   }
 
   /** Looks whether a change took effect that nobody answered. */

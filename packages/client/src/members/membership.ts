@@ -1,7 +1,9 @@
 import { linkSignals } from '../abort.ts';
 import type { Endpoint } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { withConnection, type KeptConnection } from '../kept-connection.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../options.ts';
+import { readStatus, type ServerStatus } from '../status.ts';
 import { abortedBy, pause } from '../within.ts';
 import {
   addition,
@@ -14,6 +16,7 @@ import {
 } from './changes.ts';
 import { MemberCall } from './member-call.ts';
 import { findMember, type Member, type Members } from './member.ts';
+import { askThroughEndpoints } from './relayed-status.ts';
 
 export interface AddOptions extends CallOptions {
   /** What it becomes once it has caught up. Default `voter`; a `learner` does not vote until it is promoted. */
@@ -63,7 +66,23 @@ export class Membership {
 
   /** All members, as their leader knows them. */
   async list(options: CallOptions = {}): Promise<Members> {
-    return await this.#call(options, async (call) => (await call.find()).members);
+    return await withConnection((connection) =>
+      this.#call(options, connection, async (call) => (await call.find()).members),
+    );
+  }
+
+  /**
+   * What a member of the {@link list} says of itself, asked through the endpoints: for a client that cannot reach the member's own
+   * address. Rejects with `unavailable` if no server can tell.
+   */
+  async status(
+    member: Member,
+    { signal, timeoutMs = this.#settings.timeoutMs }: CallOptions = {},
+  ): Promise<ServerStatus> {
+    const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
+    const told = await askThroughEndpoints(this.#settings, member, checkTimeout(timeoutMs), signals);
+    if ('failure' in told) throw new SeaworthyError('unavailable', told.failure);
+    return readStatus(told.endpoint, told.status);
   }
 
   /**
@@ -130,17 +149,23 @@ export class Membership {
 
   async #change<Result>(change: Change<Result>, options: CallOptions): Promise<Result> {
     const { timeoutMs, signal } = options;
-    if (timeoutMs !== undefined)
-      return await this.#call(options, async (call) => call.change(change, await call.find()));
-    // That nobody leads need not take longer to tell than for any other call.
-    const found = await this.#call(options, (call) => call.find());
-    const longer = { signal, timeoutMs: Math.max(CHANGE_MS, this.#settings.timeoutMs) };
-    return await this.#call(longer, (call) => call.change(change, found));
+    return await withConnection(async (connection) => {
+      if (timeoutMs !== undefined)
+        return await this.#call(options, connection, async (call) => call.change(change, await call.find()));
+      // That nobody leads need not take longer to tell than for any other call.
+      const found = await this.#call(options, connection, (call) => call.find());
+      const longer = { signal, timeoutMs: Math.max(CHANGE_MS, this.#settings.timeoutMs) };
+      return await this.#call(longer, connection, (call) => call.change(change, found));
+    });
   }
 
-  async #call<Result>(options: CallOptions, run: (call: MemberCall) => Promise<Result>): Promise<Result> {
+  async #call<Result>(
+    options: CallOptions,
+    connection: KeptConnection,
+    run: (call: MemberCall) => Promise<Result>,
+  ): Promise<Result> {
     return await this.#within(options, 'no server accepted the request', async (end) => {
-      const call = new MemberCall(this.#settings, this.#endpoints, end);
+      const call = new MemberCall(this.#settings, this.#endpoints, end, connection);
       try {
         return await run(call);
       } catch (error) {

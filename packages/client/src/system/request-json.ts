@@ -1,5 +1,5 @@
-import { request as requestHttp, type IncomingMessage } from 'node:http';
-import { request as requestHttps } from 'node:https';
+import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
+import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 
 import type { JsonRequest, RequestJson } from '../ports.ts';
 import { NO_SECURITY, type Security } from './security.ts';
@@ -8,8 +8,19 @@ const MAX_BYTES = 1_048_576;
 
 /** Sends requests over HTTP; follows no redirects and reads no more than 1 MiB. Unlike `fetch`, it knows no bad ports. */
 export function jsonRequests(security: Security = NO_SECURITY): RequestJson {
+  const agents = new WeakMap<AbortSignal, HttpAgent>();
+  const agentOf = ({ url, connection }: JsonRequest): HttpAgent | false => {
+    // A connection of its own, so that nothing stays open afterwards.
+    if (connection === undefined || connection.aborted) return false;
+    const known = agents.get(connection);
+    if (known !== undefined) return known;
+    const agent = new (url.startsWith('https:') ? HttpsAgent : HttpAgent)({ keepAlive: true });
+    agents.set(connection, agent);
+    connection.addEventListener('abort', () => agent.destroy(), { once: true });
+    return agent;
+  };
   return async (request, signal) => {
-    const response = await respond(request, signal, security);
+    const response = await respond(request, signal, security, agentOf(request));
     return { status: response.statusCode ?? 0, body: parse(await readText(response)) };
   };
 }
@@ -18,6 +29,7 @@ function respond(
   { method, url, body }: JsonRequest,
   signal: AbortSignal,
   security: Security,
+  agent: HttpAgent | false,
 ): Promise<IncomingMessage> {
   const request = url.startsWith('https:') ? requestHttps : requestHttp;
   const text = body === undefined ? undefined : JSON.stringify(body);
@@ -29,8 +41,7 @@ function respond(
       : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
   };
   return new Promise((resolve, reject) => {
-    // A connection of its own, so that nothing stays open afterwards.
-    request(url, { ...security.tls, method, signal, agent: false, headers }, resolve)
+    request(url, { ...security.tls, method, signal, agent, headers }, resolve)
       .on('error', reject)
       .end(text);
   });

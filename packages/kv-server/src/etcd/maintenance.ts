@@ -6,11 +6,11 @@ import type { ServerStatus } from '../http/schemas.ts';
 import { stream, unary, type Caller, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import type { Backups } from '../service/backups.ts';
-import { asEtcd, type EtcdMembers } from './cluster.ts';
+import type { EtcdMembers } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
-import { snapshotOf } from './snapshot.ts';
+import { beginSnapshot, snapshotOf } from './snapshot.ts';
 import { only, type EtcdStore } from './store.ts';
 
 /** The release of etcd that this one behaves as: clients turn features on by it. */
@@ -77,10 +77,9 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
     Snapshot: stream(messages.nothing, messages.snapshotResponse, (outgoing, caller) => {
       let isWanted = true;
       const send = async (): Promise<void> => {
-        await members.requireRoot(caller, 'backup');
         const { cluster } = options.status() ?? { cluster: '' };
         for await (const blob of snapshotOf(
-          asEtcd(store, caller, () => backups.begin()),
+          beginSnapshot(store, backups, caller),
           backups,
           cluster,
           store.clock,

@@ -1,12 +1,15 @@
 import { z } from '@hono/zod-openapi';
+import type { Context } from 'hono';
 
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { VERSION } from '../version.ts';
 import type { Api } from './api.ts';
-import { refused, requireRoot } from './asking.ts';
+import { refused, visitorIn } from './asking.ts';
 import { HttpError } from './http-error.ts';
 import { doneAnswer } from './access-schemas.ts';
+import type { Operations } from './operations-routes.ts';
+import { checked } from './read-body.ts';
 import { ok } from './schemas.ts';
 
 const begunAnswer = z
@@ -15,6 +18,10 @@ const begunAnswer = z
     revision: z.int().openapi({ description: 'The revision that the backup holds.' }),
     keys: z.int(),
     release: z.string(),
+    cluster: z.string(),
+    possiblyStale: z
+      .boolean()
+      .openapi({ description: 'It may lack writes that were acknowledged before it began.' }),
   })
   .openapi('Backup');
 
@@ -25,28 +32,61 @@ const pieceAnswer = z
   })
   .openapi('BackupPiece');
 
+const beginQuery = z.object({
+  consistency: z.enum(['linearizable', 'serializable']).optional().openapi({
+    description: '`serializable`: what this server has applied, also without a majority; possibly stale.',
+  }),
+});
+
 const parameters = {
   id: z.string().openapi({ param: { name: 'id', in: 'path' } }),
   number: z.string().openapi({ param: { name: 'number', in: 'path' }, description: 'From 0 on.' }),
 };
 const DENIED = ['unauthenticated', 'permission_denied', 'not_leader'] as const;
+/** In an id, the name of the node that holds the backup follows this character, which no name has. */
+const AT = '~';
 
 /** The routes by which the state of the cluster is read as it was at one revision, piece by piece. */
-export function addBackupRoutes(api: Api, service: KvService, backups: Backups): void {
+export function addBackupRoutes(
+  api: Api,
+  service: KvService,
+  backups: Backups,
+  operations: Operations,
+): void {
+  const self = async (): Promise<{ node: string; cluster: string }> => {
+    const status = await operations.status(false);
+    if (status === null) throw new HttpError('busy', 'this server is still recovering its data');
+    return status;
+  };
+  /** The backup that a request names, by its id on this server, if the request is at the right server and may read it. */
+  const admit = async (context: Context): Promise<{ id: string; holder: string | undefined }> => {
+    const [id = '', holder] = (context.req.param('id') ?? '').split(AT);
+    // Before the rights, for which this server may lack a leader. The error is retryable, so that every client asks again.
+    if (holder !== undefined && holder !== (await self()).node)
+      throw new HttpError('misdirected', `the backup is on ${holder}; ask again over a new connection`, {
+        headers: { connection: 'close' },
+      });
+    await service.privileges
+      .requireRoot(visitorIn(context), 'backup', backups.isPossiblyStale(id))
+      .catch(refused);
+    return { id, holder };
+  };
   api.add(
     {
       method: 'post',
       path: '/v1/backups',
       summary: 'Begin a backup of everything, at the current revision',
       description: 'Read its pieces in order. It ends when it is deleted, or was not read for five minutes.',
+      request: { query: beginQuery },
       errors: DENIED,
       responses: ok(begunAnswer, 'The backup can be read'),
     },
     async (context) => {
-      await requireRoot(service, context, 'backup');
-      const begun = await backups.begin().catch(refused);
+      const { consistency } = checked(beginQuery, context.req.query(), 'query');
+      const { node, cluster } = await self();
+      const begun = await backups.begin(visitorIn(context), consistency === 'serializable').catch(refused);
       if (begun === null) throw new HttpError('busy', 'too many backups are being read from this server');
-      return Response.json({ ...begun, release: VERSION });
+      return Response.json({ ...begun, id: `${begun.id}${AT}${node}`, cluster, release: VERSION });
     },
   );
   api.add(
@@ -55,15 +95,17 @@ export function addBackupRoutes(api: Api, service: KvService, backups: Backups):
       path: '/v1/backups/{id}/{number}',
       summary: 'Read a piece of a backup: the next one, or the last one again',
       request: { params: z.object(parameters) },
-      errors: [...DENIED, 'not_found'],
+      errors: [...DENIED, 'not_found', 'misdirected'],
       responses: ok(pieceAnswer, 'The piece'),
     },
     async (context) => {
-      await requireRoot(service, context, 'backup');
-      const { id = '', number = '' } = context.req.param() as { id?: string; number?: string };
+      const { id, holder } = await admit(context);
+      const number = context.req.param('number') ?? '';
       const piece = /^\d{1,15}$/.test(number) ? await backups.read(id, Number(number)) : undefined;
       if (piece === undefined)
-        throw new HttpError('not_found', 'the backup has ended on this server, or is not at this piece');
+        throw new HttpError('not_found', 'the backup has ended on this server, or is not at this piece', {
+          details: { holder },
+        });
       const data = piece === null ? '' : Buffer.from(piece.buffer, piece.byteOffset, piece.length);
       return Response.json({ data: data.toString('base64'), isLast: piece === null });
     },
@@ -74,12 +116,11 @@ export function addBackupRoutes(api: Api, service: KvService, backups: Backups):
       path: '/v1/backups/{id}',
       summary: 'End a backup, which frees its memory',
       request: { params: z.object({ id: parameters.id }) },
-      errors: DENIED,
+      errors: [...DENIED, 'misdirected'],
       responses: ok(doneAnswer, 'It has ended'),
     },
     async (context) => {
-      await requireRoot(service, context, 'backup');
-      backups.end(context.req.param('id') ?? '');
+      backups.end((await admit(context)).id);
       return Response.json({ succeeded: true });
     },
   );

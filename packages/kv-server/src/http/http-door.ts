@@ -3,7 +3,7 @@ import { systemClock, type Clock } from '@seaworthy/core';
 
 import { addEtcdRoutes } from '../etcd/gateway.ts';
 import type { Method } from '../grpc/method.ts';
-import type { LiveFeed } from '../live/live-feed.ts';
+import type { LiveFeed, Sight } from '../live/live-feed.ts';
 import { addLiveRoutes } from '../live/live-routes.ts';
 import type { Look } from '../live/look.ts';
 import type { Backups } from '../service/backups.ts';
@@ -16,6 +16,7 @@ import { addBackupRoutes } from './backup-routes.ts';
 import { addKvRoutes } from './kv-routes.ts';
 import { addLeaseRoutes } from './lease-routes.ts';
 import { addMemberRoutes, type ChangeMembers } from './member-routes.ts';
+import { addMemberStatusRoute } from './member-status-route.ts';
 import { addOperationsRoutes, type Operations } from './operations-routes.ts';
 import { addSessionRoutes } from './session-routes.ts';
 import { addStoreRoutes } from './store-routes.ts';
@@ -27,6 +28,8 @@ export interface HttpDoorOptions {
   readonly operations: Operations;
   /** Shows and changes the members. Default: there are no such routes. */
   readonly changeMembers?: ChangeMembers;
+  /** Tells how each member is. Default: there is no such route. */
+  readonly sights?: () => readonly Sight[];
   /** Shows and changes who may do what. Default: there are no such routes. */
   readonly accounts?: Accounts;
   /** Lets the whole state be read. Default: there are no such routes. */
@@ -51,6 +54,7 @@ export function createHttpDoor({
   service,
   operations,
   changeMembers,
+  sights,
   accounts,
   backups,
   etcd,
@@ -67,8 +71,9 @@ export function createHttpDoor({
   addSessionRoutes(api, service);
   addOperationsRoutes(api, operations);
   if (changeMembers !== undefined) addMemberRoutes(api, changeMembers, service);
+  if (sights !== undefined) addMemberStatusRoute(api, sights, operations);
   if (accounts !== undefined) addAccessRoutes(api, accounts, service.memory);
-  if (backups !== undefined) addBackupRoutes(api, service, backups);
+  if (backups !== undefined) addBackupRoutes(api, service, backups, operations);
   api.add(
     {
       method: 'get',
@@ -77,7 +82,9 @@ export function createHttpDoor({
       responses: { 200: { description: 'OpenAPI 3.1' } },
     },
     () => {
-      const routes = JSON.stringify([changeMembers, accounts, backups].map((given) => given !== undefined));
+      const routes = JSON.stringify(
+        [changeMembers, sights, accounts, backups].map((given) => given !== undefined),
+      );
       const description = descriptions.get(routes) ?? JSON.stringify(describe(api));
       descriptions.set(routes, description);
       return new Response(description, { headers: { 'content-type': 'application/json' } });

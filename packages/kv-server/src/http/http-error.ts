@@ -23,6 +23,8 @@ export const HTTP_ERROR_CODES = [
   'node_unreachable',
   /** That node cannot be added: it has data, belongs elsewhere, or is a member already. */
   'not_joinable',
+  /** Another server behind the same address holds the backup; a new connection may reach it. */
+  'misdirected',
 ] as const;
 
 export type HttpErrorCode = ErrorCode | (typeof HTTP_ERROR_CODES)[number];
@@ -60,6 +62,7 @@ const STATUS: Readonly<Record<HttpErrorCode, number>> = {
   transaction_too_large: 413,
   key_too_long: 414,
   unsupported_media_type: 415,
+  misdirected: 421,
   internal: 500,
   unsupported_condition: 501,
   not_leader: 503,
@@ -83,6 +86,7 @@ const RETRYABLE: ReadonlySet<HttpErrorCode> = new Set<HttpErrorCode>([
   'upgrade_incomplete',
   'not_ready',
   'change_in_progress',
+  'misdirected',
 ]);
 
 const MAX_MESSAGE = 500;

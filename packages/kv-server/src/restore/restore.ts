@@ -65,7 +65,8 @@ export async function restore(argv: readonly string[]): Promise<number> {
   try {
     const wishes = readArguments(argv);
     const { header, machine } = await load(wishes);
-    const what = `${machine.keys} keys at revision ${header.revision} of the cluster ${header.cluster}`;
+    const stale = header.possiblyStale === true ? ' (possibly stale: it may lack acknowledged writes)' : '';
+    const what = `${machine.keys} keys at revision ${header.revision} of the cluster ${header.cluster}${stale}`;
     if (wishes.node === null) {
       process.stdout.write(`${wishes.file} can be restored: ${what}\n`);
       return EXIT.ok;

@@ -111,7 +111,7 @@ export class KvServer {
       memberLevel: () => commonLevel(this.#node, this.#transport),
       ...(authorise === undefined ? {} : { authorise }),
     });
-    this.#backups = new Backups(this.#service.privileges, stateMachine, clock, random);
+    this.#backups = new Backups(this.#service, stateMachine, clock, random);
     this.#native = new NativeDoor({
       service: this.#service,
       clock,

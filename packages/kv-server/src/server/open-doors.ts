@@ -81,6 +81,7 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
       metrics: readMetrics,
     },
     changeMembers,
+    sights: () => sightsFrom(seen),
     accounts,
     backups,
     onInternal,

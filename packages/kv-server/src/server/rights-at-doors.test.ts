@@ -154,7 +154,8 @@ describe('HTTP', () => {
     ['delete /v1/backups/{id}', ['/v1/backups/x'], 'root'],
   ];
   /** Open to all; see OPERATIONS.md. */
-  const OPEN = /^get \/(?:livez|readyz|metrics|openapi\.json|v1\/(?:status|members|access))$/;
+  const OPEN =
+    /^get \/(?:livez|readyz|metrics|openapi\.json|v1\/(?:status|members(?:\/\{id\}\/status)?|access))$/;
   const methods = new Map(CASES.map(([name, request]) => [request, name.split(' ')[0] as string]));
 
   it('has no other routes', async () => {

@@ -1,7 +1,9 @@
+import { encodeCommand } from '@seaworthy/client/wire';
 import type { Cancel, Clock, Random } from '@seaworthy/core';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Privileges } from './privileges.ts';
+import type { KvService } from './kv-service.ts';
+import type { Visitor } from './visitor.ts';
 
 /** One that nobody reads any further ends after this time: what it needs of the past takes memory. */
 const IDLE_MS = 300_000;
@@ -16,9 +18,12 @@ export interface BegunBackup {
   readonly id: string;
   readonly revision: number;
   readonly keys: number;
+  /** Whether it may lack writes that were acknowledged before it began. */
+  readonly possiblyStale: boolean;
 }
 
 interface Backup {
+  readonly possiblyStale: boolean;
   readonly pieces: AsyncGenerator<Uint8Array, void, undefined>;
   /** The newest piece and its number, in case it got lost. */
   number: number;
@@ -29,30 +34,48 @@ interface Backup {
 
 /** States of the store that are being read piece by piece, each as it was at one revision. */
 export class Backups {
-  readonly #privileges: Privileges;
+  readonly #service: KvService;
   readonly #machine: KvStateMachine;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #open = new Map<string, Backup>();
 
-  constructor(privileges: Privileges, machine: KvStateMachine, clock: Clock, random: Random) {
-    this.#privileges = privileges;
+  constructor(service: KvService, machine: KvStateMachine, clock: Clock, random: Random) {
+    this.#service = service;
     this.#machine = machine;
     this.#clock = clock;
     this.#random = random;
   }
 
-  /** Captures the state with all that was answered before. Null where too many are open. Rejects with a `Refusal`. */
-  async begin(): Promise<BegunBackup | null> {
-    await this.#privileges.catchUp();
+  /**
+   * Captures the state with all that was answered before or, if `serializable`, with what this replica has applied. Null where too
+   * many are open. Rejects with a `Refusal`, also where the visitor lacks the role root.
+   */
+  async begin(visitor: Visitor, serializable: boolean): Promise<BegunBackup | null> {
+    await this.#readAnyKey(serializable);
+    // Only now, as a replica that was behind may not have known that access control is on.
+    await this.#service.privileges.requireRoot(visitor, 'backup', true);
     if (this.#open.size >= MAX_OPEN && !this.#makeRoom()) return null;
     const id = [this.#random.uint32(), this.#random.uint32()].map((each) => each.toString(36)).join('');
     const { revision, keys } = this.#machine;
     const pieces = piecesOf(this.#machine.snapshot());
     const nothing = Promise.resolve(null);
-    this.#open.set(id, { pieces, number: -1, piece: nothing, readAt: 0, cancel: () => undefined });
+    const possiblyStale = serializable;
+    this.#open.set(id, {
+      possiblyStale,
+      pieces,
+      number: -1,
+      piece: nothing,
+      readAt: 0,
+      cancel: () => undefined,
+    });
     this.#wait(id);
-    return { id, revision, keys };
+    return { id, revision, keys, possiblyStale };
+  }
+
+  /** Whether the backup is open and was begun without asking a leader. */
+  isPossiblyStale(id: string): boolean {
+    return this.#open.get(id)?.possiblyStale ?? false;
   }
 
   /**
@@ -77,6 +100,15 @@ export class Backups {
 
   close(): void {
     for (const id of this.#open.keys()) this.end(id);
+  }
+
+  /** After a linearizable read the replica is current. A leader needs one too: it may have been deposed without knowing it. */
+  #readAnyKey(serializable: boolean): Promise<void> {
+    const read = encodeCommand({ op: 'get', key: Uint8Array.of(0), serializable });
+    return new Promise((resolve, reject) =>
+      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- doors turn refusals into errors of their own
+      this.#service.handle(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal))),
+    );
   }
 
   #makeRoom(): boolean {

@@ -50,10 +50,11 @@ export class Privileges {
     this.#options.audit?.note(visitor, what, name === '' ? [] : [{ do: what, name }], DONE);
   }
 
-  /** Resolves if a visitor may do everything, such as `what`. */
-  async requireRoot(visitor: Visitor, what: string): Promise<void> {
-    const { guard, audit, whenUpToDate } = this.#options;
+  /** Resolves if a visitor may do everything, such as `what`. `serializable`: by what this replica knows, without a leader. */
+  async requireRoot(visitor: Visitor, what: string, serializable = false): Promise<void> {
+    const { guard, audit } = this.#options;
     if (!guard.isOn) return;
+    const whenUpToDate = serializable ? (_: Settle, run: () => void) => run() : this.#options.whenUpToDate;
     await settled((settle) =>
       whenUpToDate(settle, () =>
         guard.judgeRoot(visitor, (why) => {

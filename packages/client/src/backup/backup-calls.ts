@@ -1,0 +1,115 @@
+import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import type { Fields } from '../fields.ts';
+import type { AskOptions, JsonApi, JsonCall } from '../json-api.ts';
+import type { KeptConnection } from '../kept-connection.ts';
+import type { BackupHeader } from './backup-file.ts';
+
+type Source = NonNullable<BackupHeader['source']>;
+
+/** How long a server may take for one piece, attempts included. */
+const PIECE_MS = 30_000;
+/** How long a server may take to begin a backup, before another one is asked. */
+const BEGIN_MS = 5_000;
+const FORBIDDEN = 403;
+const NOT_FOUND = 404;
+const MISDIRECTED = 421;
+/** A balancer that picks one of seven servers by chance misses the right one so often in less than one of 10^12 searches. */
+const MAX_MISSES = 200;
+const MISSES_A_PAUSE = 20;
+
+/** The requests of one backup. Only the server that began it has its pieces, and an endpoint may lead to several servers. */
+export class BackupCalls {
+  readonly #api: JsonApi;
+  readonly #connection: KeptConnection;
+  readonly #options: AskOptions;
+
+  constructor(api: JsonApi, connection: KeptConnection, signal: AbortSignal | undefined) {
+    this.#api = api;
+    this.#connection = connection;
+    this.#options = { signal, timeoutMs: PIECE_MS };
+  }
+
+  /** Lets a server capture its state. */
+  async begin(serializable: boolean): Promise<Omit<BackupHeader, 'salt'>> {
+    const options = { ...this.#options, attemptMs: BEGIN_MS, connection: this.#connection };
+    // A deposed leader of an earlier release gives its own state without asking anybody; its revision then shows that.
+    const least = serializable ? Infinity : await this.#currentRevision(options);
+    const path = serializable ? 'backups?consistency=serializable' : 'backups';
+    const { endpoint, answer } = await this.#api.ask({ method: 'POST', path, isHarmless: true }, options);
+    const revision = answer.whole('revision');
+    // Earlier releases name the cluster in their status only.
+    const named = answer.has('cluster')
+      ? answer
+      : (await this.#api.ask({ method: 'GET', path: 'status' }, options)).answer;
+    return {
+      cluster: named.text('cluster'),
+      createdAt: Date.now(),
+      revision,
+      keys: answer.whole('keys'),
+      release: answer.text('release'),
+      possiblyStale: revision < least,
+      source: { endpoint, id: answer.text('id') },
+    };
+  }
+
+  /** The piece of this number; null behind the end. */
+  async read(source: Source, number: number, timeoutMs = PIECE_MS): Promise<Buffer | null> {
+    const answer = await this.#askHolder(
+      source,
+      { method: 'GET', path: `backups/${source.id}/${number}` },
+      timeoutMs,
+    );
+    return answer.flag('isLast') ? null : Buffer.from(answer.text('data'), 'base64');
+  }
+
+  /** Whether a backup that was interrupted can go on with the piece of this number. */
+  async isOpen(source: Source, number: number): Promise<boolean> {
+    // It may be of another cluster.
+    if (!this.#api.knows(source.endpoint)) return false;
+    try {
+      await this.read(source, number, PIECE_MS / 10);
+      return true;
+    } catch (error) {
+      if (!isSeaworthyError(error) || this.#options.signal?.aborted === true) throw error;
+      return false;
+    }
+  }
+
+  /** Frees the server's memory. */
+  async end(source: Source): Promise<void> {
+    await this.#askHolder(
+      source,
+      { method: 'DELETE', path: `backups/${source.id}`, isHarmless: true },
+      PIECE_MS / 10,
+    );
+  }
+
+  /** By a linearizable read. Infinity for a user who may not read: the refusal of the backup names the right that it lacks. */
+  async #currentRevision(options: AskOptions): Promise<number> {
+    const call = {
+      method: 'GET',
+      path: 'kv?prefix=%00&limit=1&keysOnly=true',
+      expected: [FORBIDDEN],
+    } as const;
+    const { status, answer } = await this.#api.ask(call, options);
+    return status === FORBIDDEN ? Infinity : answer.whole('revision');
+  }
+
+  /** Asks over the connection that is open, and then over new ones until one leads to the server that holds the backup. */
+  async #askHolder({ endpoint }: Source, call: JsonCall, timeoutMs: number): Promise<Fields> {
+    const options = { ...this.#options, timeoutMs, attemptMs: timeoutMs, connection: this.#connection };
+    const expected = [NOT_FOUND, MISDIRECTED];
+    for (let misses = 1; misses <= MAX_MISSES; misses++) {
+      const { status, answer } = await this.#api.ask({ ...call, expected }, options, [endpoint]);
+      if (!expected.includes(status)) return answer;
+      // Servers of an earlier release answer 404 to the backups of others too, and name no holder.
+      if (answer.has('holder')) break;
+      this.#connection.close();
+      if (misses % MISSES_A_PAUSE === 0) await this.#api.pause(options);
+    }
+    throw new SeaworthyError(
+      'unavailable',
+      `${endpoint}: the server that began the backup has stopped or given it up; take the backup again`,
+    );
+  }
+}

@@ -1,0 +1,27 @@
+/** Names one HTTP connection for several requests to one endpoint. Behind a balancer they then reach the same server. */
+export class KeptConnection {
+  #current = new AbortController();
+
+  /** For the `connection` of a request. */
+  get signal(): AbortSignal {
+    return this.#current.signal;
+  }
+
+  /** The next request opens a new connection, which may lead to another server. */
+  close(): void {
+    this.#current.abort();
+    this.#current = new AbortController();
+  }
+}
+
+/** Closes the connection when `run` has ended. */
+export async function withConnection<Result>(
+  run: (connection: KeptConnection) => Promise<Result>,
+): Promise<Result> {
+  const connection = new KeptConnection();
+  try {
+    return await run(connection);
+  } finally {
+    connection.close();
+  }
+}

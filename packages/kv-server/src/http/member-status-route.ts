@@ -1,0 +1,41 @@
+import { z } from '@hono/zod-openapi';
+
+import type { Sight } from '../live/live-feed.ts';
+import type { Api } from './api.ts';
+import { HttpError } from './http-error.ts';
+import type { Operations } from './operations-routes.ts';
+import { readinessAnswer, statusAnswer } from './schemas.ts';
+
+const answer = z
+  .object({ status: statusAnswer, conditions: readinessAnswer.shape.conditions })
+  .openapi('MemberStatus');
+
+/** The route by which a client learns how a member is without reaching it: from behind a balancer, or outside of its network. */
+export function addMemberStatusRoute(api: Api, sights: () => readonly Sight[], operations: Operations): void {
+  api.add(
+    {
+      method: 'get',
+      path: '/v1/members/{id}/status',
+      summary: 'Status and conditions of any member',
+      description: 'This server asks the member over the network of the peers. It needs no leader.',
+      request: { params: z.object({ id: z.string().openapi({ param: { name: 'id', in: 'path' } }) }) },
+      errors: ['not_ready', 'member_not_found', 'node_unreachable'],
+      responses: { 200: { description: 'Status', content: { 'application/json': { schema: answer } } } },
+    },
+    async ({ req }) => {
+      const id = req.param('id') ?? '';
+      const own = await operations.status(false);
+      if (own === null) throw new HttpError('not_ready', 'this server is starting');
+      const sight = sights().find(({ node }) => node === id);
+      if (sight === undefined) throw new HttpError('member_not_found', `${id} is not the id of a member`);
+      // No event is that late, so none is sent along.
+      const { status, conditions } = await sight.look(Number.MAX_SAFE_INTEGER).catch((error: unknown) => {
+        const why = error instanceof Error ? error.message : String(error);
+        throw new HttpError('node_unreachable', `${id} does not answer ${own.node}: ${why}`, {
+          details: { askedBy: own.node },
+        });
+      });
+      return Response.json({ status, conditions });
+    },
+  );
+}
