@@ -11,6 +11,8 @@ import { ChaosError, messageOf } from '../errors.ts';
 import { pauseFor } from '../pause-for.ts';
 import type { Nemesis, NemesisContext } from '../run/experiment.ts';
 import type { MakeClient } from '../workload/client.ts';
+import { faultOfBackup } from './backup-check.ts';
+import { Balancer } from './balancer.ts';
 import { ADMIN, Certificates, PEER_NAME, shownAt } from './certificates.ts';
 import { CLIENTS, encrypted, Entrance } from './entrance.ts';
 import { OperatedClient } from './operated-client.ts';
@@ -18,6 +20,8 @@ import { OperatedClient } from './operated-client.ts';
 /** Where containers find the folder with what operators give to the nodes. */
 const FOLDER_THERE = '/operators';
 const OLDER = 'older.mjs';
+/** No workload uses this key. */
+const BEFORE_BACKUP = 'operators/before-backup';
 /** Faults may keep what was begun from being done; but they end. */
 const PATIENCE_MS = 60_000;
 const LOOK_MS = 200;
@@ -40,8 +44,8 @@ export interface OperatorsOptions {
 
 /**
  * Does to a cluster what operators do over the years, while clients and perhaps other faults are at it: replaces its nodes one by one,
- * by a newer release if it began with an older one; turns on TLS and access control; then renews certificates and changes users, roles
- * and tokens until the end.
+ * by a newer release if it began with an older one; turns on TLS and access control; then renews certificates, changes users, roles
+ * and tokens, and takes backups through a balancer until the end.
  */
 export class Operators implements Nemesis {
   readonly names = ['operators'];
@@ -145,6 +149,8 @@ export class Operators implements Nemesis {
     const credentials = { ca: this.#ca, ...(await this.#certificates.ofAdmin()) };
     const endpoints = nodes.map(({ clientUrl }) => encrypted(clientUrl));
     const admin = createClient({ endpoints, tls: credentials });
+    const balancer = await Balancer.open(endpoints);
+    const outsider = createClient({ endpoints: balancer.address, tls: credentials, discover: false });
     try {
       await this.#record(context, 'access', 'users and their roles are created', () => this.#addUsers(admin));
       await this.#record(context, 'access', 'clients begin to use TLS and their user', async () => {
@@ -163,11 +169,15 @@ export class Operators implements Nemesis {
         await this.#record(context, 'access', 'roles, users and tokens are changed', () =>
           this.#changeUsers(admin, nodes, turn),
         );
+        await this.#record(context, 'backup', 'a backup is taken through a balancer', () =>
+          this.#backUp(outsider),
+        );
         this.#isDone = true;
         await pauseFor(REST_MS, signal);
       }
     } finally {
-      await admin.close();
+      await Promise.all([admin.close(), outsider.close()]);
+      balancer.close();
     }
   }
 
@@ -238,6 +248,15 @@ export class Operators implements Nemesis {
     await insist(() => access.deleteToken(id));
     await this.#expectRefusal(nodes, token, 'unauthenticated');
     await insist(() => access.deleteUser(guest));
+  }
+
+  async #backUp(client: Client): Promise<void> {
+    const file = join(this.#folder, 'backup');
+    // An attempt that goes on with an interrupted one began after this write, too.
+    const { revision } = await insist(() => client.put(BEFORE_BACKUP, ''));
+    await insist(() => client.backup(file));
+    const fault = await faultOfBackup(file, revision);
+    if (fault !== null) throw new Error(fault);
   }
 
   async #expectRefusal(nodes: readonly NodeAddress[], token: string, code: string): Promise<void> {

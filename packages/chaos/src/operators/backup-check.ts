@@ -1,0 +1,17 @@
+import { BackupError, openBackup } from '@seaworthy/client/backup';
+
+/** What is wrong with a backup that was begun after the write of `revision` was acknowledged; null where it is whole and current. */
+export async function faultOfBackup(file: string, revision: number): Promise<string | null> {
+  try {
+    const { header, chunks } = await openBackup(file, null);
+    let bytes = 0;
+    for await (const chunk of chunks) bytes += chunk.length;
+    if (bytes === 0) return 'a backup holds no state';
+    if (header.revision < revision)
+      return `a backup of revision ${header.revision} lacks the acknowledged revision ${revision}`;
+    return header.possiblyStale === true ? 'a backup that was to be current is possibly stale' : null;
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    return error.message;
+  }
+}
