@@ -28,6 +28,7 @@ const OPEN = [
   'get /openapi.json',
   'get /v1/status',
   'get /v1/members',
+  'get /v1/members/{id}/status',
   'get /v1/access',
 ];
 const ROOT = { authorization: `Basic ${Buffer.from('root:correct horse').toString('base64')}` };
