@@ -84,9 +84,15 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'kv-server/src/machine/sessions/once.ts',
+        find: 'sequence, floor }: SessionMark,',
+        replace: 'sequence, floor, op }: SessionMark & { op: string },',
+      },
+      // A repeated transaction would be noticed by the check of ordered keys, and hide whether a repeated put is.
+      {
+        file: 'kv-server/src/machine/sessions/once.ts',
         find: '  const session = sessions.use(id, now);',
         replace:
-          '  if (sessions.get(id) === undefined) sessions.open(id, now, settings.maxSessions);\n  const session = sessions.use(id, now);',
+          "  if (op !== 'txn' && sessions.get(id) === undefined) sessions.open(id, now, settings.maxSessions);\n  const session = sessions.use(id, now);",
       },
     ],
   },
