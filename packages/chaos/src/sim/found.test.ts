@@ -179,6 +179,17 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['the judge gave the changes of a move to an equal one that was never answered', 22_550, {}],
   ['two removals at once left a majority that needed an emptied member', 8_431, {}],
   [
+    'the workload never began a watch again that had ended because no server served it',
+    1,
+    {
+      size: 1,
+      spares: 0,
+      durationMs: 40_000,
+      keysLoad: { clients: 5, operationsPerSecond: 8, keys: 3, bulk: 0, compaction: 0 },
+      faults: [{ type: 'crash', atMs: 3_000, forMs: 33_000, nodes: [1], survival: 1 }],
+    },
+  ],
+  [
     'a simulated process that had given up on its slow disk kept its lock',
     1,
     {

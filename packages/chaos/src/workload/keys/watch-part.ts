@@ -43,7 +43,11 @@ export class WatchPart implements KeysPart {
     return this.#ask(this.#watching.get(process) ?? this.#begin(process, random));
   }
 
-  observe(process: number, _invocation: KeysInvocation, { type, answer, since }: KeysCompletion): void {
+  observe(
+    process: number,
+    _invocation: KeysInvocation,
+    { type, answer, since, error }: KeysCompletion,
+  ): void {
     const watching = this.#watching.get(process);
     if (watching === undefined) return;
     if (answer?.did === 'watch') {
@@ -52,6 +56,9 @@ export class WatchPart implements KeysPart {
         this.#shared.witnessed = Math.max(this.#shared.witnessed, watching.through);
       else if (--watching.left <= 0) this.#goOn(process, watching.watch, watching.through + 1);
     } else if (type !== 'ok' && since !== undefined) this.#goOn(process, watching.watch, since);
+    // The client library ends a watch that no server has served for long, and leaves it to the program to begin another.
+    else if (error?.startsWith('unavailable:') === true)
+      this.#goOn(process, watching.watch, watching.through + 1);
   }
 
   /** Whoever watches everything does so until the last change that anybody knows of. */
