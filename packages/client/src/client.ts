@@ -75,7 +75,7 @@ export class Client extends Keyspace {
     this.members = new Membership(this.#settings, this.#end.signal);
     this.access = new AccessControl(this.#settings, this.#end.signal);
     const { ports, backoff, endpoints, timeoutMs } = this.#settings;
-    this.#book = new AddressBook(endpoints, (endpoint, welcome) => this.#onClusterChange(endpoint, welcome));
+    this.#book = new AddressBook(endpoints, (...change) => this.#onClusterChange(...change));
     this.#open = new OpenCalls(ports.clock, timeoutMs);
     this.#openings = new OpenCalls(ports.clock, timeoutMs);
     this.#events = new Emitter(ports.clock.defer.bind(ports.clock));
@@ -386,18 +386,19 @@ export class Client extends Keyspace {
   }
 
   /** Nothing that the old cluster gave out is taken along: leases, locks and watches end by the signal, and writes get a new session. */
-  #onClusterChange(endpoint: Endpoint, { node, floor = 0 }: Welcome): void {
+  #onClusterChange(endpoint: Endpoint, { node, floor = 0 }: Welcome, isSuccessor: boolean): void {
     const message = `the cluster was replaced by another one, which answers at ${endpoint}`;
     const error = new SeaworthyError('cluster_changed', message, { since: Math.max(1, floor) });
     const channels = [this.#channel, ...this.#local.values(), ...this.#watching.channels];
     const open = channels.map((channel) => [channel, channel.leaveCluster(error)] as const);
-    this.#keeper.forget();
+    const waiting = this.#keeper.forget();
     const left = this.#cluster;
     this.#cluster = new AbortController();
     left.abort(error);
+    for (const call of waiting) call.leaveCluster(error, isSuccessor);
     for (const [channel, calls] of open)
       for (const call of calls) {
-        call.leaveCluster(error);
+        call.leaveCluster(error, isSuccessor);
         if (!call.settled) (call.mark === undefined ? channel : this.#keeper).submit(call);
       }
     this.#events.emit('clusterChange', { endpoint, node });

@@ -8,6 +8,8 @@ import { exitCodeOf } from './signals.ts';
 /** A command that was asked to end is given so long. */
 const GRACE_MS = 5_000;
 const LOOK_MS = 100;
+/** Between two looks while the command runs: a process that clears its environment is known only by its parent. */
+const TRACK_MS = 250;
 /** In the environment of the command, and so of all that it starts. */
 const MARK = 'SEAWORTHY_LOCK_OWNER';
 
@@ -78,10 +80,11 @@ export async function runHeldCommand(
       resolve(code ?? exitCodeOf(signal as NodeJS.Signals));
     });
   });
+  const tracking = setInterval(() => tree.look(), TRACK_MS);
   let wasSignalled = false;
   onStart((signal, hasArrived = false) => {
     wasSignalled = true;
-    // Before their parent ends: it is the only link to processes that have cleared their environment.
+    // Before the signal ends a parent.
     tree.look();
     if (!hasArrived) send(signal);
   });
@@ -96,6 +99,7 @@ export async function runHeldCommand(
     return code;
   } finally {
     lost.removeEventListener('abort', end);
+    clearInterval(tracking);
     clearInterval(killing);
   }
 }

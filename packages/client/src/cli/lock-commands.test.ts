@@ -130,7 +130,7 @@ describe('lock', () => {
       onSignalable: (given) => (send = given),
       type: async (keys, screen) => {
         await vi.waitUntil(() => screen().includes('token 1'));
-        const late = await kv.cli('lock', 'jobs', '--timeout', '50ms', '--', 'true');
+        const late = await kv.cli('lock', 'jobs', '--timeout', '1s', '--', 'true');
         expect([late.code, late.stderr]).toEqual([1, expect.stringMatching(/not free.*\(timeout\)/)]);
         const waiting = kv.run({
           args: ['lock', 'jobs'],

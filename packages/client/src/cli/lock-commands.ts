@@ -180,7 +180,7 @@ async function watchLeader(context: CommandContext, name: string, value: string 
   if (value !== undefined) throw new UsageError('--observe takes no value');
   const client = context.client();
   await untilInterrupted(context, async (signal) => {
-    const watch = await client.watch({ prefix: `${name}/`, signal }).ready();
+    const watch = await client.watch({ prefix: `${name}/`, maxSilenceMs: Infinity, signal }).ready();
     let last: number | null | undefined;
     const tell = async (): Promise<void> => {
       // Servers may come and go meanwhile, as for the watch.

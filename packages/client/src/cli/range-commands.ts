@@ -7,6 +7,7 @@ import { describeEvent, describeKey, eventLine, keyLine } from './key-lines.ts';
 import { parsePositive } from './numbers.ts';
 import { describeBytes } from './printer.ts';
 import { inLine } from './safe-text.ts';
+import { timeParser } from './times.ts';
 
 /** Adds the commands on many keys. */
 export function addRangeCommands(program: Command, context: CommandContext): void {
@@ -36,6 +37,11 @@ export function addRangeCommands(program: Command, context: CommandContext): voi
     .option('--key <key>', 'only this key')
     .option('--since <revision>', 'begin with the changes of this revision', parsePositive)
     .option('--previous', 'also print the value before the change')
+    .option(
+      '--max-silence <time>',
+      'fail when no server serves the watch for so long (default: 30s)',
+      timeParser('--max-silence', context.stderr),
+    )
     .addHelpText('after', `\nPrints a line per change: revision, put or delete, key and value. ${QUOTING}`)
     .action((prefix: string | undefined, options: WatchFlags) => watch(context, prefix, options));
 }
@@ -83,16 +89,18 @@ interface WatchFlags {
   readonly key?: string;
   readonly since?: number;
   readonly previous?: true;
+  readonly maxSilence?: number;
 }
 
 async function watch(context: CommandContext, prefix: string | undefined, flags: WatchFlags): Promise<void> {
-  const { previous = false } = flags;
+  const { maxSilence: maxSilenceMs, ...options } = flags;
+  const { previous = false } = options;
   if (prefix !== undefined && flags.key !== undefined)
     throw new UsageError('watch takes either a prefix or --key');
   const printer = context.printer();
   await untilInterrupted(context, async (signal) => {
     try {
-      for await (const event of context.client().watch({ ...flags, prefix, signal }))
+      for await (const event of context.client().watch({ ...options, maxSilenceMs, prefix, signal }))
         await printer.line(
           () => eventLine(event, previous),
           () => describeEvent(event, previous),

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
-import { ClusterIdentity } from './cluster-identity.ts';
+import { ClusterIdentity, type OnClusterChange } from './cluster-identity.ts';
 
 /** What a client has learned about its servers; shared by its connections. */
 export class AddressBook {
@@ -10,14 +10,11 @@ export class AddressBook {
   #memberUrls: readonly string[] = [];
 
   /** `onClusterChange` is called before the first server of another cluster is used. */
-  constructor(
-    endpoints: readonly Endpoint[],
-    onClusterChange: (endpoint: Endpoint, welcome: Welcome) => void,
-  ) {
-    this.cluster = new ClusterIdentity(endpoints, (endpoint, welcome) => {
+  constructor(endpoints: readonly Endpoint[], onClusterChange: OnClusterChange) {
+    this.cluster = new ClusterIdentity(endpoints, (...change) => {
       this.#nodes.clear();
       this.#memberUrls = [];
-      onClusterChange(endpoint, welcome);
+      onClusterChange(...change);
     });
   }
 
@@ -27,8 +24,8 @@ export class AddressBook {
   }
 
   /** Notes who answers at `endpoint`. Throws if it belongs to a cluster that the client does not work with. */
-  learn(endpoint: Endpoint, welcome: Welcome, now: number): void {
-    this.cluster.admit(endpoint, welcome, now);
+  learn(endpoint: Endpoint, welcome: Welcome, now: number, mayChangeOver = false): void {
+    this.cluster.admit(endpoint, welcome, now, mayChangeOver);
     const {
       node,
       leader,

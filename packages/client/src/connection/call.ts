@@ -103,9 +103,14 @@ export class Call extends Pending {
     return 'settled';
   }
 
-  /** Ends the call if it may have taken effect in the cluster that the client leaves: the next one cannot tell. */
-  leaveCluster(error: SeaworthyError): void {
+  /**
+   * Ends the call if it may have taken effect in the cluster that the client leaves: the next one cannot tell. Unless the next one is a
+   * successor, it also ends a call that may name revisions or leases, which are those of other clients there.
+   */
+  leaveCluster(error: SeaworthyError, isSuccessor: boolean): void {
+    const { op } = this.request;
     if (this.mayHaveHappened) this.#failUnknown('the cluster was replaced before it answered', error);
+    else if (!isSuccessor && (op === 'txn' || op === 'query')) this.fail(error);
   }
 
   /** Ends a call that no server would accept, or that the client cannot send. */

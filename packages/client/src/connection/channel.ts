@@ -117,7 +117,6 @@ export class Channel implements LinkOwner {
   onReply(link: Link, call: Call, reply: Reply): void {
     if (reply.ok) {
       this.#seeker.succeeded();
-      if (this.#options.leader) this.#options.book.cluster.confirm();
       this.#pauses = 0;
       if (link.passesOn) this.#probe.look();
     }
@@ -205,6 +204,7 @@ export class Channel implements LinkOwner {
     if (welcome === undefined) throw new Error('a link is used before its welcome');
     link.owner = this;
     this.#current = link;
+    if (this.#options.leader) this.#options.book.cluster.isConnected = true;
     this.#failure = undefined;
     this.#hooks.onConnect(link.endpoint, welcome);
     if (welcome.leader !== null) this.#hooks.onLeader(welcome.leader);
@@ -229,6 +229,9 @@ export class Channel implements LinkOwner {
   }
 
   #leave(link: Link, error: SeaworthyError): void {
+    const { book, leader, ports } = this.#options;
+    book.cluster.heard(ports.clock.monotonicNow());
+    if (leader) book.cluster.isConnected = false;
     this.#current = undefined;
     this.#probe.stop();
     this.#failure = error;

@@ -150,3 +150,43 @@ it('follows no address in clear when it was given TLS alone', () => {
     'https://b:1',
   ]);
 });
+
+describe('a client whose own cluster is there', () => {
+  it('does not take a long connection for a long silence', async () => {
+    const world = new World(0);
+    const own = place(world, 'n1:1', 'a');
+    await using client = world.client({ endpoints: 'n1:1,n2:1' });
+    await world.until(client.put('k', 'v'));
+    const wiped = place(world, 'n2:1', 'b');
+    await world.clock.advance(60_000);
+    own.server.leader = null;
+    const refusal = { code: 'not_leader', message: '', leader: null, leaderUrl: null } as const;
+    own.server.onRequest = ({ reply }) => reply({ ok: false, refusal });
+    await world.failure(client.put('k', 'w', { timeoutMs: 60_000 }));
+    expect(wiped.server.received).toEqual([]);
+  });
+
+  it('stays with it when a read is sent to a restored copy', async () => {
+    const world = new World(0);
+    const own = place(world, 'n1:1', 'a');
+    place(world, 'copy:1', 'b', 1_000_000);
+    await using client = world.client({ endpoints: 'n1:1' });
+    await world.until(client.put('k', 'v'));
+    own.server.cutAll();
+    const read = client.get('k', { consistency: 'serializable', endpoint: 'copy:1' });
+    expect(await world.failure(read)).toMatchObject({ code: 'cluster_changed' });
+    expect((await world.until(client.get('k')))?.text).toBe('v');
+  });
+});
+
+it('sends no call that waited with the id of a lease to a new cluster, where that is another lease', async () => {
+  const world = new World(0);
+  const old = place(world, 'n1:1', 'a');
+  await using client = world.client({ endpoints: 'n1:1' });
+  const { id } = await world.until(client.lease({ ttlMs: 600_000 }));
+  place(world, 'n1:1', 'b').model.leases.set(id, 600_000);
+  old.server.cutAll();
+  await world.clock.advance(10);
+  const failure = await world.failure(client.put('k', 'v', { lease: id }));
+  expect(failure).toMatchObject({ code: 'cluster_changed', outcome: 'none', retryable: false });
+});

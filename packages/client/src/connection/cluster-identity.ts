@@ -7,6 +7,9 @@ const CONFIRM_MS = 1_000;
 /** A cluster whose servers were silent for so long is given up for any other of its name. */
 const FORGOTTEN_MS = 30_000;
 
+/** `isSuccessor`: the other cluster was restored or recovered later, so that no revision or id of the old one means anything there. */
+export type OnClusterChange = (endpoint: Endpoint, welcome: Welcome, isSuccessor: boolean) => void;
+
 /** A cluster that answers in the place of the client's own. */
 interface Candidate {
   readonly identity: string;
@@ -20,8 +23,10 @@ interface Candidate {
  * restored or recovered later, answers at every endpoint, or has been the only one for long.
  */
 export class ClusterIdentity {
+  /** Whether the connection for writes stands. The client does not change over as long as it does. */
+  isConnected = false;
   readonly #endpoints: readonly Endpoint[];
-  readonly #onChange: (endpoint: Endpoint, welcome: Welcome) => void;
+  readonly #onChange: OnClusterChange;
   readonly #former = new Set<string>();
   #name: string | undefined;
   #identity: string | undefined;
@@ -30,7 +35,7 @@ export class ClusterIdentity {
   #candidate: Candidate | undefined;
   #stranger: SeaworthyError | undefined;
 
-  constructor(endpoints: readonly Endpoint[], onChange: (endpoint: Endpoint, welcome: Welcome) => void) {
+  constructor(endpoints: readonly Endpoint[], onChange: OnClusterChange) {
     this.#endpoints = endpoints;
     this.#onChange = onChange;
   }
@@ -49,20 +54,25 @@ export class ClusterIdentity {
     return identity === undefined || identity === this.#identity;
   }
 
-  /** Throws unless the client may work with the server, be it after changing over to its cluster. */
-  admit(endpoint: Endpoint, welcome: Welcome, now: number): void {
+  /** Throws unless the client may work with the server, be it, with `mayChangeOver`, after changing over to its cluster. */
+  admit(endpoint: Endpoint, welcome: Welcome, now: number, mayChangeOver: boolean): void {
     const { cluster, identity, floor = 0, leader } = welcome;
     if (cluster !== (this.#name ??= cluster)) {
       const text = `${endpoint} belongs to cluster ${JSON.stringify(cluster)}, expected ${JSON.stringify(this.#name)}`;
       throw new SeaworthyError('protocol', text);
     }
-    if (!this.includes(welcome)) this.#changeOver(endpoint, welcome, now);
+    if (!this.includes(welcome)) {
+      const text = `${endpoint} belongs to a different cluster with the same name, ${JSON.stringify(cluster)}, than the server that answered before`;
+      const error = new SeaworthyError('cluster_changed', text);
+      if (!mayChangeOver || this.isConnected) throw error;
+      this.#stranger = error;
+      if (!this.#changeOver(endpoint, welcome, now)) throw error;
+    }
     this.#identity = identity ?? this.#identity;
     this.#floor = Math.max(this.#floor, floor);
-    // What is left of a cluster that has lost its majority must not keep the client from the recovered one.
-    if (leader === null) return;
     this.heard(now);
-    this.confirm();
+    // What is left of a cluster that has lost its majority must not keep the client from the recovered one.
+    if (leader !== null) this.#confirm();
   }
 
   /** A server of the client's cluster was there until now. */
@@ -70,31 +80,29 @@ export class ClusterIdentity {
     this.#heardAt = now;
   }
 
-  /** The client's cluster is at work. */
-  confirm(): void {
+  #confirm(): void {
     this.#candidate = undefined;
     this.#stranger = undefined;
   }
 
-  #changeOver(endpoint: Endpoint, welcome: Welcome, now: number): void {
-    const { cluster, identity = '', floor = 0 } = welcome;
-    const text = `${endpoint} belongs to a different cluster with the same name, ${JSON.stringify(cluster)}, than the server that answered before`;
-    this.#stranger = new SeaworthyError('cluster_changed', text);
-    // Back to the cluster that was replaced, revisions and fencing tokens would go back.
-    if (this.#former.has(identity) && floor < this.#floor) throw this.#stranger;
+  /** Says whether it did. */
+  #changeOver(endpoint: Endpoint, welcome: Welcome, now: number): boolean {
+    const { identity = '', floor = 0 } = welcome;
+    // Back in the cluster that was replaced, revisions and fencing tokens would go back.
+    if (this.#former.has(identity) && floor < this.#floor) return false;
     if (this.#candidate?.identity !== identity)
       this.#candidate = { identity, firstSeenAt: now, endpoints: new Set() };
     const { firstSeenAt, endpoints } = this.#candidate;
     endpoints.add(endpoint);
-    const isReplacement =
-      floor > this.#floor ||
-      this.#endpoints.every((each) => endpoints.has(each)) ||
-      now >= this.#heardAt + FORGOTTEN_MS;
-    if (!isReplacement || now < firstSeenAt + CONFIRM_MS) throw this.#stranger;
+    const isSuccessor = floor > this.#floor;
+    const isTheOnlyOne =
+      this.#endpoints.every((each) => endpoints.has(each)) || now >= this.#heardAt + FORGOTTEN_MS;
+    if (!(isSuccessor || isTheOnlyOne) || now < firstSeenAt + CONFIRM_MS) return false;
     if (this.#identity !== undefined) this.#former.add(this.#identity);
     this.#identity = identity;
     this.#floor = floor;
-    this.confirm();
-    this.#onChange(endpoint, welcome);
+    this.#confirm();
+    this.#onChange(endpoint, welcome, isSuccessor);
+    return true;
   }
 }

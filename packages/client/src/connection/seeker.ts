@@ -12,7 +12,10 @@ export interface SeekerOptions {
   readonly leader: boolean;
   /** Addresses that servers name may be used, besides `endpoints`. */
   readonly discover: boolean;
-  /** Where none of `endpoints` will do, the other members are asked too, if addresses that servers name may be used. */
+  /**
+   * `endpoints` stand for the cluster, and not for one server of choice. Where none of them will do, the other members are asked too;
+   * and where they belong to another cluster, the client may change over to that.
+   */
   readonly anyMember: boolean;
   readonly attemptTimeoutMs: number;
   readonly backoff: Backoff;
@@ -99,7 +102,6 @@ export class Seeker implements LinkOwner {
 
   /** The link that was found is of no use any more. */
   failed(endpoint: Endpoint, error: SeaworthyError): void {
-    this.#options.book.cluster.heard(this.#options.ports.clock.monotonicNow());
     this.#suspect(endpoint);
     this.#missed(error);
   }
@@ -115,8 +117,9 @@ export class Seeker implements LinkOwner {
   }
 
   onWelcome(link: Link, welcome: Welcome): void {
+    const { book, ports, anyMember } = this.#options;
     try {
-      this.#options.book.learn(link.endpoint, welcome, this.#options.ports.clock.monotonicNow());
+      book.learn(link.endpoint, welcome, ports.clock.monotonicNow(), anyMember);
     } catch (error) {
       if (!isSeaworthyError(error)) throw error;
       this.#drop(link, error);

@@ -52,10 +52,11 @@ export class SessionKeeper {
     this.submit(call);
   }
 
-  /** The session was one of another cluster, where the same id may be that of another client. */
-  forget(): void {
+  /** The session was one of another cluster, where the same id may be that of another client. Returns the calls that wait for one. */
+  forget(): readonly Call[] {
     this.#session = undefined;
     this.#barren = 0;
+    return [...this.#waiting];
   }
 
   /** Ends the keeping; returns the command that tells the server so, if there is a session. */

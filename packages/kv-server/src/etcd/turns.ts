@@ -124,6 +124,8 @@ function whenDeleted(
       fail: end,
     },
     caller,
+    // A client that waits for a lock does so through an outage, for as long as its lease lasts.
+    Infinity,
   );
   onEnd(end);
   const { watchRequest } = messages;

@@ -18,7 +18,7 @@ const PROGRESS_MS = 30_000;
 const LOOK_MS = 10;
 /** How soon a watch begins again that there was no leader for. */
 const RETRY_MS = 500;
-/** After so many refusals in a row the stream fails, so that its client tries another server. */
+/** After so many refusals in a row the stream fails, so that its client goes on at another server. */
 const MAX_RETRIES = 20;
 /** Of one stream. */
 const MAX_WATCHERS = 16_384;
@@ -49,11 +49,13 @@ export class WatchStream implements Incoming<WatchRequest> {
   /** The caller of watches that have begun. */
   readonly #admitted: Caller;
   readonly #watchers = new Map<Int, Watcher>();
+  readonly #maxRetries: number;
   #nextId = 0;
   #progressWanted = false;
   #isOver = false;
 
-  constructor(store: EtcdStore, outgoing: Outgoing<WatchResponse>, caller: Caller) {
+  constructor(store: EtcdStore, outgoing: Outgoing<WatchResponse>, caller: Caller, maxRetries = MAX_RETRIES) {
+    this.#maxRetries = maxRetries;
     this.#store = store;
     this.#outgoing = outgoing;
     this.#caller = caller;
@@ -174,7 +176,9 @@ export class WatchStream implements Incoming<WatchRequest> {
     const error = errorOf(refusal, this.#caller.visitor.authorization !== undefined);
     if (refusal.code === 'compacted') return this.#lose(watcher, refusal.since ?? 0);
     if (isPassing(refusal.code, this.#caller) || refusal.code === 'busy') {
-      if (++watcher.retries > MAX_RETRIES) return this.#outgoing.fail(etcdError('unavailable', 'no leader'));
+      // Not "no leader", at which the Go client gives its watches up.
+      if (++watcher.retries > this.#maxRetries)
+        return this.#outgoing.fail(etcdError('unavailable', 'request timed out'));
       watcher.open = null;
       this.#store.clock.schedule(RETRY_MS, () => {
         if (this.#watchers.get(watcher.id) === watcher) this.#open(watcher);

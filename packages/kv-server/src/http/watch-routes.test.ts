@@ -103,7 +103,7 @@ it('says that nothing happened, so that a later start is possible', async () => 
 it('says from where on there is history, before it begins, and where it cannot go on', async () => {
   const doors = await open();
   for (const value of '123') await change(doors, { put: 'a', value });
-  await change(doors, { compact: 2 });
+  await change(doors, { compact: 3 });
   const answer = await watch(doors, 'since=1').answer();
   expect(answer).toMatch(/^HTTP\/1\.1 410 .*"code":"compacted","retryable":false,"since":3\}$/s);
   const resumed = watch(doors, 'since=1', { 'last-event-id': '1', connection: 'close' });

@@ -383,7 +383,7 @@ describe('a watch', () => {
       { op: 'watch', since: 1 },
       { op: 'watch', since: 9 },
     );
-    expect(answers.slice(3)).toMatchObject([{ code: 'compacted', since: 3 }, { code: 'future_revision' }]);
+    expect(answers.slice(3)).toMatchObject([{ code: 'compacted', since: 2 }, { code: 'future_revision' }]);
   });
 });
 

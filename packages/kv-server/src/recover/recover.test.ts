@@ -123,6 +123,7 @@ describe('a cluster that lost two of its three nodes for good', () => {
     expect(shown).toMatchObject({ code: EXIT.ok, errors: '' });
     expect(shown.out).toContain('In the worst case');
     expect(shown.out).toContain(`seaworthy-server recover ${join(directory, 'n3')} --yes\n`);
+    const earliest = Date.now() * 1_000;
     const done = await run(join(directory, 'n3'), '--yes', '--json');
     expect(done).toMatchObject({ code: EXIT.ok, errors: '' });
     const { recovered } = JSON.parse(done.out) as { recovered: { member: string; identity: string } };
@@ -144,8 +145,9 @@ describe('a cluster that lost two of its three nodes for good', () => {
     await rm(join(directory, 'n2'), { recursive: true });
     const { port } = old.members.get('n3') as Address;
     const joined = await old.boot('n2', { join: [`127.0.0.1:${port}`] });
-    await eventually(() => (joined.status()?.revision === 52 ? true : undefined));
+    await eventually(() => (joined.status()?.revision === alone.status()?.revision ? true : undefined));
     expect(await get(joined, 'newer')).toBe('life');
+    expect(joined.status()?.revision).toBeGreaterThan(earliest);
   });
 });
 

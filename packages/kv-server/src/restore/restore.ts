@@ -38,9 +38,9 @@ const OPTIONS = {
   verify: { type: 'boolean', default: false },
 } as const;
 
-const CLOCK_BEHIND =
-  'the clock of this machine is behind the revisions of the backup, so revisions and fencing tokens may repeat those of an ' +
-  'earlier restore. Set the clock and restore again, or give --skip-revisions';
+const AHEAD_OF_CLOCK =
+  'revisions go on above the time of day in microseconds, for the clock is behind the backup or --skip-revisions is large. ' +
+  'Until the clock has caught up, another restore of these data may repeat revisions and fencing tokens';
 
 const UNFINISHED = 'restoring';
 const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
@@ -73,10 +73,10 @@ export async function restore(argv: readonly string[]): Promise<number> {
     }
     const { name, directory, cluster } = wishes.node;
     const { keepsAccess, skip } = wishes;
-    const { floor, isClockBehind } = await createNode(wishes.node, (storage) =>
+    const { floor, isAheadOfClock } = await createNode(wishes.node, (storage) =>
       writeSuccessor(storage, machine, { name, keepsAccess, skip, random: systemRandom, clock: systemClock }),
     );
-    if (isClockBehind) process.stderr.write(`seaworthy-server restore: ${CLOCK_BEHIND}\n`);
+    if (isAheadOfClock) process.stderr.write(`seaworthy-server restore: ${AHEAD_OF_CLOCK}\n`);
     process.stdout.write(
       `${directory} holds ${what}; revisions go on at ${floor}.\n\n` +
         `Start the first node with the flags that it needs:\n  ${commandToStart(name, cluster, directory)}\n` +

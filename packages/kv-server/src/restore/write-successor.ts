@@ -18,8 +18,8 @@ export interface SuccessorOptions {
 export interface Successor {
   /** Where revisions go on. */
   readonly floor: number;
-  /** Whether the clock is behind the numbers of the backup, so that another cluster may have used those above the floor. */
-  readonly isClockBehind: boolean;
+  /** Whether the floor is ahead of the clock, which then does not keep the numbers of two successors apart. */
+  readonly isAheadOfClock: boolean;
 }
 
 /** @internal Makes empty storage that of the first node of a new cluster, which goes on with the state of a backup. */
@@ -38,5 +38,5 @@ export async function writeSuccessor(
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
   await beginAnew(storage, { name, member, names: [name], floor }, random);
-  return { floor, isClockBehind: byClock <= highest };
+  return { floor, isAheadOfClock: floor > byClock };
 }

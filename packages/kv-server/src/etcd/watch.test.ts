@@ -1,0 +1,103 @@
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { nodeId, term } from '@seaworthy/core';
+import { VirtualClock } from '@seaworthy/core/testing';
+import { expect, it, vi } from 'vitest';
+
+import type { Caller, Outgoing } from '../grpc/method.ts';
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { FakeNode } from '../service/fake-node.test.support.ts';
+import { hashOfSecret } from '../service/identities.ts';
+import { atOnce } from '../service/in-turn.ts';
+import { KvService } from '../service/kv-service.ts';
+import { leaseMethods } from './lease.ts';
+import { watchRequest, type WatchResponse } from './messages.ts';
+import { EtcdStore, only } from './store.ts';
+import { WatchStream } from './watch.ts';
+
+const KEY = Buffer.from('k');
+const PUT = only({ do: 'put', key: KEY, value: KEY, lease: 0, previous: false });
+const ANYBODY: Caller = { visitor: { door: 'grpc', from: '' }, needsLeader: false, inTurn: atOnce };
+
+function setUp() {
+  const clock = new VirtualClock();
+  const machine = new KvStateMachine();
+  const node = new FakeNode(machine, clock);
+  const options = { limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS, findUrl: () => null };
+  const service = new KvService({ stateMachine: machine, clock, ...options });
+  service.attach(node);
+  clock.runDeferred();
+  const whereabouts = () => ({ node: 'n1', cluster: 'c', term: 1 });
+  const store = new EtcdStore({ service, machine, clock, whereabouts });
+  /** Lets all happen that is due without any time passing. */
+  const settle = async (): Promise<void> => {
+    for (let turn = 0; turn < 100; turn++) {
+      await Promise.resolve();
+      clock.runDeferred();
+    }
+  };
+  const done = async <Result>(promise: Promise<Result>): Promise<Result> =>
+    (await Promise.all([promise, settle()]))[0];
+  const watch = async (start_revision: number, caller = ANYBODY) => {
+    const heard = outgoing<WatchResponse>();
+    const request = watchRequest.complete({ create_request: { key: KEY, start_revision } });
+    new WatchStream(store, heard, caller).onMessage(request);
+    await settle();
+    return heard;
+  };
+  return { clock, node, service, store, settle, done, watch };
+}
+
+function outgoing<Message>() {
+  return { send: vi.fn<Outgoing<Message>['send']>(), sendShared: vi.fn(), end: vi.fn(), fail: vi.fn() };
+}
+
+it('names the compacted revision to a watch from before it, and takes a watch from that revision', async () => {
+  const { store, done, watch } = setUp();
+  for (let count = 0; count < 4; count++) await done(store.transact(PUT, ANYBODY));
+  // Revision 4, as etcd counts.
+  await done(store.transact(only({ do: 'compact', revision: 3 }), ANYBODY));
+  expect((await watch(3)).send.mock.lastCall).toMatchObject([{ canceled: true, compact_revision: 4 }]);
+  const again = await watch(4);
+  expect(again.send.mock.calls).toMatchObject([[{ created: true }]]);
+  expect(again.sendShared).toHaveBeenCalledOnce();
+});
+
+it('fails a stream on a follower that applies nothing, though its client did not ask for a leader', async () => {
+  const { clock, node, watch, settle } = setUp();
+  const { fail } = await watch(0);
+  node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+  node.held = true;
+  for (let steps = 0; steps < 40; steps++) {
+    clock.advance(500);
+    await settle();
+  }
+  expect(fail.mock.calls).toMatchObject([
+    [{ code: 'unavailable', message: 'etcdserver: request timed out' }],
+  ]);
+});
+
+it('lets a watch and renewals outlive their login, with which nothing else can begin', async () => {
+  const { clock, service, store, done, settle, watch } = setUp();
+  const password = `scrypt$32768$8$3$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
+  const login = { id: 'id', user: 'root', hash: hashOfSecret('secret'), ttlMs: 1_000, note: '', password };
+  const change = (wanted: Parameters<KvService['privileges']['change']>[1]): Promise<void> =>
+    done(service.privileges.change(ANYBODY.visitor, wanted));
+  await done(store.transact(only({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANYBODY));
+  await change({ do: 'set-user', name: 'root', roles: ['root'], password });
+  await change({ do: 'add-token', ...login });
+  await change({ do: 'enable' });
+  const caller = { ...ANYBODY, visitor: { ...ANYBODY.visitor, authorization: 'Bearer id.secret' } };
+  const early = await watch(0, caller);
+  clock.advance(2_000);
+  await done(store.transact(PUT, { ...ANYBODY, visitor: { ...ANYBODY.visitor, certificate: 'root' } }));
+  expect(early.sendShared).toHaveBeenCalledOnce();
+  expect((await watch(0, caller)).send.mock.calls).toMatchObject([[{ canceled: true }]]);
+
+  const renewals = outgoing<object>();
+  const keepAlive = leaseMethods(store)['LeaseKeepAlive'];
+  if (keepAlive?.kind !== 'stream') throw new Error('expected a stream');
+  keepAlive.open(renewals, caller).onMessage({ ID: 7 });
+  await settle();
+  expect(renewals.send.mock.calls).toMatchObject([[{ ID: 7, TTL: 60 }]]);
+});
