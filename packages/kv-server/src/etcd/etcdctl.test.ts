@@ -22,7 +22,9 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
 
   beforeAll(async () => {
     server = await startAlone();
-    env = { ...process.env, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.clientUrl };
+    // A login must be answered within the dial timeout, and hashing a password takes long on a busy machine.
+    const patience = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
+    env = { ...process.env, ...patience, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.clientUrl };
   });
 
   afterAll(async () => {
