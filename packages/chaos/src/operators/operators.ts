@@ -3,7 +3,7 @@ import { copyFile, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { createClient, type Client } from '@seaworthy/client';
+import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
 
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import type { NodeCommand, NodeContext, SystemUnderTest } from '../environment/system.ts';
@@ -26,6 +26,7 @@ const BEFORE_BACKUP = 'operators/before-backup';
 const PATIENCE_MS = 60_000;
 const LOOK_MS = 200;
 const REST_MS = 1000;
+const BETWEEN_BACKUPS_MS = 3000;
 /** What is told of failed requests, at the most. */
 const MAX_TOLD = 5;
 
@@ -44,8 +45,8 @@ export interface OperatorsOptions {
 
 /**
  * Does to a cluster what operators do over the years, while clients and perhaps other faults are at it: replaces its nodes one by one,
- * by a newer release if it began with an older one; turns on TLS and access control; then renews certificates, changes users, roles
- * and tokens, and takes backups through a balancer until the end.
+ * by a newer release if it began with an older one; turns on TLS and access control; then renews certificates and changes users, roles
+ * and tokens until the end. Once there are users it also takes backups through a balancer.
  */
 export class Operators implements Nemesis {
   readonly names = ['operators'];
@@ -149,10 +150,15 @@ export class Operators implements Nemesis {
     const credentials = { ca: this.#ca, ...(await this.#certificates.ofAdmin()) };
     const endpoints = nodes.map(({ clientUrl }) => encrypted(clientUrl));
     const admin = createClient({ endpoints, tls: credentials });
-    const balancer = await Balancer.open(endpoints);
-    const outsider = createClient({ endpoints: balancer.address, tls: credentials, discover: false });
+    const finished = new AbortController();
+    let backups = Promise.resolve();
     try {
       await this.#record(context, 'access', 'users and their roles are created', () => this.#addUsers(admin));
+      backups = this.#backUpUntil(context, endpoints, credentials, finished.signal).catch(
+        (error: unknown) => {
+          this.#trouble ??= messageOf(error);
+        },
+      );
       await this.#record(context, 'access', 'clients begin to use TLS and their user', async () => {
         this.#entrance.encrypt(credentials);
         await insist(async () => {
@@ -169,15 +175,12 @@ export class Operators implements Nemesis {
         await this.#record(context, 'access', 'roles, users and tokens are changed', () =>
           this.#changeUsers(admin, nodes, turn),
         );
-        await this.#record(context, 'backup', 'a backup is taken through a balancer', () =>
-          this.#backUp(outsider),
-        );
         this.#isDone = true;
         await pauseFor(REST_MS, signal);
       }
     } finally {
-      await Promise.all([admin.close(), outsider.close()]);
-      balancer.close();
+      finished.abort();
+      await Promise.all([admin.close(), backups]);
     }
   }
 
@@ -248,6 +251,28 @@ export class Operators implements Nemesis {
     await insist(() => access.deleteToken(id));
     await this.#expectRefusal(nodes, token, 'unauthenticated');
     await insist(() => access.deleteUser(guest));
+  }
+
+  /** Beside the other work, so that backups meet faults and nodes that are being replaced. */
+  async #backUpUntil(
+    context: NemesisContext,
+    endpoints: readonly string[],
+    tls: ClientTlsOptions,
+    finished: AbortSignal,
+  ): Promise<void> {
+    const balancer = await Balancer.open(endpoints);
+    const client = createClient({ endpoints: balancer.address, tls, discover: false });
+    try {
+      do {
+        await this.#record(context, 'backup', 'a backup is taken through a balancer', () =>
+          this.#backUp(client),
+        );
+        await pauseFor(BETWEEN_BACKUPS_MS, finished);
+      } while (!finished.aborted);
+    } finally {
+      await client.close();
+      balancer.close();
+    }
   }
 
   async #backUp(client: Client): Promise<void> {
