@@ -20,7 +20,7 @@ export async function status(context: CommandContext): Promise<void> {
     client.status(undefined, options),
     membersOf(client, { ...options, timeoutMs: Math.min(timeoutMs, MAX_MEMBERS_MS) }),
   ]);
-  const others = await othersOf(client, endpoints, members, options);
+  const others = await othersOf(client, endpoints, members, options, context.timeoutMs());
   const named = endpoints.map((server): ShownServer => {
     const node = members.find(({ clientUrl }) => clientUrl === server.endpoint)?.id;
     return server.reachable || node === undefined ? server : { ...server, node };
@@ -43,12 +43,13 @@ async function membersOf(client: Client, options: CallOptions): Promise<readonly
   }
 }
 
-/** The members that are none of `endpoints`. */
+/** The members that are none of `endpoints`. `relayMs`: to ask through the endpoints, behind which some server may hang. */
 async function othersOf(
   client: Client,
   endpoints: readonly EndpointStatus[],
   members: readonly Member[],
   options: CallOptions,
+  relayMs: number | undefined,
 ): Promise<ShownServer[]> {
   const shown = new Set(endpoints.flatMap((each) => (each.reachable ? [each.node] : [])));
   const failed = new Set(endpoints.flatMap((each) => (each.reachable ? [] : [each.endpoint])));
@@ -57,7 +58,7 @@ async function othersOf(
     missing.map(async (member): Promise<ShownServer[]> => {
       const own = failed.has(member.clientUrl ?? '') ? null : await statusOf(client, member, options);
       if (own?.reachable === true) return [own];
-      const relayed = await client.members.status(member, options).catch((error: unknown) => {
+      const relayed = await client.members.status(member, { ...options, timeoutMs: relayMs }).catch((error: unknown) => {
         if (!isSeaworthyError(error)) throw error;
         return null;
       });
