@@ -1,0 +1,69 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+import { expect, onTestFinished, vi } from 'vitest';
+
+const run = promisify(execFile);
+const PATIENCE = { timeout: 300_000, interval: 50 };
+
+/** A command of an installed package, which notes the subcommands that it was run with. */
+export class InstalledCommand {
+  readonly #project: string;
+  readonly #program: string;
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #lines: string[] = [];
+
+  constructor(project: string, name: string, env: NodeJS.ProcessEnv = {}) {
+    this.#project = project;
+    this.#program = join(project, 'node_modules', '.bin', name);
+    this.#env = { ...process.env, ...env };
+  }
+
+  /** Rejects unless it ends with 0; gives what it printed. */
+  async run(line: string, input = ''): Promise<string> {
+    this.#lines.push(line);
+    const running = run(this.#program, line.split(' '), { cwd: this.#project, env: this.#env });
+    running.child.stdin?.on('error', () => undefined).end(input);
+    return (await running).stdout;
+  }
+
+  /** Starts what runs until Ctrl-C, and waits until it prints `expected`. Gives the way to end it. */
+  async start(line: string, expected: RegExp): Promise<() => Promise<void>> {
+    this.#lines.push(line);
+    const child = spawn(this.#program, line.split(' '), { cwd: this.#project, env: this.#env });
+    const exit = once(child, 'exit');
+    const stop = async (): Promise<void> => {
+      child.kill('SIGINT');
+      await exit;
+    };
+    onTestFinished(stop);
+    let output = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk) => (output += String(chunk)));
+    await vi
+      .waitUntil(() => expected.test(output) || child.exitCode !== null, PATIENCE)
+      .catch(() => undefined);
+    expect(output, line).toMatch(expected);
+    return stop;
+  }
+
+  /** Puts a file into the project. */
+  async write(name: string, text: string): Promise<void> {
+    await writeFile(join(this.#project, name), text);
+  }
+
+  /** The subcommands that the help names and that were not run. `pattern` finds their names in the help of `parent`. */
+  async notRun(pattern: RegExp, parent = ''): Promise<string[]> {
+    const help = await this.run(parent === '' ? 'help' : `${parent} --help`);
+    // Examples may follow the list of commands.
+    const list = /^Commands:\n(?:.+\n)+/m.exec(help)?.[0] ?? help;
+    const names = [...list.matchAll(pattern)].map(([, name = '']) => `${parent} ${name}`.trim());
+    expect(names, help).not.toEqual([]);
+    return names.filter(
+      (name) => !name.endsWith('help') && !this.#lines.some((line) => `${line} `.startsWith(`${name} `)),
+    );
+  }
+}
