@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Starts the cluster of docker/docker-compose.yml as a user would, writes, kills each container in turn, and reads.
+# Starts the cluster of docker/docker-compose.yml as a user would, writes, takes a backup, kills each container in turn, and reads.
 # The image is built from `git archive HEAD`, where nothing is installed, generated or bundled; uncommitted changes are not in it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -30,6 +30,13 @@ done
 
 seaworthy status
 seaworthy put greeting hello
+# From outside of the containers' network, through one address. The exit code of doctor also depends on this machine's disk.
+one=(--endpoints 127.0.0.1:7400 --timeout 30s)
+findings=$(seaworthy "${one[@]}" doctor || true)
+echo "$findings"
+grep -q '3 of 3 voters run' <<<"$findings"
+seaworthy "${one[@]}" backup "$work/backup"
+seaworthy backup verify "$work/backup"
 for node in n1 n2 n3; do
   seaworthy put "before-$node" there
   docker kill -s KILL "$(compose ps -q "$node")" >/dev/null
