@@ -58,10 +58,12 @@ async function othersOf(
     missing.map(async (member): Promise<ShownServer[]> => {
       const own = failed.has(member.clientUrl ?? '') ? null : await statusOf(client, member, options);
       if (own?.reachable === true) return [own];
-      const relayed = await client.members.status(member, { ...options, timeoutMs: relayMs }).catch((error: unknown) => {
-        if (!isSeaworthyError(error)) throw error;
-        return null;
-      });
+      const relayed = await client.members
+        .status(member, { ...options, timeoutMs: relayMs })
+        .catch((error: unknown) => {
+          if (!isSeaworthyError(error)) throw error;
+          return null;
+        });
       if (relayed !== null) return [{ ...relayed, relayed: true }];
       return own === null ? [] : [{ ...own, node: member.id }];
     }),
