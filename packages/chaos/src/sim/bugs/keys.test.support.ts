@@ -20,17 +20,6 @@ const BUSY: Partial<Plan> = {
     survival: 1,
   })),
 };
-/** Answers get lost all the time. */
-const LOST_ANSWERS: Partial<Plan> = {
-  ...BUSY,
-  faults: Array.from({ length: 12 }, (_, round) => ({
-    type: 'crash',
-    atMs: 2_000 + 1_000 * round,
-    forMs: 200,
-    nodes: ['leader'],
-    survival: 1,
-  })),
-};
 /** A leader that is cut off again and again, and is slow to notice. */
 const DEPOSED: Partial<Plan> = {
   ...BUSY,
@@ -74,16 +63,23 @@ function edit(file: keyof typeof files, find: string, replace: string): Edit {
   return { file: files[file], find, replace };
 }
 
-/** Bugs that need more than many operations. */
+/** Bugs that are hunted with a schedule. All others are left to the generated plans. */
 const WEATHER: Readonly<Record<string, Partial<Plan>>> = {
-  'transactions-repeated': LOST_ANSWERS,
+  'less-or-equal': BUSY,
+  'page-skips-a-key': BUSY,
+  'forgotten-too-far': BUSY,
+  'snapshot-without-ended-leases': BUSY,
+  'deletions-for-all': BUSY,
+  'lock-for-all': BUSY,
+  'lock-overtakes': BUSY,
   'ranges-unconfirmed': DEPOSED,
   'blind-transactions': FAR_APART,
   'out-of-order-after-a-split': MANY,
 };
 
 function bug(id: string, what: string, precedent: string, ...edits: readonly Edit[]): PlantedBug {
-  return { id, what, precedent, edits, overrides: WEATHER[id] ?? BUSY, seeds: 12 };
+  const overrides = WEATHER[id];
+  return { id, what, precedent, edits, ...(overrides && { overrides, seeds: 12 }) };
 }
 
 const TRANSACTION_BUGS: readonly PlantedBug[] = [

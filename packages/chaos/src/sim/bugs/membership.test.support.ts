@@ -39,7 +39,6 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
         replace: '  return { voters, learners, outgoing: now.voters.slice(0, 0), target: null, addresses };',
       },
     ],
-    overrides: CHANGES,
   },
   {
     id: 'joint-with-one-majority',
@@ -184,16 +183,6 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
         replace: '',
       },
     ],
-    overrides: {
-      ...CHANGES,
-      faults: Array.from({ length: 10 }, (_, round) => ({
-        type: 'membership',
-        atMs: 2_000 + 5_000 * round,
-        add: [1 + ((round + 3) % 5)],
-        addLearners: [],
-        remove: ['leader'],
-      })),
-    },
   },
   {
     id: 'removed-cannot-campaign',

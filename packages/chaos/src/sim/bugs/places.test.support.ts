@@ -11,17 +11,6 @@ function every6s(chosen: (atMs: number, round: number) => readonly Fault[]): rea
   return Array.from({ length: 8 }, (_, round) => chosen(3_000 + 6_000 * round, round)).flat();
 }
 
-/** One disk after the other is emptied. */
-const EMPTIED: Partial<Plan> = {
-  size: 3,
-  spares: 1,
-  changedBy: 'operators',
-  faults: every6s((atMs, round) => [
-    { type: 'emptied-disk', atMs, forMs: 400, nodes: [1 + (round % 3)] },
-    { type: 'crash', atMs: atMs + 4_000, forMs: 400, nodes: ['leader'], survival: 1 },
-  ]),
-};
-
 /** Nodes come and go by the commands of the server. */
 const COMING: Partial<Plan> = {
   size: 3,
@@ -68,15 +57,6 @@ const UPGRADED: Partial<Plan> = {
   ],
 };
 
-/** The nodes of a new cluster hear little of each other. */
-const BORN_APART: Partial<Plan> = {
-  size: 3,
-  spares: 0,
-  changedBy: 'operators',
-  byName: false,
-  faults: [{ type: 'partition', atMs: 0, forMs: 4_000, isolate: [3], direction: 'both' }],
-};
-
 /** Bugs in how nodes find, keep and lose their place in a cluster. */
 export const PLACE_BUGS: readonly PlantedBug[] = [
   {
@@ -90,7 +70,6 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
         replace: '.find((it) => it?.founders[name] !== undefined);',
       },
     ],
-    overrides: EMPTIED,
   },
   {
     id: 'id-used-twice',
@@ -121,7 +100,6 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
         replace: '    const wrong = [...members].slice(members.size).find(',
       },
     ],
-    overrides: BORN_APART,
   },
   {
     id: 'birth-beside-silent-addresses',
@@ -212,7 +190,6 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
         replace: '(other) => other !== id && other === replaces && isNamed(other, nameOf(id)),',
       },
     ],
-    overrides: EMPTIED,
   },
   {
     id: 'removed-learner-never-hears',
@@ -272,6 +249,5 @@ export const PLACE_BUGS: readonly PlantedBug[] = [
           '    await this.#takePart(this.#options.id, [...this.#members.keys()].length > 0 ? [...this.#members.keys()] : Object.keys(founders).map(nodeId));',
       },
     ],
-    overrides: EMPTIED,
   },
 ];

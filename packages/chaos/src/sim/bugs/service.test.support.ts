@@ -1,37 +1,6 @@
-import type { Plan } from '../plan.ts';
 import type { PlantedBug } from './planted-bug.test.support.ts';
 
 const STATE_MACHINE = 'kv-server/src/machine/kv-state-machine.ts';
-
-/** Connections break, and leaders change, so that answers get lost and writes are repeated. */
-const LOST_ANSWERS: Partial<Plan> = {
-  size: 3,
-  spares: 0,
-  operationsPerSecond: 60,
-  clients: 8,
-  link: { minDelayMs: 0.5, maxDelayMs: 10, loss: 0.05, duplication: 0, reordering: 0 },
-  faults: Array.from({ length: 20 }, (_, round) => ({
-    type: 'crash',
-    atMs: 2_000 + 2_600 * round,
-    forMs: 300,
-    nodes: ['leader'],
-    survival: 1,
-  })),
-};
-
-/** Leaders that are heard and hear nothing: what they append commits after they have given up. */
-const DEAF_LEADERS: Partial<Plan> = {
-  ...LOST_ANSWERS,
-  forwardProposals: false,
-  link: { minDelayMs: 0.5, maxDelayMs: 3, loss: 0, duplication: 0, reordering: 0 },
-  faults: Array.from({ length: 25 }, (_, round) => ({
-    type: 'partition',
-    atMs: 2_000 + 2_100 * round,
-    forMs: 900,
-    isolate: ['leader'],
-    direction: 'in',
-  })),
-};
 
 export const SERVICE_BUGS: readonly PlantedBug[] = [
   {
@@ -49,7 +18,6 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace);`,
       },
     ],
-    overrides: LOST_ANSWERS,
   },
   {
     id: 'unknown-told-as-failed',
@@ -62,7 +30,6 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
         replace: "    const error = new RaftError('not_leader', reason);",
       },
     ],
-    overrides: DEAF_LEADERS,
   },
   {
     id: 'no-sessions',
@@ -75,7 +42,6 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
         replace: '  if (first === null) return first;',
       },
     ],
-    overrides: LOST_ANSWERS,
   },
   {
     id: 'expired-session-revived',
@@ -119,7 +85,6 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
         replace: '    if (entries.length > 1) this.#sessions.limit(2);\n    return entries.map((entry) => {',
       },
     ],
-    overrides: LOST_ANSWERS,
   },
   {
     id: 'apply-depends-on-batches',

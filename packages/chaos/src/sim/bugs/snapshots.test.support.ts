@@ -63,7 +63,6 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
           '      sessions: [...this.#sessions.values()].map((session) => session.copy()).filter(() => false),',
       },
     ],
-    overrides: SNAPSHOTS,
   },
   {
     id: 'snapshot-taken-late',
@@ -82,7 +81,6 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         replace: '      if (entry.index < 0)',
       },
     ],
-    overrides: SNAPSHOTS,
   },
   {
     id: 'snapshot-does-not-replace-state',
@@ -101,7 +99,6 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         replace: '      if (entry.index < 0)',
       },
     ],
-    overrides: SNAPSHOTS,
   },
   {
     id: 'snapshot-boundary-off-by-one',
@@ -127,7 +124,6 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         replace: '    const reset = Promise.resolve(logStore);',
       },
     ],
-    overrides: SNAPSHOTS,
   },
   {
     id: 'snapshot-over-committed',
@@ -171,6 +167,5 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         replace: '  if (progress.silentTicks >= 0) return;',
       },
     ],
-    overrides: SNAPSHOTS,
   },
 ];

@@ -27,7 +27,6 @@ export const STORAGE_BUGS: readonly PlantedBug[] = [
         replace: '    this.#durable += bytes;',
       },
     ],
-    overrides: POWER_CUTS,
   },
   {
     id: 'failed-sync-ignored',
