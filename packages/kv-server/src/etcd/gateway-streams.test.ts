@@ -27,3 +27,21 @@ it('drops what a stream still says after its client has left', async ({ onTestFi
   expect(() => outgoing.fail(new GrpcError('unavailable', 'no leader'))).not.toThrow();
   expect(() => outgoing.end()).not.toThrow();
 });
+
+it.each([
+  [{ 'grpc-metadata-hasleader': 'true' }, true],
+  [{}, false],
+])('tells a method by the headers %j whether its client requires a leader', async (headers, needsLeader) => {
+  const server = await startAlone();
+  const wishes: boolean[] = [];
+  const method = stream(leaseRequest, leaseKeepAliveResponse, (outgoing, caller) => {
+    wishes.push(caller.needsLeader);
+    return { onMessage: vi.fn(), onEnd: () => outgoing.end(), onGone: vi.fn() };
+  });
+  const app = new Hono();
+  const methods = { get: () => method } as unknown as GatewayOptions['methods'];
+  addEtcdRoutes(app, { service: server.service, methods, onInternal: () => expect.unreachable() });
+  await app.request('/v3/lease/keepalive', { method: 'POST', headers, body: '{"ID":5}' });
+  await server.end();
+  expect(wishes).toEqual([needsLeader]);
+});

@@ -122,7 +122,9 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
   try {
     const request = fromJson(method.request, await bodyOf(context, options.service));
     const { signal } = context.req.raw;
-    const caller = { visitor: whoAsks(context), needsLeader: false, inTurn: atOnce };
+    // etcd's gateway passes headers with this prefix on as metadata.
+    const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
+    const caller = { visitor: whoAsks(context), needsLeader, inTurn: atOnce };
     if (method.kind === 'stream') return answerInLines(method, request, caller, options.onInternal);
     const onGone = (listener: () => void): void =>
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
