@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 
-import { choosePlan } from '../packages/chaos/dist/sim/world/choose-plan.js';
+import { chooseOrdinaryPlan } from '../packages/chaos/dist/sim/world/choose-plan.js';
 import { simulate } from '../packages/chaos/dist/sim/world/simulate.js';
 
 const IDLE = { size: 5, spares: 0, faults: [], clients: 1, operationsPerSecond: 0.1 };
@@ -19,7 +19,7 @@ if (!Number.isSafeInteger(runs) || runs < 1)
 
 const plans = [];
 for (let seed = 1; plans.length < runs; seed++) {
-  const plan = choosePlan(seed);
+  const plan = chooseOrdinaryPlan(seed, {});
   if (plan.size === 5) plans.push(plan);
 }
 

@@ -3,7 +3,7 @@
 // npx nx run tools:sim-disk-faults [--seeds 1..1000] [--fragile 2]
 import { parseArgs } from 'node:util';
 
-import { choosePlan } from '../packages/chaos/dist/sim/world/choose-plan.js';
+import { chooseOrdinaryPlan } from '../packages/chaos/dist/sim/world/choose-plan.js';
 import { simulate } from '../packages/chaos/dist/sim/world/simulate.js';
 import { SeededRandom } from '../packages/core/dist/testing/index.js';
 
@@ -72,7 +72,7 @@ let damage = 0;
 let repairs = 0;
 for (let seed = first; seed <= last; seed++) {
   const plan = {
-    ...choosePlan(seed),
+    ...chooseOrdinaryPlan(seed, {}),
     size: SIZE,
     spares: 0,
     durationMs: DURATION_MS,

@@ -111,6 +111,27 @@ const load = z.strictObject({
   operationsPerKey: z.number().int().min(1),
 });
 
+const featureEvent = z.discriminatedUnion(
+  'type',
+  [
+    z.strictObject({ type: z.literal('backup'), atMs: ms }),
+    z.strictObject({ type: z.literal('restore'), atMs: ms, forMs: ms, node }),
+    z.strictObject({ type: z.literal('recover'), atMs: ms, forMs: ms, node, isRepeated: z.boolean() }),
+    z.strictObject({ type: z.literal('delete-locks'), atMs: ms, share: chance }),
+    z.strictObject({ type: z.enum(['revoke', 'grant']), atMs: ms }),
+    z.strictObject({ type: z.literal('quiet'), atMs: ms, forMs: ms }),
+  ],
+  { error: 'expected an event with a known "type"' },
+);
+
+const features = z.strictObject({
+  nativeClients: z.number().int().min(1).max(100),
+  etcdClients: z.number().int().min(0).max(100),
+  endpoints: z.enum(['all', 'one', 'balancer']),
+  hasAccessControl: z.boolean(),
+  events: z.array(featureEvent).max(100_000),
+});
+
 const plan = z.strictObject({
   seed: z.number().int().min(0).max(4_294_967_295),
   durationMs: z.number().min(1).max(86_400_000),
@@ -143,6 +164,7 @@ const plan = z.strictObject({
   keysLoad: keysLoad.exactOptional(),
   lulls: z.number().min(1).max(1_000).exactOptional(),
   hasConnections: z.boolean().exactOptional(),
+  features: features.exactOptional(),
 }) satisfies z.ZodType<Plan>;
 
 /** Validates a plan from outside; `source` says where it comes from. Throws `bad_arguments`, with every mistake. */

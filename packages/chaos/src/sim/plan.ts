@@ -169,6 +169,39 @@ export interface Load {
   readonly operationsPerKey: number;
 }
 
+/** Something that the operator does in a plan with {@link Features}, or a quiet time. */
+export type FeatureEvent =
+  | { readonly type: 'backup'; readonly atMs: number }
+  /** All nodes are lost. After `forMs`, `node` is restored from the latest backup, and the others join it. */
+  | { readonly type: 'restore'; readonly atMs: number; readonly forMs: number; readonly node: number }
+  /** All disks but that of `node` are lost. After `forMs` it is recovered, and the others join it. */
+  | {
+      readonly type: 'recover';
+      readonly atMs: number;
+      readonly forMs: number;
+      readonly node: number;
+      /** Whether a copy of the disk of the recovery before is used once more. */
+      readonly isRepeated: boolean;
+    }
+  /** Keys of those who hold locks or wait for them are deleted, each with the chance `share`. */
+  | { readonly type: 'delete-locks'; readonly atMs: number; readonly share: number }
+  /** Some watchers lose their right to read, or get it back. */
+  | { readonly type: 'revoke' | 'grant'; readonly atMs: number }
+  /** No client changes a key. */
+  | { readonly type: 'quiet'; readonly atMs: number; readonly forMs: number };
+
+/** Features that are used together. Each client writes, reads, takes leases and locks, and has a watcher beside it. */
+export interface Features {
+  readonly nativeClients: number;
+  readonly etcdClients: number;
+  /** What clients are given: all nodes; all, but native watchers only one each; or a balancer that spreads connections over the nodes. */
+  readonly endpoints: 'all' | 'one' | 'balancer';
+  /** Whether clients are users with rights on prefixes only. */
+  readonly hasAccessControl: boolean;
+  /** In the order of their times. */
+  readonly events: readonly FeatureEvent[];
+}
+
 /** Everything that makes up a run. The same plan gives the same run, to the last byte of its trace. */
 export interface Plan {
   readonly seed: number;
@@ -215,6 +248,11 @@ export interface Plan {
   readonly hasConnections?: boolean;
   /** How many times slower clients are, except around faults and changes of leaders. Default 1. */
   readonly lulls?: number;
+  /**
+   * Clients and checks of their own, in the place of those of `clients`, `operationsPerSecond`, `load` and `keysLoad`. They always use
+   * simulated connections. Default: none.
+   */
+  readonly features?: Features;
 }
 
 /** What a run went through. A run that met nothing proves nothing. */
@@ -242,6 +280,13 @@ export interface Exercised {
   /** Operations on ordered keys that were answered. */
   readonly keysOperations: number;
   readonly leaseEnds: number;
+  /** Operations through etcd's API that were answered. */
+  readonly etcdOperations: number;
+  /** Restores and recoveries of a whole cluster. */
+  readonly rebuilds: number;
+  /** Leases and locks whose holders got the signal of their loss. */
+  readonly losses: number;
+  readonly quietMinutes: number;
 }
 
 /** The first property that a run violated. `property` is one of a fixed set of names. */

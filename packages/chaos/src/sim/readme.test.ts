@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 
 import { describe, expect, it } from 'vitest';
 
+import { FEATURE_PROPERTIES } from './features/properties.ts';
 import { SAFETY_PROPERTIES } from './safety/safety-watch.ts';
 import { choosePlan } from './world/choose-plan.ts';
 
@@ -10,7 +11,7 @@ describe('the README on simulations', async () => {
 
   it('says of every property what it means', () => {
     const flat = readme.replaceAll(/ +/g, ' ');
-    for (const [name, meaning] of Object.entries(SAFETY_PROPERTIES))
+    for (const [name, meaning] of Object.entries({ ...SAFETY_PROPERTIES, ...FEATURE_PROPERTIES }))
       expect(flat).toContain(`| \`${name}\` | ${meaning} |`);
   });
 

@@ -52,6 +52,30 @@ describe('shortening a failing schedule', () => {
     expect(complete).toBe(true);
   });
 
+  it('leaves out the events and features that do not matter', async () => {
+    const revoke = { type: 'revoke', atMs: 20 } as const;
+    const events = [{ type: 'backup', atMs: 10 }, revoke, { type: 'grant', atMs: 30 }] as const;
+    const features = {
+      nativeClients: 3,
+      etcdClients: 2,
+      endpoints: 'balancer',
+      hasAccessControl: true,
+      events,
+    } as const;
+    const judge = ({ features: left }: Plan): RunResult['violation'] =>
+      left?.hasAccessControl === true && left.etcdClients > 0 && left.events.includes(revoke)
+        ? { property: 'watch-rights', message: '', atMs: 25 }
+        : null;
+    const { plan } = await shrink(failureOf(planOf(1, [], { features }), judge), system(judge).run);
+    expect(plan.features).toEqual({
+      nativeClients: 1,
+      etcdClients: 1,
+      endpoints: 'all',
+      hasAccessControl: true,
+      events: [revoke],
+    });
+  });
+
   it('ends in a plan that violates the same property, when run again', async () => {
     const { run } = system();
     const { plan, violation } = await shrink(failureOf(planOf(1, many)), run);

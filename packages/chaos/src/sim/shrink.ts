@@ -1,4 +1,4 @@
-import type { Fault, LinkQuality, Plan, RunResult, Violation } from './plan.ts';
+import type { Fault, Features, LinkQuality, Plan, RunResult, Violation } from './plan.ts';
 
 /** Runs a plan; null when there is no result to go by. */
 export type TryPlan = (plan: Plan) => Promise<RunResult | null>;
@@ -38,6 +38,7 @@ export async function shrink(failure: RunResult, run: TryPlan, options: ShrinkOp
     await search.cutAtViolation();
     await search.leaveOutFaults();
     await search.cutAtViolation();
+    await search.simplifyFeatures();
     await search.simplifyWorld();
     await search.shortenFaults();
   }
@@ -105,6 +106,21 @@ class Search {
         if (!(await this.keeps({ faults }))) from += size;
       }
     }
+  }
+
+  /** Leaves out events, the last first, and then features. */
+  async simplifyFeatures(): Promise<void> {
+    const { features } = this.plan;
+    if (features === undefined) return;
+    const present = (): Features => this.plan.features ?? features;
+    const keeps = (changes: Partial<Features>): Promise<boolean> =>
+      this.keeps({ features: { ...present(), ...changes } });
+    for (const event of [...features.events].reverse())
+      await keeps({ events: present().events.filter((other) => other !== event) });
+    await keeps({ hasAccessControl: false });
+    await keeps({ endpoints: 'all' });
+    if (!(await keeps({ etcdClients: 0 })) && features.etcdClients > 1) await keeps({ etcdClients: 1 });
+    await keeps({ nativeClients: 1 });
   }
 
   async simplifyWorld(): Promise<void> {

@@ -36,6 +36,10 @@ export const EXERCISED: Readonly<Record<keyof Exercised, string>> = {
   unknownOperations: 'operations of unknown outcome',
   keysOperations: 'operations on ordered keys',
   leaseEnds: 'leases that ended with their keys',
+  etcdOperations: "operations through etcd's API",
+  rebuilds: 'clusters restored or recovered',
+  losses: 'lost leases and locks',
+  quietMinutes: 'minutes without a write',
 };
 
 export const EXERCISED_NAMES = Object.keys(EXERCISED) as readonly (keyof Exercised)[];

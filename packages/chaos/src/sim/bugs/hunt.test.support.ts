@@ -1,10 +1,13 @@
+import { chooseFeaturePlan } from '../features/choose-features.ts';
 import type { Plan } from '../plan.ts';
-import { choosePlan } from '../world/choose-plan.ts';
+import { chooseOrdinaryPlan } from '../world/choose-plan.ts';
 import { simulate } from '../world/simulate.ts';
 
 /** What a hunting process is told, as JSON in its first argument. */
 export interface Hunt {
   readonly overrides: Partial<Plan>;
+  /** Whether only the seeds are run whose plans have features. Otherwise every seed gets a plan without. */
+  readonly needsFeatures: boolean;
   readonly from: number;
   readonly to: number;
 }
@@ -19,12 +22,14 @@ export interface Catch {
   readonly wallMs: number;
 }
 
-const { overrides, from, to } = JSON.parse(process.argv[2] ?? '{}') as Hunt;
+const { overrides, needsFeatures, from, to } = JSON.parse(process.argv[2] ?? '{}') as Hunt;
 const beganMs = performance.now();
 let virtualMs = 0;
 let caught: Catch | null = null;
 for (let seed = from; seed <= to && caught === null; seed++) {
-  const { violation, virtualMs: took } = await simulate(choosePlan(seed, overrides));
+  const plan = needsFeatures ? chooseFeaturePlan(seed) : chooseOrdinaryPlan(seed, overrides);
+  if (plan === null) continue;
+  const { violation, virtualMs: took } = await simulate(plan);
   virtualMs += violation?.atMs ?? took;
   if (violation === null) continue;
   const wallMs = performance.now() - beganMs;

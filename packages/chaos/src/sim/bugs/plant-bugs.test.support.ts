@@ -11,6 +11,8 @@ import type { PlantedBug } from './planted-bug.test.support.ts';
 
 const HUNT = 'chaos/src/sim/bugs/hunt.test.support.ts';
 const MAX_SEEDS = 60;
+/** About as many of these have plans with features. */
+const MAX_FEATURE_SEEDS = 480;
 
 /** What came of one bug: when and by what it was caught, and whether the sound system raised an alarm over the same seeds. */
 export interface Outcome {
@@ -32,7 +34,7 @@ export interface HuntOptions {
 }
 
 /** The first alarm of the sound system over the seeds from the first one to `to`. */
-type Control = (overrides: Hunt['overrides'], to: number) => Promise<Catch | null>;
+type Control = (plans: Omit<Hunt, 'from' | 'to'>, to: number) => Promise<Catch | null>;
 
 /** Plants each bug in turn and lets seeds run until it is caught. `packages` is the directory of all packages. */
 export async function plantBugs(
@@ -65,11 +67,11 @@ export async function plantBugs(
 /** Many bugs are hunted with the same plans, which the sound system needs to run only once. */
 function controlWith(sound: string, from: number): Control {
   const done = new Map<string, { readonly to: number; readonly alarm: Promise<Catch | null> }>();
-  return async (overrides, to) => {
-    const key = JSON.stringify(overrides);
+  return async (plans, to) => {
+    const key = JSON.stringify(plans);
     let known = done.get(key) ?? { to: from - 1, alarm: Promise.resolve(null) };
     if (known.to < to) {
-      const rest = { overrides, from: known.to + 1, to };
+      const rest = { ...plans, from: known.to + 1, to };
       known = { to, alarm: known.alarm.then((alarm) => alarm ?? hunt(sound, rest)) };
       done.set(key, known);
     }
@@ -88,12 +90,12 @@ async function tryBug(
   const file = join(folder, `${bug.id}.mjs`);
   const prescribed: Partial<PlantedBug> = options.generated === true ? {} : bug;
   const { from = 1 } = options;
-  const overrides = prescribed.overrides ?? {};
-  const seeds = options.seeds ?? prescribed.seeds ?? MAX_SEEDS;
+  const plans = { overrides: prescribed.overrides ?? {}, needsFeatures: bug.needsFeatures ?? false };
+  const seeds = options.seeds ?? prescribed.seeds ?? (plans.needsFeatures ? MAX_FEATURE_SEEDS : MAX_SEEDS);
   try {
     await bundle({ packages, entry: HUNT, outfile: file, bug });
-    const caught = await hunt(file, { overrides, from, to: from + seeds - 1 });
-    const falseAlarm = caught === null ? null : await control(overrides, caught.seed);
+    const caught = await hunt(file, { ...plans, from, to: from + seeds - 1 });
+    const falseAlarm = caught === null ? null : await control(plans, caught.seed);
     return { bug, caught, falseAlarm, error: null };
   } catch (error) {
     return { bug, caught: null, falseAlarm: null, error: String(error) };

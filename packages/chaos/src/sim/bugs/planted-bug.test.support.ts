@@ -7,6 +7,8 @@ export interface PlantedBug extends Bug {
   readonly precedent: string;
   /** What of the plans of its seeds is given, for bugs that need a certain kind of weather. */
   readonly overrides?: Partial<Plan>;
-  /** How many seeds are tried. Default 60. */
+  /** Whether it shows only in plans with `features`; seeds with other plans are passed over. Default false. */
+  readonly needsFeatures?: boolean;
+  /** How many seeds are tried. Default 60, or 480 with `needsFeatures`. */
   readonly seeds?: number;
 }

@@ -39,6 +39,10 @@ const NOTHING: Exercised = {
   unknownOperations: 0,
   keysOperations: 0,
   leaseEnds: 0,
+  etcdOperations: 0,
+  rebuilds: 0,
+  losses: 0,
+  quietMinutes: 0,
 };
 
 export function planOf(seed: number, faults: readonly Fault[] = [], changes: Partial<Plan> = {}): Plan {

@@ -4,7 +4,7 @@ import { escapeHtml } from '../../report/html.ts';
 import { formatDuration } from '../../temporal.ts';
 import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
 import { EXERCISED, EXERCISED_NAMES, type Remark } from '../tally.ts';
-import { describeFault, describeWorld } from './describe.ts';
+import { describeFault, describeWorld, scheduleOf } from './describe.ts';
 
 /** More failures than anybody reads make a page that nobody opens. */
 const SHOWN = 100;
@@ -53,7 +53,7 @@ function renderFailure({ seed, violation, plan, shortened, kept }: ToldFailure):
 <p>After ${(violation.atMs / 1000).toFixed(3)} s of virtual time${kept?.repeats === false ? '; it did <b>not</b> repeat' : ''}:</p>
 <pre>${escapeHtml(violation.message)}</pre>
 <p>${shortened === null ? 'The schedule' : 'A shorter schedule that violates the same'}: ${escapeHtml(describeWorld(shown))}</p>
-<pre>${escapeHtml(shown.faults.map(describeFault).join('\n'))}</pre>
+<pre>${escapeHtml(scheduleOf(shown).map(describeFault).join('\n'))}</pre>
 <p>${links.map(renderLink).join(' ')}</p>`;
 }
 

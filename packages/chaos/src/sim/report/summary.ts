@@ -4,7 +4,7 @@ import { formatDuration } from '../../temporal.ts';
 import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
 import { EXERCISED, EXERCISED_NAMES, type Remark } from '../tally.ts';
 import { PHASES } from '../world/phase.ts';
-import { count, describeFault, describeWorld } from './describe.ts';
+import { count, describeFault, describeWorld, scheduleOf } from './describe.ts';
 
 /** So many failures are told one by one, and so many seeds listed of those that proved nothing or crashed. */
 const TOLD_FAILURES = 10;
@@ -85,6 +85,7 @@ function metTable({ met }: SeedsResults): string[] {
 function tellFailure(failure: ToldFailure, options: SummaryOptions): string[] {
   const { seed, violation, plan, shortened, kept } = failure;
   const shown = shortened?.plan ?? plan;
+  const schedule = scheduleOf(shown);
   const replays = [
     ...replayOf(seed, options),
     ...(kept === null ? [] : [`--plan ${pathFrom(options, kept.planFile)}`]),
@@ -99,8 +100,8 @@ function tellFailure(failure: ToldFailure, options: SummaryOptions): string[] {
       : [
           `  The same property fails, after ${(shortened.violation.atMs / 1000).toFixed(3)} s, in a shorter schedule${shortened.complete ? '' : ' (there may be shorter ones)'}: ${describeWorld(shown)}`,
         ]),
-    ...shown.faults.slice(0, TOLD_FAULTS).map((fault) => `    ${describeFault(fault)}`),
-    ...(shown.faults.length > TOLD_FAULTS ? [`    and ${shown.faults.length - TOLD_FAULTS} more`] : []),
+    ...schedule.slice(0, TOLD_FAULTS).map((fault) => `    ${describeFault(fault)}`),
+    ...(schedule.length > TOLD_FAULTS ? [`    and ${schedule.length - TOLD_FAULTS} more`] : []),
     ...(typeof kept?.traceFile === 'string' ? [`  Trace:  ${pathFrom(options, kept.traceFile)}`] : []),
     ...(kept?.repeats === false
       ? ['  The run was repeated and had another trace: something here depends on more than the seed.']

@@ -1,16 +1,23 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
+import { chooseFeaturePlan } from '../features/choose-features.ts';
 import type { LinkQuality, Plan } from '../plan.ts';
 import { chooseFaults } from './choose-faults.ts';
 import { roughen } from './choose-weather.ts';
 
 const ELECTION_TIMEOUT_MS = 500;
 
+/** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`. */
+export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
+  const featurePlan = Object.keys(overrides).length === 0 ? chooseFeaturePlan(seed) : null;
+  return featurePlan ?? chooseOrdinaryPlan(seed, overrides);
+}
+
 /**
- * Draws everything about a run from its seed. Which kinds of fault happen at all is drawn first, so that runs differ in
+ * Draws a plan without `features`. Which kinds of fault happen at all is drawn first, so that runs differ in
  * character and not only in detail ("swarm testing", Groce et al., ISSTA 2012).
  */
-export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
+export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
   const random = new SeededRandom(seed);
   const size = overrides.size ?? random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 7]);
   const durationMs = overrides.durationMs ?? 60_000;

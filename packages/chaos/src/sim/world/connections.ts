@@ -101,6 +101,8 @@ class End extends Duplex {
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #listening = new Map<string, Listening>();
+  /** Addresses of balancers, each with those behind it; the next one first. */
+  readonly #balancers = new Map<string, string[]>();
   readonly #servers: Server[] = [];
   /** Ends of processes that are gone. */
   readonly #abandoned: End[] = [];
@@ -113,22 +115,33 @@ export class Connections {
   /** Takes the place of the network until the returned function is called. */
   install(): () => Promise<void> {
     // eslint-disable-next-line @typescript-eslint/unbound-method -- It is put back where it was.
-    const before = { connect: net.connect, listen: Server.prototype.listen };
+    const before = { connect: net.connect, listen: Server.prototype.listen, setTimeout };
     net.connect = ((options: { host: string; port: number }) => this.connect(options)) as typeof net.connect;
     const listen = (server: Server, at: unknown[]): Server => this.#listen(server, at);
     Server.prototype.listen = function (this: Server, ...at: unknown[]) {
       return listen(this, at);
     } as typeof before.listen;
+    // Hono's adapter for Node waits for a timer without a delay before it sends a stream; a real one fires at no fixed step.
+    globalThis.setTimeout = ((run: () => void, ...rest: [delayMs?: number]) =>
+      rest.length === 0 && Gate.current !== null
+        ? Gate.current.schedule('timers', 0, run)
+        : before.setTimeout(run, ...rest)) as typeof setTimeout;
     return async () => {
+      globalThis.setTimeout = before.setTimeout;
       await this.#closeAll();
       net.connect = before.connect;
       Server.prototype.listen = before.listen;
     };
   }
 
+  /** Hands each connection to `address` to the next of `backends` that listens, as a TCP balancer does. */
+  balance(address: string, backends: readonly string[]): void {
+    this.#balancers.set(address, [...backends]);
+  }
+
   connect({ host, port }: { readonly host: string; readonly port: number }): Socket {
     const from = Gate.current ?? new Gate(this.#options.scheduler);
-    const found = this.#listening.get(`${host}:${port}`);
+    const found = this.#find(`${host}:${port}`);
     const to = found?.gate ?? from;
     const there = this.#lane(from, to);
     const back = this.#lane(to, from);
@@ -154,6 +167,15 @@ export class Connections {
       this.#abandoned.push(end);
       end.hangUp();
     }
+  }
+
+  #find(address: string): Listening | undefined {
+    const backends = this.#balancers.get(address);
+    if (backends === undefined) return this.#listening.get(address);
+    const place = backends.findIndex((backend) => this.#listening.has(backend));
+    const found = this.#listening.get(backends[place] ?? '');
+    backends.push(...backends.splice(0, place + 1));
+    return found;
   }
 
   /** Node holds the timers and parsers of what is open, and through them the whole run. */

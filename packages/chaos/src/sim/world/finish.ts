@@ -31,11 +31,17 @@ export async function finish(world: World, faults: Faults, clients: Clients): Pr
   clients.comeToRest(() => (rests = true));
   if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => rests)))
     return world.violate('liveness', 'leases did not end, or a watch did not catch up, after healing');
-  const settled = (): boolean => haveCaughtUp(world) && faults.whyUnsettled() === null;
+  await converge(world, () => faults.whyUnsettled());
+}
+
+/** Demands that all members catch up and hold the same state. `whyUnsettled` tells what else is wrong with them, or null. */
+export async function converge(world: World, whyUnsettled: () => string | null): Promise<void> {
+  const { electionTimeoutMs } = world.plan;
+  const settled = (): boolean => haveCaughtUp(world) && whyUnsettled() === null;
   if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, settled)))
     return world.violate(
       'liveness',
-      `not every member caught up after healing: ${[faults.whyUnsettled() ?? [], describe(world)].flat().join('; ')}`,
+      `not every member caught up after healing: ${[whyUnsettled() ?? [], describe(world)].flat().join('; ')}`,
     );
   compareStates(world);
 }

@@ -3,7 +3,8 @@ import { checkHistory, kv, readHistory } from '@seaworthy/porcupine';
 import { checkKeys } from '../../check/revisions/check-keys.ts';
 import { isOfKeys } from '../../history/event.ts';
 import { Recorder } from '../../history/recorder.ts';
-import type { Plan, RunResult } from '../plan.ts';
+import { FeatureRun } from '../features/feature-run.ts';
+import type { Features, Plan, RunResult } from '../plan.ts';
 import { SafetyWatch } from '../safety/safety-watch.ts';
 import { Clients } from './clients.ts';
 import { Faults } from './faults.ts';
@@ -31,19 +32,15 @@ export async function simulate(plan: Plan, options: SimulateOptions = {}): Promi
   const { stackTraceLimit } = Error;
   if (trace === undefined) Error.stackTraceLimit = 0;
   try {
-    return await play(plan, watch, trace, onProgress);
+    const world = new World({ plan, watch, trace, onProgress });
+    return await (plan.features === undefined ? play(world) : playFeatures(world, plan.features));
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
-async function play(
-  plan: Plan,
-  watch: Watch,
-  trace: SimulateOptions['trace'],
-  onProgress: SimulateOptions['onProgress'],
-): Promise<RunResult> {
-  const world = new World({ plan, watch, trace, onProgress });
+async function play(world: World): Promise<RunResult> {
+  const { plan } = world;
   const recorder = new Recorder(null, () => BigInt(Math.round(world.scheduler.nowMs * 1e6)));
   const clients = new Clients(world, recorder);
   const faults = new Faults(world);
@@ -57,7 +54,7 @@ async function play(
     await world.run(plan.durationMs);
     if (world.violation === null) await finish(world, faults, clients);
     witnesses.end();
-    return resultOf(world, recorder, witnesses);
+    return resultOf(world, world.violation === null ? judge(world, recorder, witnesses) : null);
   } finally {
     world.endTrace();
     clients.close();
@@ -66,8 +63,27 @@ async function play(
   }
 }
 
-function resultOf(world: World, recorder: Recorder, witnesses: Witnesses): RunResult {
-  const unknown = world.violation === null ? judge(world, recorder, witnesses) : null;
+async function playFeatures(world: World, features: Features): Promise<RunResult> {
+  const run = new FeatureRun(world, features, () => world.replaceWatch(new SafetyWatch()));
+  const faults = new Faults(world);
+  const leave = world.connections?.install();
+  try {
+    for (const node of world.nodes) node.start();
+    run.start();
+    faults.schedule(world.plan.faults);
+    await world.run(world.plan.durationMs);
+    if (world.violation === null) await run.finish(faults);
+    return resultOf(world, null);
+  } finally {
+    world.endTrace();
+    run.close();
+    await breathe();
+    await leave?.();
+  }
+}
+
+/** `unknown`: why there is no verdict, if there is none. */
+function resultOf(world: World, unknown: string | null): RunResult {
   return {
     plan: world.plan,
     verdict: world.violation !== null ? 'invalid' : unknown === null ? 'valid' : 'unknown',

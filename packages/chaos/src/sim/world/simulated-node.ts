@@ -25,7 +25,7 @@ const SEGMENT_BYTES = 32 * 1024;
 export const CLIENT_PORT = 2;
 /** What the disk does when it is asked, as far as faults wait for it. */
 const MOMENT_OF: Readonly<Record<string, Moment>> = { write: 'write', datasync: 'sync', rename: 'rename' };
-const DIRECTORY = '/data';
+export const DIRECTORY = '/data';
 /** How long a supervisor waits before it starts a process again that ended by itself. */
 const SUPERVISOR_MS = 1_000;
 
@@ -141,7 +141,7 @@ export class SimulatedNode {
   /** The member of the cluster whose data the disk holds, as far as anybody has heard. */
   get id(): NodeId {
     // A server goes by its name until it has read which member it is.
-    const told = this.#transport?.id ?? this.#name;
+    const told = this.#transport?.id ?? this.#server?.node?.id ?? this.#name;
     return told === this.#name ? this.#id : told;
   }
 
@@ -432,8 +432,8 @@ export class SimulatedNode {
     this.#gate.close();
     this.#state = becomes;
     this.#configuration = this.configuration;
-    this.#server = null;
     this.#id = this.id;
+    this.#server = null;
     void this.#transport?.close();
     this.#transport = null;
     this.#options.onDown(this);

@@ -98,7 +98,7 @@ export class World {
   /** Each kind of fault with each phase of the protocol in which it came. */
   readonly met = new Set<string>();
   readonly exercised: Counts = nothingExercised();
-  readonly #watch: Watch;
+  #watch: Watch;
   #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
   #breathedAtMs = 0;
@@ -126,7 +126,7 @@ export class World {
     const { scheduler } = this;
     this.moments = new Moments(scheduler);
     this.lulls = new Lulls(scheduler, plan.lulls ?? 1);
-    this.connections = plan.hasConnections === true ? this.#connect() : null;
+    this.connections = plan.hasConnections === true || plan.features !== undefined ? this.#connect() : null;
     const clock = {
       monotonicNow: () => scheduler.nowMs,
       wallNow: () => scheduler.nowMs,
@@ -203,7 +203,7 @@ export class World {
       maxClockDrift: this.plan.leaseDrift,
       limits: this.plan.limits ?? null,
       forwardProposals: this.plan.forwardProposals,
-      hasConnections: this.plan.hasConnections === true,
+      hasConnections: this.connections !== null,
       onStep: (node) => void (this.#touched.includes(node) || this.#touched.push(node)),
       onEvent: (node, event) => this.#onEvent(node, event),
       onMoment: (node, moment) => this.moments.come(moment, node),
@@ -246,6 +246,11 @@ export class World {
       this.#unhashed = '';
     }
     this.#trace?.(stamped);
+  }
+
+  /** Another cluster takes the place of the one there was, and owes nothing to its log. */
+  replaceWatch(watch: Watch): void {
+    this.#watch = watch;
   }
 
   /** Clearing up is no part of the run. */

@@ -1,0 +1,35 @@
+import { isSeaworthyError, type Client, type Permission } from '@seaworthy/client';
+
+import { attempt, type Host } from './host.ts';
+import { DATA_PREFIX, HELD_PREFIX } from './store-client.ts';
+
+/** The token of each user; null without access control. */
+export type Tokens = Readonly<Record<'root' | 'app' | 'guest', string | null>>;
+
+export const NO_TOKENS: Tokens = { root: null, app: null, guest: null };
+export const GUEST_RIGHTS: readonly Permission[] = [{ prefix: DATA_PREFIX, access: 'read' }];
+const APP_RIGHTS: readonly Permission[] = [
+  { prefix: DATA_PREFIX, access: 'readwrite' },
+  { prefix: HELD_PREFIX, access: 'readwrite' },
+];
+const RETRY_MS = 200;
+
+/** Repeats a call until it succeeds. */
+export async function persist<Result>(host: Host, call: () => Promise<Result>): Promise<Result> {
+  for (;;) {
+    const result = await attempt(call());
+    if (!isSeaworthyError(result)) return result;
+    await host.wait(RETRY_MS);
+  }
+}
+
+/** Creates the users. They have no passwords: scrypt runs on another thread, outside of virtual time. */
+export async function createUsers(host: Host, { access }: Client): Promise<Tokens> {
+  await persist(host, () => access.setRole('app', APP_RIGHTS));
+  await persist(host, () => access.setRole('guest', GUEST_RIGHTS));
+  const create = async (name: string): Promise<string> => {
+    await persist(host, () => access.setUser(name, { roles: [name] }));
+    return (await persist(host, () => access.createToken(name))).token;
+  };
+  return { root: await create('root'), app: await create('app'), guest: await create('guest') };
+}

@@ -1,0 +1,54 @@
+import { Deadlines } from './deadlines.ts';
+import { Holders } from './holders.ts';
+import { Numbers } from './numbers.ts';
+import type { Violate } from './properties.ts';
+import { Watches } from './watches.ts';
+import { Writes } from './writes.ts';
+
+/** All checks of a run. They know what clients were told and what the operator did, and nothing of the servers. */
+export class Checks {
+  readonly violate: Violate;
+  readonly deadlines: Deadlines;
+  readonly revisions: Numbers;
+  readonly leaseIds: Numbers;
+  readonly writes: Writes;
+  readonly holders: Holders;
+  readonly watches: Watches;
+  /** For each writer, how many of its writes were acknowledged or failed for good. */
+  readonly #answers = new Map<string, number>();
+  #cluster = 0;
+
+  constructor(boundSeconds: number, violate: Violate) {
+    this.violate = violate;
+    this.deadlines = new Deadlines(boundSeconds, violate);
+    this.revisions = new Numbers('revision', violate);
+    this.leaseIds = new Numbers('lease id', violate);
+    this.writes = new Writes(this.revisions, violate);
+    this.holders = new Holders(this.deadlines, violate);
+    this.watches = new Watches(this.deadlines, violate);
+  }
+
+  /** Grows with every restore and recovery. */
+  get cluster(): number {
+    return this.#cluster;
+  }
+
+  /** A write of `client` was acknowledged, or failed with an error that does not ask for another attempt. */
+  answered(client: string): void {
+    this.#answers.set(client, (this.#answers.get(client) ?? 0) + 1);
+  }
+
+  /** The old cluster is gone, its last answers have arrived, and the new one is about to start. */
+  onNewCluster(nowMs: number): void {
+    this.#cluster++;
+    this.writes.onNewCluster();
+    this.holders.onNewCluster();
+    this.watches.onNewCluster(nowMs);
+    for (const [client, answers] of this.#answers)
+      this.deadlines.expect({
+        property: 'new-cluster-noticed',
+        failure: `${client} has neither written to the new cluster nor got a final error`,
+        isMet: () => this.#answers.get(client) !== answers,
+      });
+  }
+}

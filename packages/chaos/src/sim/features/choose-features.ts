@@ -1,0 +1,189 @@
+import { SeededRandom } from '@seaworthy/core/testing';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
+
+import type { Fault, FeatureEvent, Features, Limits, Plan } from '../plan.ts';
+import { boundSeconds } from './feature-run.ts';
+
+/** The share of seeds whose plans have {@link Features}. */
+const SHARE = 1 / 8;
+const MINUTE_MS = 60_000;
+/** Beyond the default time for which history is kept, beyond that of a session, and hours. */
+const QUIET_MINUTES = [7, 20, 20, 130] as const;
+const USUAL_PACE = { heartbeatMs: 100, electionTimeoutMs: 500 } as const;
+/** Heartbeats are most of what a quiet time costs. */
+const QUIET_PACE = { heartbeatMs: 2_500, electionTimeoutMs: 7_500 } as const;
+const { sessionTtlMs, maxSessions, maxSessionAnswers } = INITIAL_SETTINGS;
+/** The default time limits. Segments are small, as a full disk stops a log only when it needs the next one. */
+const LIMITS: Limits = {
+  sessionTtlMs,
+  maxSessions,
+  maxSessionAnswers,
+  segmentBytes: 4_096,
+  spareBytes: 20_000,
+  chunkBytes: 4_096,
+};
+
+type Episode = 'restore' | 'recover' | 'delete-locks' | 'rights' | 'short-fault' | 'long-fault' | 'quiet';
+
+/** The plan of a seed in which features meet; null for the other seeds. It has a random source of its own, so that theirs stay the same. */
+export function chooseFeaturePlan(seed: number): Plan | null {
+  const random = new SeededRandom(seed ^ 0xfea7);
+  if (!random.chance(SHARE)) return null;
+  const isQuiet = random.chance(0.2);
+  const size = random.pick(isQuiet ? [1, 1, 3] : [1, 3, 3, 3, 3, 3, 5]);
+  const pace = isQuiet ? QUIET_PACE : USUAL_PACE;
+  const settings: Omit<Features, 'events'> = {
+    nativeClients: random.pick([2, 3]),
+    etcdClients: random.pick([1, 2]),
+    endpoints: random.pick(['all', 'one', 'balancer']),
+    hasAccessControl: random.chance(0.5),
+  };
+  const kinds: Episode[] = ['restore', 'restore', 'delete-locks'];
+  if (size > 1) kinds.push('recover', 'recover');
+  if (settings.hasAccessControl) kinds.push('rights', 'rights');
+  if (!isQuiet) kinds.push('short-fault', 'short-fault');
+  if (!isQuiet && size > 1) kinds.push('long-fault', 'long-fault', 'long-fault');
+  const episodes = Array.from({ length: isQuiet ? 1 : 4 }, () => random.pick(kinds));
+  if (isQuiet) episodes.splice(random.below(2), 0, 'quiet');
+  const timeline = new Timeline(random, size, pace.electionTimeoutMs);
+  for (const episode of episodes) timeline.add(episode);
+  return {
+    seed,
+    durationMs: timeline.endMs,
+    size,
+    spares: 0,
+    link: { minDelayMs: 0.1, maxDelayMs: 1.1, loss: 0, duplication: 0, reordering: 0 },
+    ...pace,
+    snapshotEveryEntries: random.pick([40, 40, 40, 100_000]),
+    keepEntries: random.pick([0, 10]),
+    maxAppendBytes: 262_144,
+    maxLogMemoryBytes: 1_000_000,
+    clients: 1,
+    operationsPerSecond: 1,
+    keys: random.pick([2, 10]),
+    leaseDrift: random.pick([null, null, 0.1]),
+    forwardProposals: random.chance(0.4),
+    limits: LIMITS,
+    hasConnections: true,
+    faults: timeline.faults,
+    features: { ...settings, events: timeline.events },
+  };
+}
+
+/** Puts episodes one after the other, so that the cluster works in most of them and owes its clients something. */
+class Timeline {
+  readonly faults: Fault[] = [];
+  readonly events: FeatureEvent[] = [];
+  readonly #random: SeededRandom;
+  readonly #size: number;
+  readonly #electionTimeoutMs: number;
+  #nowMs: number;
+
+  constructor(random: SeededRandom, size: number, electionTimeoutMs: number) {
+    this.#random = random;
+    this.#size = size;
+    this.#electionTimeoutMs = electionTimeoutMs;
+    this.#nowMs = 3 * electionTimeoutMs + 3_000;
+    this.events.push({ type: 'backup', atMs: this.#pass(2_000) });
+  }
+
+  get endMs(): number {
+    return this.#nowMs;
+  }
+
+  add(episode: Episode): void {
+    const random = this.#random;
+    switch (episode) {
+      case 'restore':
+      case 'recover':
+        this.#rebuild(episode);
+        break;
+      case 'delete-locks':
+        for (let round = 0; round < 3; round++)
+          this.events.push({ type: 'delete-locks', atMs: this.#pass(1_500), share: random.pick([0.5, 1]) });
+        break;
+      case 'rights':
+        this.events.push({ type: 'revoke', atMs: this.#pass(3_000) });
+        this.events.push({ type: 'grant', atMs: this.#pass(1_000) });
+        break;
+      case 'short-fault':
+        this.#shortFault();
+        break;
+      case 'long-fault':
+        this.#longFault();
+        break;
+      case 'quiet': {
+        // Peers ping each other many times a second, which only a single node is spared.
+        const forMs = (this.#size === 1 ? random.pick(QUIET_MINUTES) : QUIET_MINUTES[0]) * MINUTE_MS;
+        this.events.push({ type: 'quiet', atMs: this.#pass(forMs + 5_000), forMs });
+        break;
+      }
+    }
+    this.#pass(random.below(2_000));
+  }
+
+  #rebuild(type: 'restore' | 'recover'): void {
+    const random = this.#random;
+    const node = 1 + random.below(this.#size);
+    if (type === 'restore' && random.chance(0.5))
+      this.events.push({ type: 'backup', atMs: this.#pass(2_000) });
+    // The survivor then lacks writes that clients have seen.
+    if (type === 'recover' && random.chance(0.7))
+      this.faults.push({
+        type: 'partition',
+        atMs: this.#pass(3_000),
+        forMs: 3_020,
+        isolate: [node],
+        direction: 'both',
+      });
+    for (const isRepeated of random.chance(0.4) ? [false, true] : [false]) {
+      const forMs = random.pick([100, 100, 1_000, 7_000]);
+      const atMs = this.#pass(forMs + 2 * this.#electionTimeoutMs + 5_000);
+      this.events.push(
+        type === 'restore' ? { type, atMs, forMs, node } : { type, atMs, forMs, node, isRepeated },
+      );
+    }
+  }
+
+  #shortFault(): void {
+    const random = this.#random;
+    const forMs = random.pick([300, 1_500, 3_000]);
+    const atMs = this.#pass(forMs + 1_000);
+    const node = random.pick(['leader', 'leader', 'random'] as const);
+    const when = random.pick(['write', 'sync'] as const);
+    this.faults.push(
+      random.pick<Fault>([
+        { type: 'crash', atMs, forMs, nodes: [node], survival: random.pick([null, 0, 1]), when },
+        { type: 'partition', atMs, forMs, isolate: [node], direction: random.pick(['both', 'in', 'out']) },
+        { type: 'pause', atMs, forMs, node, when },
+      ]),
+    );
+  }
+
+  /** One node is of no use for longer than a watch may be silent. */
+  #longFault(): void {
+    const random = this.#random;
+    const forMs = 1_000 * (boundSeconds(this.#electionTimeoutMs) + 10);
+    const atMs = this.#pass(forMs + 2_000);
+    const node = 1 + random.below(this.#size);
+    // A follower with a full disk applies entries from its memory. It stalls when it has missed so many that it needs a snapshot.
+    const stall: readonly Fault[] = [
+      { type: 'partition', atMs, forMs: 5_000, isolate: [node], direction: 'both' },
+      { type: 'disk-full', atMs, forMs, node },
+    ];
+    this.faults.push(
+      ...random.pick<readonly Fault[]>([
+        stall,
+        random.chance(0.5) ? stall : [{ type: 'disk-full', atMs, forMs, node: 'follower' }],
+        [{ type: 'crash', atMs, forMs, nodes: ['follower'], survival: 0 }],
+        [{ type: 'partition', atMs, forMs, isolate: ['follower'], direction: 'both' }],
+      ]),
+    );
+  }
+
+  /** Takes `ms` for something, and returns when it begins. */
+  #pass(ms: number): number {
+    this.#nowMs += ms;
+    return this.#nowMs - ms;
+  }
+}

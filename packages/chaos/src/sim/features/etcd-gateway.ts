@@ -1,0 +1,136 @@
+import { SeaworthyError } from '@seaworthy/client';
+
+import type { Headers, Host } from './host.ts';
+import type { Access } from './native-client.ts';
+
+/** Numbers of 64 bits are text in the gateway's JSON, and fields with a default value are left out. */
+export interface EtcdKeyValue {
+  readonly key: string;
+  readonly value?: string;
+  readonly create_revision?: string;
+  readonly mod_revision: string;
+}
+
+/** The fields of etcd's answers that the simulated clients read. */
+export interface EtcdAnswer {
+  readonly header: { readonly revision?: string };
+  readonly kvs?: readonly EtcdKeyValue[];
+  readonly ID?: string;
+  readonly TTL?: string;
+  readonly events?: readonly { readonly type?: 'PUT' | 'DELETE'; readonly kv: EtcdKeyValue }[];
+  readonly canceled?: boolean;
+  readonly compact_revision?: string;
+  readonly cancel_reason?: string;
+}
+
+/** gRPC's `UNKNOWN`, `DEADLINE_EXCEEDED`, `INTERNAL` and `UNAVAILABLE`; every other status says that nothing was done. */
+const UNCERTAIN: ReadonlySet<number | undefined> = new Set([2, 4, 13, 14, undefined]);
+const RECONNECT_MS = 200;
+
+export function toBase64(text: string): string {
+  return Buffer.from(text).toString('base64');
+}
+
+export function fromBase64(base64 = ''): string {
+  return Buffer.from(base64, 'base64').toString();
+}
+
+/** The keys that begin with `prefix`, which ends with a slash. */
+export function rangeOf(prefix: string): { readonly key: string; readonly range_end: string } {
+  return { key: toBase64(prefix), range_end: toBase64(`${prefix.slice(0, -1)}0`) };
+}
+
+/** Speaks etcd's API as JSON, to one endpoint after the other as they fail. */
+export class EtcdGateway {
+  readonly #host: Host;
+  readonly #access: Access;
+  readonly #headers: Headers;
+  #turn: number;
+
+  constructor(host: Host, access: Access) {
+    this.#host = host;
+    this.#access = access;
+    this.#turn = host.random.below(access.endpoints.length);
+    // As `WithRequireLeader` of the Go client: without it, etcd too leaves a watch silent on a member that is cut off.
+    this.#headers = {
+      'grpc-metadata-hasleader': 'true',
+      ...(access.token === null ? {} : { authorization: access.token }),
+    };
+  }
+
+  /** One attempt. Of a streaming method, this is the first answer. */
+  async call(path: string, body: object): Promise<EtcdAnswer> {
+    const request = { method: 'POST', url: this.#urlOf(path), body } as const;
+    const answer = await this.#host
+      .within(2 * this.#access.attemptTimeoutMs, (signal) =>
+        this.#host.requestJson(request, this.#headers, signal),
+      )
+      .catch(() => null);
+    const fields = (answer?.body ?? {}) as Partial<EtcdAnswer> & { result?: EtcdAnswer; code?: number };
+    if (fields.result !== undefined) return fields.result;
+    if (fields.header !== undefined) return fields as EtcdAnswer;
+    this.#turn++;
+    throw new SeaworthyError('unavailable', `${path} failed: ${JSON.stringify(fields)}`, {
+      outcome: UNCERTAIN.has(fields.code) ? 'unknown' : 'none',
+    });
+  }
+
+  /**
+   * Watches until `signal` is aborted. Like the Go client, it resumes behind the last event when a stream breaks, and fails when the
+   * server cancels the watch.
+   */
+  async watch(
+    keys: object,
+    startRevision: number,
+    signal: AbortSignal,
+    onEvent: (event: NonNullable<EtcdAnswer['events']>[number]) => void,
+  ): Promise<void> {
+    let next = startRevision;
+    while (!signal.aborted) {
+      for await (const answer of this.#stream(
+        { create_request: { ...keys, start_revision: next } },
+        signal,
+      )) {
+        if (answer.canceled === true) throw cancellationOf(answer);
+        for (const event of answer.events ?? []) {
+          next = Number(event.kv.mod_revision) + 1;
+          onEvent(event);
+        }
+      }
+      this.#turn++;
+      await this.#host.wait(RECONNECT_MS);
+    }
+  }
+
+  async *#stream(body: object, signal: AbortSignal): AsyncGenerator<EtcdAnswer, void, undefined> {
+    let rest = '';
+    try {
+      const request = { method: 'POST', url: this.#urlOf('watch'), body } as const;
+      const response = await this.#host.send(request, this.#headers, signal);
+      for await (const chunk of response.setEncoding('utf8')) {
+        const lines = `${rest}${chunk as string}`.split('\n');
+        rest = lines.pop() ?? '';
+        for (const line of lines) {
+          const { result } = JSON.parse(line) as { result?: EtcdAnswer };
+          if (result !== undefined) yield result;
+        }
+      }
+    } catch (error) {
+      // A connection that is refused, reset or aborted has a code, and only ends the stream.
+      if (!(error instanceof Error && 'code' in error)) throw error;
+    }
+  }
+
+  #urlOf(path: string): string {
+    const { endpoints } = this.#access;
+    return `${endpoints[this.#turn % endpoints.length]}/v3/${path}`;
+  }
+}
+
+function cancellationOf({
+  compact_revision: compacted,
+  cancel_reason: reason = '',
+}: EtcdAnswer): SeaworthyError {
+  if (compacted !== undefined) return new SeaworthyError('compacted', `compacted at ${compacted}`);
+  return new SeaworthyError(reason.includes('permission denied') ? 'permission_denied' : 'protocol', reason);
+}

@@ -1,0 +1,90 @@
+import type { Deadlines } from './deadlines.ts';
+import type { Violate } from './properties.ts';
+
+/** A lease or a lock that a client believes it holds. */
+export interface Holding {
+  readonly client: string;
+  readonly signal: AbortSignal;
+  readonly ttlMs: number;
+  /** Null for a lease. `hearsOfDeletion`: the mutex of etcd's client watches only its lease. */
+  readonly lock: { readonly name: string; readonly key: string; readonly hearsOfDeletion: boolean } | null;
+}
+
+/** Checks that locks exclude each other, and that holders hear of their losses. */
+export class Holders {
+  readonly #deadlines: Deadlines;
+  readonly #violate: Violate;
+  readonly #held = new Set<Holding>();
+  /** Those that are owed a signal. */
+  readonly #lost = new Set<Holding>();
+  /** Keys of locks that the operator has tried to delete, and whether that was acknowledged. */
+  readonly #deletions = new Map<string, boolean>();
+
+  constructor(deadlines: Deadlines, violate: Violate) {
+    this.#deadlines = deadlines;
+    this.#violate = violate;
+  }
+
+  acquired(holding: Holding): void {
+    if (this.#excludes(holding))
+      for (const other of this.#held)
+        if (this.#excludes(other) && other.lock?.name === holding.lock?.name)
+          this.#violate(
+            'one-holder',
+            `${holding.client} got the lock with ${holding.lock?.key} while ${other.client} held it with ${other.lock?.key}`,
+          );
+    this.#held.add(holding);
+    this.#checkDeletion(holding);
+  }
+
+  released(holding: Holding): void {
+    this.#held.delete(holding);
+    this.#lost.delete(holding);
+  }
+
+  /** Whether the holder has yet to hear of a loss. It must keep holding, or its silence would go unnoticed. */
+  isOwedSignal(holding: Holding): boolean {
+    return this.#lost.has(holding) && !holding.signal.aborted;
+  }
+
+  deleting(key: string): void {
+    if (!this.#deletions.has(key)) this.#deletions.set(key, false);
+  }
+
+  deleted(key: string): void {
+    this.#deletions.set(key, true);
+    for (const holding of this.#held) this.#checkDeletion(holding);
+  }
+
+  onNewCluster(): void {
+    for (const holding of this.#held)
+      this.#expectSignal(
+        holding,
+        'new-cluster-noticed',
+        `its ${holding.lock ? 'lock' : 'lease'} is of the old cluster`,
+      );
+  }
+
+  /** A holder cannot hear of a loss at once; fencing tokens are for the time between. */
+  #excludes(holding: Holding): boolean {
+    const { lock, signal } = holding;
+    return lock !== null && !signal.aborted && !this.#lost.has(holding) && !this.#deletions.has(lock.key);
+  }
+
+  #checkDeletion(holding: Holding): void {
+    const { lock } = holding;
+    if (lock?.hearsOfDeletion === true && this.#deletions.get(lock.key) === true)
+      this.#expectSignal(holding, 'loss-signalled', `its key ${lock.key} was deleted`);
+  }
+
+  #expectSignal(holding: Holding, property: 'new-cluster-noticed' | 'loss-signalled', why: string): void {
+    if (this.#lost.has(holding)) return;
+    this.#lost.add(holding);
+    this.#deadlines.expect({
+      property,
+      failure: `${holding.client} has no signal that ${why}`,
+      isMet: () => holding.signal.aborted,
+      extraSeconds: Math.ceil(holding.ttlMs / 1_000),
+    });
+  }
+}

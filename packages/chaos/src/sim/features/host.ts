@@ -1,0 +1,94 @@
+import { request, type Agent, type IncomingMessage } from 'node:http';
+
+import { isSeaworthyError, type JsonAnswer, type JsonRequest, type SeaworthyError } from '@seaworthy/client';
+import { SeededRandom } from '@seaworthy/core/testing';
+
+import type { Gate } from '../world/gate.ts';
+import { ComputerClock, ProcessClock } from '../world/node-clock.ts';
+import { simulatedAgent } from '../world/simulated-agent.ts';
+import type { World } from '../world/world.ts';
+
+export type Headers = Readonly<Record<string, string>>;
+
+/** The computer on which clients and the operator run. It never fails, and its clock is right. */
+export class Host {
+  readonly gate: Gate;
+  readonly clock: ProcessClock;
+  readonly random: SeededRandom;
+  readonly #world: World;
+  readonly #agent: Agent = simulatedAgent();
+  readonly #closers: (() => void)[] = [];
+
+  constructor(world: World, wallMs: number) {
+    this.#world = world;
+    this.gate = world.clientGate();
+    this.clock = new ProcessClock(new ComputerClock(world.scheduler, wallMs), this.gate);
+    this.random = new SeededRandom(world.random.uint32());
+  }
+
+  get nowMs(): number {
+    return this.#world.scheduler.nowMs;
+  }
+
+  /** Waits in virtual time. */
+  wait(ms: number): Promise<void> {
+    return new Promise((resolve) => this.clock.schedule(ms, resolve));
+  }
+
+  /** Runs a task beside the others. Tasks handle the errors that the API documents, so any other one is a violation. */
+  spawn(name: string, task: () => Promise<void>): void {
+    this.clock.schedule(0, () => {
+      task().catch((error: unknown) => this.#world.violate('crash', `${name} failed: ${String(error)}`));
+    });
+  }
+
+  /** Sends a request over a simulated connection, and resolves when the answer begins. */
+  send({ method, url, body }: JsonRequest, headers: Headers, signal: AbortSignal): Promise<IncomingMessage> {
+    const json = body === undefined ? {} : { 'content-type': 'application/json' };
+    const options = { method, signal, agent: this.#agent, headers: { ...headers, ...json } };
+    return new Promise((resolve, reject) => {
+      request(url, options, resolve)
+        .on('error', reject)
+        .end(body === undefined ? undefined : JSON.stringify(body));
+    });
+  }
+
+  async requestJson(asked: JsonRequest, headers: Headers, signal: AbortSignal): Promise<JsonAnswer> {
+    const response = await this.send(asked, headers, signal);
+    let text = '';
+    for await (const chunk of response.setEncoding('utf8')) text += chunk as string;
+    return { status: response.statusCode ?? 0, body: JSON.parse(text) as unknown };
+  }
+
+  /** Gives `call` a signal that is aborted after `ms`. */
+  async within<Result>(ms: number, call: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const late = new AbortController();
+    const cancel = this.clock.schedule(ms, () => late.abort());
+    try {
+      return await call(late.signal);
+    } finally {
+      cancel();
+    }
+  }
+
+  /** Node holds the signals of open calls, and through them the whole run. */
+  onClose(close: () => void): void {
+    this.#closers.push(close);
+  }
+
+  close(): void {
+    this.gate.close();
+    for (const close of this.#closers) close();
+    this.#agent.destroy();
+  }
+}
+
+/** What a call came to: its result, or the error of the store. Any other error is thrown. */
+export async function attempt<Result>(call: Promise<Result>): Promise<Result | SeaworthyError> {
+  try {
+    return await call;
+  } catch (error) {
+    if (isSeaworthyError(error)) return error;
+    throw error;
+  }
+}

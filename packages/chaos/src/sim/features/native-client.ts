@@ -1,0 +1,59 @@
+import { createClient, type Client } from '@seaworthy/client';
+import { SeededRandom } from '@seaworthy/core/testing';
+
+import type { Host } from './host.ts';
+import { DATA_PREFIX, type StoreClient } from './store-client.ts';
+
+/** How a client reaches the cluster. */
+export interface Access {
+  readonly endpoints: readonly string[];
+  /** Null without access control. */
+  readonly token: string | null;
+  /** After so long a silent server is given up. */
+  readonly attemptTimeoutMs: number;
+}
+
+/** The client library on simulated connections. It is closed with its host. */
+export function connectLibrary(host: Host, { endpoints, token, attemptTimeoutMs }: Access): Client {
+  const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+  const client = createClient({
+    endpoints,
+    token: token ?? undefined,
+    attemptTimeoutMs,
+    timeoutMs: 5 * attemptTimeoutMs,
+    clock: host.clock,
+    random: new SeededRandom(host.random.uint32()),
+    requestJson: (request, signal) => host.requestJson(request, headers, signal),
+    fetchJson: async (url, signal) => (await host.requestJson({ method: 'GET', url }, headers, signal)).body,
+  });
+  host.onClose(() => void client.close());
+  return client;
+}
+
+export function nativeClient(name: string, host: Host, access: Access): StoreClient {
+  const client = connectLibrary(host, access);
+  return {
+    name,
+    api: 'native',
+    put: async (key, value) => (await client.put(key, value)).revision,
+    get: async (key) => {
+      // Unlike `get`, a transaction tells the revision of the store also where the key does not exist.
+      const { revision, results } = await client.transaction({ then: [{ get: key }] });
+      const [item] = results.flatMap((part) => (part.did === 'get' ? part.items : []));
+      return { revision, found: item ? { key, value: item.text, revision: item.modRevision } : null };
+    },
+    watch: async (since, signal, onChange) => {
+      for await (const { key, text, modRevision } of client.watch({ prefix: DATA_PREFIX, since, signal }))
+        onChange({ key, value: text, revision: modRevision });
+    },
+    lease: async (ttlMs) => {
+      const lease = await client.lease({ ttlMs });
+      return { id: lease.id, signal: lease.signal, dispose: () => lease[Symbol.asyncDispose]() };
+    },
+    lock: async (lockName, ttlMs) => {
+      const lock = await client.lock(lockName, { ttlMs });
+      const { key, token, signal } = lock;
+      return { key, token, signal, dispose: () => lock[Symbol.asyncDispose]() };
+    },
+  };
+}

@@ -1,0 +1,35 @@
+import type { Violate } from './properties.ts';
+
+/** One kind of number that the store gives out, such as revisions, over all clusters of a run. */
+export class Numbers {
+  readonly #kind: string;
+  readonly #violate: Violate;
+  readonly #owners = new Map<number, string>();
+  #highest = 0;
+
+  constructor(kind: string, violate: Violate) {
+    this.#kind = kind;
+    this.#violate = violate;
+  }
+
+  /** The highest that any client has seen. A call notes it when it begins, as its floor. */
+  get highest(): number {
+    return this.#highest;
+  }
+
+  /** `owner` got a new number from a call that began at `floor`. */
+  given(number: number, owner: string, floor: number): void {
+    const other = this.#owners.get(number) ?? owner;
+    if (other !== owner)
+      this.#violate('numbers-grow', `${this.#kind} ${number} was given to ${other} and to ${owner}`);
+    this.#owners.set(number, owner);
+    this.seen(number, owner, floor + 1);
+  }
+
+  /** `who` was told the current number, which cannot be below `least`. */
+  seen(number: number, who: string, least: number): void {
+    if (number < least)
+      this.#violate('numbers-grow', `${who} got ${this.#kind} ${number}, but at least ${least} was due`);
+    this.#highest = Math.max(this.#highest, number);
+  }
+}

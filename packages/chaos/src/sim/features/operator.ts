@@ -1,0 +1,92 @@
+import { isSeaworthyError, type Client } from '@seaworthy/client';
+
+import type { FeatureEvent } from '../plan.ts';
+import type { World } from '../world/world.ts';
+import { GUEST_RIGHTS } from './accounts.ts';
+import type { Checks } from './checks.ts';
+import { attempt, type Host } from './host.ts';
+import type { Rebuilder } from './rebuilder.ts';
+import { HELD_PREFIX } from './store-client.ts';
+import type { Workload } from './workload.ts';
+
+export interface OperatorOptions {
+  readonly world: World;
+  readonly host: Host;
+  readonly checks: Checks;
+  readonly workload: Workload;
+  readonly rebuilder: Rebuilder;
+  /** A client that may do everything. */
+  readonly root: Client;
+}
+
+/** Carries out the events of a plan, one after the other. */
+export class Operator {
+  readonly #options: OperatorOptions;
+  /** Whether a grant has failed with an unknown outcome, and so may undo any later revocation. */
+  #isGrantPending = false;
+
+  constructor(options: OperatorOptions) {
+    this.#options = options;
+  }
+
+  async carryOut(events: readonly FeatureEvent[]): Promise<void> {
+    const { world, host } = this.#options;
+    for (const event of events.filter(({ atMs }) => atMs < world.plan.durationMs)) {
+      await host.wait(event.atMs - host.nowMs);
+      world.note(`event ${JSON.stringify(event)}`);
+      await this.#carryOut(event);
+    }
+  }
+
+  async #carryOut(event: FeatureEvent): Promise<void> {
+    const { world, host, workload, rebuilder } = this.#options;
+    switch (event.type) {
+      case 'backup':
+        return await rebuilder.backUp();
+      case 'restore':
+        return await rebuilder.restore(event);
+      case 'recover':
+        return await rebuilder.recover(event);
+      case 'delete-locks':
+        return await this.#deleteLocks(event.share);
+      case 'revoke':
+        return await this.#revoke();
+      case 'grant':
+        return await this.#grant();
+      case 'quiet': {
+        const untilMs = Math.min(event.atMs + event.forMs, world.plan.durationMs);
+        world.exercised.quietMinutes += Math.max(0, Math.floor((untilMs - host.nowMs) / 60_000));
+        return workload.keepQuiet(untilMs);
+      }
+    }
+  }
+
+  async #deleteLocks(share: number): Promise<void> {
+    const { host, checks, root } = this.#options;
+    const keys = await attempt(lockKeys(root));
+    if (isSeaworthyError(keys)) return;
+    for (const key of keys.filter(() => host.random.chance(share))) {
+      checks.holders.deleting(key);
+      if (!isSeaworthyError(await attempt(root.delete(key)))) checks.holders.deleted(key);
+    }
+  }
+
+  async #revoke(): Promise<void> {
+    const { host, checks, root } = this.#options;
+    const error = await attempt(root.access.setRole('guest', []));
+    if (!isSeaworthyError(error) && !this.#isGrantPending) checks.watches.revokedAtMs ??= host.nowMs;
+  }
+
+  async #grant(): Promise<void> {
+    const { checks, root } = this.#options;
+    checks.watches.revokedAtMs = null;
+    const error = await attempt(root.access.setRole('guest', GUEST_RIGHTS));
+    this.#isGrantPending ||= isSeaworthyError(error) && error.outcome === 'unknown';
+  }
+}
+
+async function lockKeys(root: Client): Promise<readonly string[]> {
+  const keys: string[] = [];
+  for await (const { key } of root.list({ prefix: HELD_PREFIX, keysOnly: true })) keys.push(key);
+  return keys;
+}

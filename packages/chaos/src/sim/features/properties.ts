@@ -1,0 +1,20 @@
+/** What clients may rely on where features meet, by the name that a violation has. */
+export const FEATURE_PROPERTIES = {
+  'numbers-grow': 'no revision, fencing token or lease id is given out twice, and none goes back',
+  'writes-kept': 'a read finds the latest acknowledged write of its cluster, or a later one',
+  'true-outcome':
+    'a write takes effect at most once, and never after an error that denies it; disposing never throws',
+  'new-cluster-noticed':
+    'after a restore or recovery, leases and locks signal their loss, watches end, and writers go on',
+  'one-holder': 'a lock has one holder at a time, through both APIs',
+  'loss-signalled': 'the holder of a lock whose key was deleted gets its signal',
+  'watch-complete': 'a watch delivers every change once and in order',
+  'watch-not-silent': 'a watch delivers an acknowledged change in time, or ends with an error',
+  'watch-accepted': 'a watch from the revision of a read is accepted, and ends only for a reason',
+  'watch-rights': 'a watch delivers no change that was made after its user lost the right to read',
+} as const;
+
+export type FeatureProperty = keyof typeof FEATURE_PROPERTIES;
+
+/** Reports that a property does not hold. */
+export type Violate = (property: FeatureProperty, message: string) => void;

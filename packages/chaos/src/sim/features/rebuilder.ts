@@ -1,0 +1,129 @@
+import { KvStateMachine, recoverBest, writeSuccessor } from '@seaworthy/kv-server';
+import { openStorage } from '@seaworthy/storage-fs';
+import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
+
+import type { FeatureEvent } from '../plan.ts';
+import { CLIENT_PORT, DIRECTORY, type SimulatedNode } from '../world/simulated-node.ts';
+import type { World } from '../world/world.ts';
+import type { Host } from './host.ts';
+
+const BACKUP_MS = 3_000;
+/** The last answers of the old cluster have arrived by then. */
+const MIN_OUTAGE_MS = 50;
+
+export interface RebuilderOptions {
+  readonly world: World;
+  readonly host: Host;
+  /** The token of root; null without access control. */
+  readonly token: string | null;
+  /** Called right before a new cluster starts. */
+  readonly onNewCluster: () => void;
+}
+
+/** Takes backups, and puts new clusters in the place of the old one, at the same addresses, with the code of the server's commands. */
+export class Rebuilder {
+  readonly #options: RebuilderOptions;
+  #backup: readonly Uint8Array[] | null = null;
+  /** A copy of the disk from which the cluster was recovered last, as it was before. */
+  #survivor: { readonly node: SimulatedNode; readonly disk: SimulatedFileSystem } | null = null;
+
+  constructor(options: RebuilderOptions) {
+    this.#options = options;
+  }
+
+  /** A backup that fails leaves the one before. */
+  async backUp(): Promise<void> {
+    const { world, host } = this.#options;
+    const { leader } = world;
+    if (leader === undefined) return;
+    const url = `http://${leader.host}:${CLIENT_PORT}/v1/backups`;
+    const pieces = await host.within(BACKUP_MS, (signal) => this.#download(url, signal)).catch(() => null);
+    world.note(pieces === null ? 'the backup failed' : 'the backup is complete');
+    this.#backup = pieces ?? this.#backup;
+  }
+
+  /** Nothing happens without a backup. */
+  async restore({ node: number, forMs }: FeatureEvent & { readonly type: 'restore' }): Promise<void> {
+    const { world, host } = this.#options;
+    const [node, backup] = [world.find(number), this.#backup];
+    if (node === undefined || backup === null) return;
+    await this.#destroyCluster(forMs);
+    const machine = new KvStateMachine([host.random.uint32(), host.random.uint32()]);
+    await machine.restore(chunksOf(backup));
+    const disk = new SimulatedFileSystem();
+    const [name, { random, clock }] = [node.host, host];
+    const storage = await openStorage({
+      directory: DIRECTORY,
+      clusterId: 'seaworthy',
+      nodeId: name,
+      fileSystem: disk,
+      random,
+      clock,
+    });
+    await writeSuccessor(storage, machine, { name, keepsAccess: true, skip: 0, random, clock });
+    await storage.close();
+    this.#startCluster(node, disk);
+  }
+
+  /** Nothing happens unless the survivor is one of several voters: `recover` leaves a single one as it is. */
+  async recover({
+    node: number,
+    forMs,
+    isRepeated,
+  }: FeatureEvent & { readonly type: 'recover' }): Promise<void> {
+    const { world, host } = this.#options;
+    const earlier = isRepeated ? this.#survivor : null;
+    const node = earlier?.node ?? world.find(number);
+    const voters = node?.configuration?.configuration.voters ?? [];
+    if (node === undefined || (earlier === null && (voters.length < 2 || !voters.includes(node.id)))) return;
+    await this.#destroyCluster(forMs);
+    this.#survivor = earlier ?? { node, disk: node.disk.copy() };
+    const disk = this.#survivor.disk.copy();
+    disk.capacityBytes = Infinity;
+    await recoverBest([DIRECTORY], disk, host.random, host.clock);
+    this.#startCluster(node, disk);
+  }
+
+  async #download(url: string, signal: AbortSignal): Promise<readonly Uint8Array[] | null> {
+    const { host, token } = this.#options;
+    const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+    const begun = await host.requestJson({ method: 'POST', url }, headers, signal);
+    if (begun.status !== 200) return null;
+    const { id } = begun.body as { id: string };
+    const pieces: Uint8Array[] = [];
+    for (;;) {
+      const request = { method: 'GET', url: `${url}/${id}/${pieces.length}` } as const;
+      const { status, body } = await host.requestJson(request, headers, signal);
+      if (status !== 200) return null;
+      const { data, isLast } = body as { data: string; isLast: boolean };
+      if (isLast) return pieces;
+      pieces.push(Buffer.from(data, 'base64'));
+    }
+  }
+
+  async #destroyCluster(forMs: number): Promise<void> {
+    const { world, host } = this.#options;
+    for (const node of world.nodes) {
+      // The end of an earlier fault would start it again.
+      node.launch = null;
+      node.crash(null);
+    }
+    await host.wait(Math.max(MIN_OUTAGE_MS, forMs));
+  }
+
+  #startCluster(first: SimulatedNode, disk: SimulatedFileSystem): void {
+    const { world, onNewCluster } = this.#options;
+    world.exercised.rebuilds++;
+    world.note(`${first.host} begins a new cluster`);
+    onNewCluster();
+    for (const node of world.nodes) {
+      node.replaceDisk(node === first ? disk : null);
+      node.launch = node === first ? { type: 'alone' } : { type: 'joins', by: [first.host], as: 'voter' };
+      node.start();
+    }
+  }
+}
+
+async function* chunksOf(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array, void, undefined> {
+  for (const piece of pieces) yield await Promise.resolve(piece);
+}

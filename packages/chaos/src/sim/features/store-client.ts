@@ -1,0 +1,44 @@
+/** Values are written below this prefix, and watched there. */
+export const DATA_PREFIX = 'data/';
+/** Keys of locks and leases are below this one. */
+export const HELD_PREFIX = 'held/';
+
+/** A value as a write left it. Revisions are the native ones, whichever API told them. */
+export interface Change {
+  readonly key: string;
+  readonly value: string;
+  readonly revision: number;
+}
+
+export interface Reading {
+  /** Null where the key does not exist. */
+  readonly found: Change | null;
+  /** The revision of the store. */
+  readonly revision: number;
+}
+
+export interface HeldLease {
+  readonly id: number;
+  /** Aborted when the lease has ended, or may have. */
+  readonly signal: AbortSignal;
+  /** What `await using` does at the end of its block. */
+  dispose(): Promise<void>;
+}
+
+export interface HeldLock extends Omit<HeldLease, 'id'> {
+  readonly key: string;
+  readonly token: number;
+}
+
+/** What the workload does through either API. Every call fails with a `SeaworthyError`. */
+export interface StoreClient {
+  readonly name: string;
+  readonly api: 'native' | 'etcd';
+  /** Resolves with the revision of the write. */
+  put(key: string, value: string): Promise<number>;
+  get(key: string): Promise<Reading>;
+  /** Delivers the changes below {@link DATA_PREFIX} from revision `since` on, and resolves when `signal` is aborted. */
+  watch(since: number, signal: AbortSignal, onChange: (change: Change) => void): Promise<void>;
+  lease(ttlMs: number): Promise<HeldLease>;
+  lock(name: string, ttlMs: number): Promise<HeldLock>;
+}

@@ -1,0 +1,145 @@
+import type { SeaworthyErrorCode } from '@seaworthy/client';
+
+import type { Deadlines } from './deadlines.ts';
+import type { Violate } from './properties.ts';
+import type { Change } from './store-client.ts';
+
+/** A watch that was idle for longer may have to resume from a revision that the store has forgotten. */
+const RECENT_MS = 120_000;
+/** The client library gives up a watch that no server has served for so long. */
+const MAX_SILENCE_MS = 30_000;
+
+export interface WatchStart {
+  readonly client: string;
+  /** Whether the operator takes the user's right to read away now and then. */
+  readonly isGuest: boolean;
+  readonly since: number;
+  /** When the store was known to be at `since`. */
+  readonly readAtMs: number;
+}
+
+/** What is known of one watch. */
+export interface OpenWatch extends WatchStart {
+  readonly delivered: Set<number>;
+  /** Acknowledged changes that it has not delivered yet, by their revisions. */
+  readonly owed: Map<number, Change>;
+  last: number;
+  isOfOldCluster: boolean;
+  isOver: boolean;
+}
+
+/** Checks that every watch delivers what writers were told, or ends for a reason. */
+export class Watches {
+  readonly #deadlines: Deadlines;
+  readonly #violate: Violate;
+  readonly #open = new Set<OpenWatch>();
+  /** Of the present cluster. */
+  #acknowledged: Change[] = [];
+  #clusterBeganMs = 0;
+  /** Since when guests certainly lack the right to read; null while they may have it. */
+  revokedAtMs: number | null = null;
+
+  constructor(deadlines: Deadlines, violate: Violate) {
+    this.#deadlines = deadlines;
+    this.#violate = violate;
+  }
+
+  begin(start: WatchStart): OpenWatch {
+    const watch: OpenWatch = {
+      ...start,
+      delivered: new Set(),
+      owed: new Map(),
+      last: start.since - 1,
+      isOfOldCluster: false,
+      isOver: false,
+    };
+    this.#open.add(watch);
+    for (const change of this.#acknowledged) this.#owe(watch, change);
+    return watch;
+  }
+
+  /** Whether something is still expected of a watch. Its client must keep it open, or its silence would go unnoticed. */
+  isBehind({ owed, isOfOldCluster, isOver }: OpenWatch): boolean {
+    return !isOver && (isOfOldCluster || owed.size > 0);
+  }
+
+  /** A write of the present cluster was acknowledged. */
+  acknowledged(change: Change): void {
+    this.#acknowledged.push(change);
+    for (const watch of this.#open) this.#owe(watch, change);
+  }
+
+  /** `writtenAtMs`: when the write of the change began. */
+  delivered(watch: OpenWatch, { revision, value }: Change, writtenAtMs: number): void {
+    const { client, isGuest, isOfOldCluster, owed, last } = watch;
+    if (revision <= last)
+      this.#violate('watch-complete', `the watch of ${client} delivered revision ${revision} after ${last}`);
+    if (isOfOldCluster && writtenAtMs > this.#clusterBeganMs)
+      this.#violate(
+        'new-cluster-noticed',
+        `the watch of ${client} went on in the new cluster, with put ${value}`,
+      );
+    if (isGuest && writtenAtMs > (this.revokedAtMs ?? Infinity))
+      this.#violate('watch-rights', `the watch of ${client} delivered put ${value} without the right to`);
+    watch.last = revision;
+    watch.delivered.add(revision);
+    owed.delete(revision);
+    for (const change of owed.values()) this.#checkSkip(watch, change);
+  }
+
+  /** `code` is null where the client itself ended the watch. */
+  ended(watch: OpenWatch, code: SeaworthyErrorCode | null, nowMs: number): void {
+    watch.isOver = true;
+    this.#open.delete(watch);
+    if (code !== null && !this.#hasReason(watch, code, nowMs))
+      this.#violate(
+        'watch-accepted',
+        `the watch of ${watch.client} from revision ${watch.since}, which a read gave ${Math.round(nowMs - watch.readAtMs)} ms before, ended with ${code}`,
+      );
+  }
+
+  onNewCluster(nowMs: number): void {
+    this.#acknowledged = [];
+    this.#clusterBeganMs = nowMs;
+    // The new cluster has the rights of some earlier time.
+    this.revokedAtMs = null;
+    for (const watch of this.#open) {
+      watch.isOfOldCluster = true;
+      this.#deadlines.expect({
+        property: 'new-cluster-noticed',
+        failure: `the watch of ${watch.client} is of the old cluster and has not ended`,
+        isMet: () => watch.isOver,
+      });
+    }
+  }
+
+  #hasReason(
+    { isGuest, isOfOldCluster, readAtMs }: OpenWatch,
+    code: SeaworthyErrorCode,
+    nowMs: number,
+  ): boolean {
+    if (code === 'permission_denied') return isGuest;
+    if (code === 'unavailable') return nowMs - readAtMs >= MAX_SILENCE_MS;
+    return code === 'compacted' && (isOfOldCluster || nowMs - readAtMs > RECENT_MS);
+  }
+
+  #owe(watch: OpenWatch, change: Change): void {
+    const { revision, value } = change;
+    if (watch.isOfOldCluster || revision < watch.since || watch.delivered.has(revision)) return;
+    this.#checkSkip(watch, change);
+    watch.owed.set(revision, change);
+    this.#deadlines.expect({
+      property: 'watch-not-silent',
+      failure: `the watch of ${watch.client} has neither delivered put ${value} of revision ${revision} nor ended`,
+      isMet: () => watch.isOver || !watch.owed.has(revision),
+    });
+  }
+
+  #checkSkip({ client, last }: OpenWatch, { revision, value }: Change): void {
+    if (revision < last)
+      this.#violate(
+        'watch-complete',
+        `the watch of ${client} reached revision ${last} without put ${value} of revision ${revision}`,
+      );
+  }
+}

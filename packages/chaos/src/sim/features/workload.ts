@@ -1,0 +1,221 @@
+import { isSeaworthyError, type SeaworthyError } from '@seaworthy/client';
+
+import type { World } from '../world/world.ts';
+import type { Checks } from './checks.ts';
+import type { Holding } from './holders.ts';
+import { attempt, type Host } from './host.ts';
+import { DATA_PREFIX, HELD_PREFIX, type HeldLease, type StoreClient } from './store-client.ts';
+import type { WatchStart } from './watches.ts';
+
+/** How often a client that is owed something looks whether it has come. */
+const LOOK_MS = 250;
+const RETRY_MS = 500;
+/** After a quiet time, watchers read and watch for so long before the first write. */
+const HEAD_START_MS = 1_000;
+/** A lease lasts so many election timeouts. */
+const TTL_TIMEOUTS = 12;
+
+/** What clients do, each in a loop of its own. They tell the checks everything that they see. */
+export class Workload {
+  readonly #world: World;
+  readonly #host: Host;
+  readonly #checks: Checks;
+  readonly #ttlMs: number;
+  #latestPut: { readonly cluster: number; readonly revision: number; readonly atMs: number } | null = null;
+  #quietUntilMs = 0;
+  #isStopped = false;
+
+  constructor(world: World, host: Host, checks: Checks) {
+    this.#world = world;
+    this.#host = host;
+    this.#checks = checks;
+    this.#ttlMs = TTL_TIMEOUTS * world.plan.electionTimeoutMs;
+  }
+
+  /** No client changes a key until then. Watches stay open, and so do some leases. */
+  keepQuiet(untilMs: number): void {
+    this.#quietUntilMs = untilMs;
+  }
+
+  /** Clients begin nothing new. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  addWriter(client: StoreClient): void {
+    this.#repeat(client, async () => {
+      await this.#put(client);
+      if (this.#host.random.chance(0.4)) await this.#read(client);
+      await this.#think(1_000);
+    });
+  }
+
+  addWatcher(client: StoreClient, isGuest: boolean): void {
+    this.#host.spawn(client.name, async () => {
+      while (!this.#isStopped) await this.#watch(client, isGuest);
+    });
+  }
+
+  addHolder(client: StoreClient): void {
+    this.#repeat(client, async () => {
+      await (this.#host.random.chance(0.75) ? this.#lock(client) : this.#lease(client));
+      await this.#think(1_000);
+    });
+  }
+
+  #repeat({ name }: StoreClient, act: () => Promise<void>): void {
+    this.#host.spawn(name, async () => {
+      while (!this.#isStopped) {
+        await act();
+        await this.#outwaitQuiet(HEAD_START_MS);
+      }
+    });
+  }
+
+  async #put(client: StoreClient): Promise<void> {
+    const { writes, watches, deadlines, cluster } = this.#checks;
+    const write = writes.begin(client.name, this.#pickKey(), this.#host.nowMs);
+    const { key, value } = write;
+    const revision = await this.#call(client, `put ${key} ${value}`, client.put(key, value));
+    if (isSeaworthyError(revision)) {
+      writes.failed(write, revision.outcome);
+      if (revision.outcome === 'unknown') this.#world.exercised.unknownOperations++;
+      else if (!revision.retryable) this.#checks.answered(client.name);
+      return;
+    }
+    const isOfPresentCluster = cluster === this.#checks.cluster;
+    writes.acknowledged(write, revision, isOfPresentCluster);
+    if (isOfPresentCluster) watches.acknowledged({ key, value, revision });
+    this.#latestPut = { cluster, revision, atMs: this.#host.nowMs };
+    this.#checks.answered(client.name);
+    deadlines.onProgress(this.#host.nowMs);
+  }
+
+  /** Resolves with the revision of the store. */
+  async #read(client: StoreClient): Promise<number | SeaworthyError> {
+    const key = this.#pickKey();
+    const check = this.#checks.writes.beginRead(client.name, key);
+    const reading = await this.#call(client, `get ${key}`, client.get(key));
+    if (isSeaworthyError(reading)) return reading;
+    check(reading);
+    return reading.revision;
+  }
+
+  /** Null where the client has no revision to watch from. */
+  async #findStart(client: StoreClient): Promise<Pick<WatchStart, 'since' | 'readAtMs'> | null> {
+    const { random } = this.#host;
+    const revision = await this.#read(client);
+    // The recipes of etcd's Go client watch from the revision of the read, most other programs from the next one.
+    if (!isSeaworthyError(revision))
+      return { since: Math.max(1, revision + random.below(2)), readAtMs: this.#host.nowMs };
+    // A user who has lost its right may still resume a watch, with changes waiting.
+    const latest = this.#latestPut;
+    return revision.code === 'permission_denied' && latest?.cluster === this.#checks.cluster
+      ? { since: latest.revision, readAtMs: latest.atMs }
+      : null;
+  }
+
+  async #watch(client: StoreClient, isGuest: boolean): Promise<void> {
+    const host = this.#host;
+    const { watches, writes } = this.#checks;
+    const start = await this.#findStart(client);
+    if (start === null) {
+      await host.wait(RETRY_MS);
+      return this.#outwaitQuiet(0);
+    }
+    const { since } = start;
+    const watch = watches.begin({ client: client.name, isGuest, ...start });
+    const stop = new AbortController();
+    host.onClose(() => stop.abort());
+    const watching = client.watch(since, stop.signal, (change) => {
+      if (watch.isOver) return;
+      this.#world.note(`${client.name} sees ${change.value} at ${change.revision}`);
+      watches.delivered(watch, change, writes.observed(change)?.beganMs ?? 0);
+    });
+    const ending = this.#call(client, `watch from ${since}`, watching);
+    host.spawn(client.name, async () => {
+      const error = await ending;
+      if (isSeaworthyError(error) && !watch.isOver) watches.ended(watch, error.code, host.nowMs);
+    });
+    await this.#think(host.random.pick([2_000, 10_000]));
+    if (this.#isQuiet) {
+      await this.#outwaitQuiet(0);
+      if (host.random.chance(0.3)) await this.#think(10_000);
+    }
+    while (watches.isBehind(watch)) await host.wait(LOOK_MS);
+    watches.ended(watch, null, host.nowMs);
+    stop.abort();
+  }
+
+  async #lease(client: StoreClient): Promise<void> {
+    const { leaseIds } = this.#checks;
+    const floor = leaseIds.highest;
+    const lease = await this.#call(client, 'lease', client.lease(this.#ttlMs));
+    if (isSeaworthyError(lease)) return;
+    leaseIds.given(lease.id, `${client.name} at ${this.#host.nowMs} ms`, floor);
+    await this.#hold(client, lease, null);
+  }
+
+  async #lock(client: StoreClient): Promise<void> {
+    const { revisions, leaseIds } = this.#checks;
+    const name = `${HELD_PREFIX}${this.#host.random.pick(['a', 'a', 'b'])}`;
+    const floors = { token: revisions.highest, lease: leaseIds.highest };
+    const lock = await this.#call(client, `lock ${name}`, client.lock(name, this.#ttlMs));
+    if (isSeaworthyError(lock)) return;
+    const { key, token } = lock;
+    const owner = `the lock ${key} of ${client.name}`;
+    revisions.given(token, owner, floors.token);
+    leaseIds.given(Number.parseInt(key.slice(name.length + 1), 16), owner, floors.lease);
+    await this.#hold(client, lock, { name, key, hearsOfDeletion: client.api === 'native' });
+  }
+
+  async #hold({ name }: StoreClient, held: Omit<HeldLease, 'id'>, lock: Holding['lock']): Promise<void> {
+    const { holders, violate } = this.#checks;
+    const holding = { client: name, signal: held.signal, ttlMs: this.#ttlMs, lock };
+    holders.acquired(holding);
+    await this.#think(lock === null ? 6_000 : 2_500);
+    if (lock === null) await this.#outwaitQuiet(HEAD_START_MS);
+    while (holders.isOwedSignal(holding)) await this.#host.wait(LOOK_MS);
+    holders.released(holding);
+    if (held.signal.aborted) this.#world.exercised.losses++;
+    this.#world.note(`${name} ${held.signal.aborted ? 'has lost' : 'releases'} ${lock?.key ?? 'its lease'}`);
+    const error = await attempt(held.dispose());
+    if (isSeaworthyError(error))
+      violate('true-outcome', `disposing threw ${error.code} at ${name}, which hides any error of the block`);
+  }
+
+  /** Counts a call and writes it into the trace. */
+  async #call<Result>(
+    { name, api }: StoreClient,
+    what: string,
+    call: Promise<Result>,
+  ): Promise<Result | SeaworthyError> {
+    const { exercised } = this.#world;
+    this.#world.note(`${name} ${what}`);
+    const result = await attempt(call);
+    if (isSeaworthyError(result))
+      this.#world.note(`${name} ${what}: ${result.code} (${result.outcome}), ${result.message}`);
+    else {
+      this.#world.note(`${name} ${what}: ${JSON.stringify(result ?? 'done')}`);
+      exercised.operations++;
+      if (api === 'etcd') exercised.etcdOperations++;
+    }
+    return result;
+  }
+
+  get #isQuiet(): boolean {
+    return this.#host.nowMs < this.#quietUntilMs;
+  }
+
+  async #outwaitQuiet(longerMs: number): Promise<void> {
+    if (this.#isQuiet) await this.#host.wait(this.#quietUntilMs + longerMs - this.#host.nowMs);
+  }
+
+  #think(atMostMs: number): Promise<void> {
+    return this.#host.wait(atMostMs * this.#host.random.fraction());
+  }
+
+  #pickKey(): string {
+    return `${DATA_PREFIX}${this.#host.random.below(this.#world.plan.keys)}`;
+  }
+}

@@ -1,0 +1,96 @@
+import type { Outcome } from '@seaworthy/client';
+
+import type { Numbers } from './numbers.ts';
+import type { Violate } from './properties.ts';
+import type { Change, Reading } from './store-client.ts';
+
+/** One put. Its value is written by no other. */
+export interface Write {
+  readonly key: string;
+  readonly value: string;
+  readonly beganMs: number;
+  /** The highest revision that was known when it began. */
+  readonly floor: number;
+  /** Null as long as nobody has seen it take effect. */
+  revision: number | null;
+  /** Whether its error said that it has not taken effect, and will not. */
+  isDenied: boolean;
+}
+
+/** Checks what answers, reads and watches tell of writes against each other. */
+export class Writes {
+  readonly #revisions: Numbers;
+  readonly #violate: Violate;
+  readonly #byValue = new Map<string, Write>();
+  /** Of each key, the latest change that the present cluster is known to hold. */
+  #latest = new Map<string, Change>();
+
+  constructor(revisions: Numbers, violate: Violate) {
+    this.#revisions = revisions;
+    this.#violate = violate;
+  }
+
+  begin(client: string, key: string, nowMs: number): Write {
+    const value = `${client}#${this.#byValue.size}`;
+    const floor = this.#revisions.highest;
+    const write: Write = { key, value, beganMs: nowMs, floor, revision: null, isDenied: false };
+    this.#byValue.set(value, write);
+    return write;
+  }
+
+  /** `isOfPresentCluster`: whether the write began after the latest restore or recovery. */
+  acknowledged({ key, value }: Write, revision: number, isOfPresentCluster: boolean): void {
+    const change = { key, value, revision };
+    this.observed(change);
+    if (isOfPresentCluster && revision > (this.#latest.get(key)?.revision ?? 0))
+      this.#latest.set(key, change);
+  }
+
+  failed(write: Write, outcome: Outcome): void {
+    write.isDenied = outcome === 'none';
+    this.#checkDenial(write);
+  }
+
+  /** Some client has seen a change. Returns the write that made it. */
+  observed({ key, value, revision }: Change): Write | null {
+    const write = this.#byValue.get(value);
+    if (write?.key !== key) {
+      this.#violate('writes-kept', `${key} has the value ${value}, which no client wrote there`);
+      return null;
+    }
+    if (write.revision !== null && write.revision !== revision)
+      this.#violate(
+        'true-outcome',
+        `put ${value} took effect at revisions ${write.revision} and ${revision}`,
+      );
+    write.revision = revision;
+    this.#revisions.given(revision, `put ${value}`, write.floor);
+    this.#checkDenial(write);
+    return write;
+  }
+
+  /** A read begins. Returns the check of its answer. */
+  beginRead(client: string, key: string): (reading: Reading) => void {
+    const [latest, floor] = [this.#latest, this.#revisions.highest];
+    const due = latest.get(key);
+    return ({ found, revision }) => {
+      this.#revisions.seen(revision, `a read of ${client}`, floor);
+      if (found !== null) this.observed(found);
+      if (due !== undefined && latest === this.#latest && (found?.revision ?? 0) < due.revision)
+        this.#violate(
+          'writes-kept',
+          `${client} read ${found?.value ?? 'nothing'} from ${key} after put ${due.value} was acknowledged at revision ${due.revision}`,
+        );
+    };
+  }
+
+  /** A backup or a survivor may lack any of the writes so far. */
+  onNewCluster(): void {
+    this.#latest = new Map();
+  }
+
+  #checkDenial({ value, revision, isDenied }: Write): void {
+    if (isDenied && revision !== null)
+      this.#violate('true-outcome', `put ${value} failed with outcome none, but has revision ${revision}`);
+  }
+}
