@@ -1,4 +1,5 @@
 import { ELECTION_BUGS } from './elections.test.support.ts';
+import { FEATURE_BUGS } from './features.test.support.ts';
 import { KEYS_BUGS } from './keys.test.support.ts';
 import { LOG_BUGS } from './log.test.support.ts';
 import { MEMBERSHIP_BUGS } from './membership.test.support.ts';
@@ -20,4 +21,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...PLACE_BUGS,
   ...SERVICE_BUGS,
   ...KEYS_BUGS,
+  ...FEATURE_BUGS,
 ];

@@ -1,0 +1,109 @@
+import type { PlantedBug } from './planted-bug.test.support.ts';
+
+const STATE_MACHINE = 'kv-server/src/machine/kv-state-machine.ts';
+const LEASES = 'kv-server/src/machine/leases/leases.ts';
+const SERVICE = 'kv-server/src/service/kv-service.ts';
+
+const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides'>[] = [
+  {
+    id: 'recover-keeps-numbers',
+    what: 'a recovered cluster goes on with the revisions, leases and sessions of its survivor',
+    edits: [
+      { file: 'kv-server/src/recover/recover-best.ts', find: 'floorAt(clock.wallNow())', replace: '1' },
+      {
+        file: STATE_MACHINE,
+        find: 'if (floor !== null) return',
+        replace: 'if (floor === 1) return this.#answer(true);\n    if (floor !== null) return',
+      },
+    ],
+  },
+  {
+    id: 'successors-share-numbers',
+    what: 'numbers go on at a fixed distance above the data, so two clusters of the same data give out the same ones',
+    edits: [
+      {
+        file: 'kv-server/src/machine/entries/succession.ts',
+        find: 'return Math.max(0, Math.floor(wallMs)) * 1_000;',
+        replace: 'return 0;',
+      },
+    ],
+  },
+  {
+    id: 'lease-ids-repeat',
+    what: 'a restored cluster goes on with the lease ids of its backup',
+    edits: [{ file: LEASES, find: 'this.#chosen = floor;', replace: '' }],
+  },
+  {
+    id: 'old-leases-renewed',
+    what: 'leases of the old cluster can be renewed in the new one',
+    edits: [{ file: LEASES, find: 'lease.isInherited = true;', replace: '' }],
+  },
+  {
+    id: 'first-revision-compacted',
+    what: 'a watch cannot begin at the first revision of a restored cluster',
+    edits: [
+      { file: STATE_MACHINE, find: 'this.succeed(floor - 1, true);', replace: 'this.succeed(floor, true);' },
+      { file: STATE_MACHINE, find: 'this.#store.passRevision();', replace: '' },
+    ],
+  },
+  {
+    id: 'quiet-store-refuses-watch',
+    what: 'compaction forgets the changes of the revision that reads return',
+    edits: [
+      { file: 'kv-server/src/machine/keys/compaction.ts', find: 'if (level >= 5)', replace: 'if (false)' },
+    ],
+  },
+  {
+    id: 'stalled-follower-keeps-watches',
+    what: 'watches stay on a follower that applies nothing',
+    edits: [
+      { file: SERVICE, find: '(isStalled) => this.#watches.stall(isStalled)', replace: '() => undefined' },
+    ],
+  },
+  {
+    id: 'client-waits-for-old-cluster',
+    what: 'a client refuses a restored cluster for 30 s',
+    edits: [
+      {
+        file: 'client/src/connection/cluster-identity.ts',
+        find: 'if (!(isSuccessor || isTheOnlyOne) ||',
+        replace: 'if (now < this.#heardAt + FORGOTTEN_MS ||',
+      },
+    ],
+  },
+  {
+    id: 'lock-ignores-etcd-holders',
+    what: "a native lock does not count the keys of etcd's clients",
+    edits: [
+      {
+        file: 'client/src/keys/lock-key.ts',
+        find: ' || suffix === lease.toString(16) || suffix === String(lease)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'deleted-lock-unnoticed',
+    what: 'the holder of a lock does not watch its key',
+    edits: [{ file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(caller, encoding);', replace: '' }],
+  },
+  {
+    id: 'release-throws',
+    what: 'releasing rejects where the cluster cannot be reached, over any error of the block',
+    edits: [{ file: 'client/src/keys/lease.ts', find: 'onError?.(error);', replace: 'throw error;' }],
+  },
+  {
+    id: 'watch-tied-to-endpoint',
+    what: 'a watch waits for its only configured endpoint, although the client knows other members',
+    edits: [
+      { file: 'client/src/connection/seeker.ts', find: 'if (!anyMember) return [];', replace: 'return [];' },
+    ],
+  },
+];
+
+/** Bugs that show where features meet. None has a schedule of its own: generated plans must find them. */
+export const FEATURE_BUGS: readonly PlantedBug[] = BUGS.map((bug) => ({
+  ...bug,
+  precedent: 'earlier versions of Seaworthy',
+  needsFeatures: true,
+}));
