@@ -38,7 +38,7 @@ export class WriteWitness {
   look(node: SimulatedNode): void {
     const { server, gate } = node;
     const before = this.#post;
-    if (server?.service.leads !== true) return;
+    if (before?.gate === gate || server?.service.leads !== true) return;
     const term = server.node?.inspect().view.term ?? 0;
     if (before !== null && !before.gate.isClosed && before.term >= term) return;
     const post: Post = { gate, term };
