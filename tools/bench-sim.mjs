@@ -46,6 +46,6 @@ console.log(`${verdicts.valid} valid, ${verdicts.unknown} unknown, ${verdicts.in
 console.log(`Traces: ${traces.digest('hex')}`);
 
 const idleSince = performance.now();
-for (let seed = 1; seed <= IDLE_RUNS; seed++) await simulate(choosePlan(seed, IDLE));
+for (let seed = 1; seed <= IDLE_RUNS; seed++) await simulate(chooseOrdinaryPlan(seed, IDLE));
 const idleRate = (IDLE_RUNS * 1_000) / (performance.now() - idleSince);
 console.log(`Without faults, and with a call in ten seconds: ${idleRate.toFixed(1)}/s`);
