@@ -5,7 +5,6 @@ import {
   encodeOutcomes,
   WireError,
   type Answer,
-  type KeyState,
   type Reply,
   type Transaction,
   type WrittenOutcome,
@@ -13,6 +12,7 @@ import {
 
 import { Access } from './access/access.ts';
 import { decodeAccess, isAccessCommand } from './access/changes.ts';
+import { changeKey } from './change-key.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
 import { levelIn, NEWEST_LEVEL, UnreadableEntryError } from './entries/level.ts';
 import {
@@ -26,18 +26,18 @@ import {
 import { floorAbove, SUCCESSION_LEVEL, successionIn } from './entries/succession.ts';
 import { HistoryMarks } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
-import { KeyValueStore, type ChangeOutcome } from './keys/key-value-store.ts';
+import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { keysOf, Leases } from './leases/leases.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
-import { refusal, refusalOf, tooLarge } from './replies.ts';
+import { refusal, refusalOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { Sessions } from './sessions/sessions.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
-import { quotaExceeded, Transactions } from './transactions/transactions.ts';
+import { Transactions } from './transactions/transactions.ts';
 
 /** How the state lies in memory and in snapshots. Nothing of it shows in the state itself. */
 export interface StateLayout {
@@ -420,7 +420,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #openSession(index: number, owner: string | null): Reply {
     const id = this.#sessionBase + index;
     this.#sessions.open(id, this.#logTime, this.#settings.maxSessions, owner);
-    return this.#answer(true, null, id);
+    return this.#answer(true, id);
   }
 
   #execute(index: number, command: CommandReader): Reply {
@@ -454,25 +454,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   #change(index: number, command: CommandReader): Reply {
-    const { valueBytes } = this.#settings;
     if (command.op === 'txn') return this.#transact(index, command);
-    if (command.valueLength > valueBytes) return tooLarge(command.valueLength, valueBytes);
-    switch (command.op) {
-      case 'put':
-        return this.#outcome(this.#store.put(command.keyAndValue, command.keyLength));
-      case 'append':
-        return this.#outcome(this.#store.append(command.key, command.value, valueBytes));
-      case 'delete':
-        return this.#outcome(this.#store.delete(command.key));
-      case 'cas':
-        return this.#outcome(this.#store.compareAndSet(command.key, command.expected, command.value));
-      case 'open-session':
-      case 'close-session':
-      case 'get':
-      case 'query':
-      case 'watch':
-        throw new RangeError(`${command.op} changes nothing`);
-    }
+    return changeKey(this.#store, command, this.#settings.valueBytes);
   }
 
   #transact(index: number, { body, time }: CommandReader): Reply {
@@ -501,24 +484,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.onOrder();
   }
 
-  #outcome(outcome: ChangeOutcome): Reply {
-    if (outcome.changed) return this.#answer(true);
-    switch (outcome.reason) {
-      case 'mismatch':
-        return this.#answer(false, outcome.current);
-      case 'absent':
-        return this.#answer(false);
-      case 'too_large':
-        return tooLarge(outcome.bytes, this.#settings.valueBytes);
-      case 'full':
-        return refusalOf(quotaExceeded(this.#store.quotaBytes));
-      case 'twice':
-        throw new RangeError('a single change came twice');
-    }
-  }
-
-  #answer(succeeded: boolean, current: KeyState | null = null, session = 0): Reply {
-    return { ok: true, answer: { succeeded, revision: this.revision, current, session } };
+  #answer(succeeded: boolean, session = 0): Reply {
+    return { ok: true, answer: { succeeded, revision: this.revision, current: null, session } };
   }
 
   #result(succeeded: boolean, outcomes: readonly WrittenOutcome[]): Reply {

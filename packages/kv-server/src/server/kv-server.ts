@@ -46,6 +46,7 @@ import {
 import { createPeerTransport } from './peer-transport.ts';
 import { startScrubber } from './scrubber.ts';
 import { WatchedLogStore } from './watched-log-store.ts';
+import { welcomeOf } from './welcome.ts';
 
 /** What the parts of a stop may take at most, in milliseconds: less than 8 s together. */
 const TRANSFER_MS = 2000;
@@ -115,16 +116,8 @@ export class KvServer {
     this.#native = new NativeDoor({
       service: this.#service,
       clock,
-      welcome: () => ({
-        node: this.#node?.id ?? id,
-        cluster: clusterId,
-        // An empty one says nothing: that of a cluster that release 0.1.0 began.
-        ...(this.#membership?.place?.identity ? { identity: this.#membership.place.identity } : {}),
-        ...(stateMachine.floor === 0 ? {} : { floor: stateMachine.floor }),
-        memberUrls: this.#urlsOfOthers(),
-        leader: this.#node?.status().leader ?? null,
-        ...(this.#tracer === null ? {} : { traces: true }),
-      }),
+      welcome: () =>
+        welcomeOf(options, { node: this.#node, membership: this.#membership, stateMachine, findUrl }),
       onOffence: ({ remote, code, reason }) =>
         options.onWarning({ component: 'clients', code: String(code), message: `${remote}: ${reason}` }),
     });
@@ -429,11 +422,6 @@ export class KvServer {
     return node === (this.#node?.id ?? this.#options.id)
       ? this.clientUrl
       : (this.#transport?.peerFacts(node)?.['clientUrl'] ?? null);
-  }
-
-  #urlsOfOthers(): readonly string[] {
-    const { id, voters = [] } = this.#node?.status() ?? {};
-    return voters.flatMap((voter) => (voter === id ? [] : (this.#urlOf(voter) ?? [])));
   }
 
   async #stop(): Promise<void> {

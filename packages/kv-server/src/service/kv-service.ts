@@ -22,6 +22,7 @@ import { AccessGuard } from './access-guard.ts';
 import { Audit } from './audit.ts';
 import { Agreement } from './agreement.ts';
 import { whyTooLong } from './command-length.ts';
+import { guardWatch } from './guard-watch.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import type { KvNode } from './kv-node.ts';
 import { LogTime } from './log-time.ts';
@@ -37,24 +38,11 @@ import { readBody, type BodyRequest } from './request-body.ts';
 import { Watches, type OnChanges, type OpenWatch } from './watches.ts';
 import { Passwords } from './passwords.ts';
 import { NO_ANSWER, Privileges } from './privileges.ts';
+import type { Read } from './read.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type KvServiceOptions, type Settle } from './service-options.ts';
 import { StallDetector } from './stall-detector.ts';
 import { Submission, type WritesDone } from './submission.ts';
 import type { Visitor } from './visitor.ts';
-
-/** A linearizable read that waits for its confirmation. */
-interface Read {
-  /** A key, or the body of a query. */
-  readonly key: Uint8Array;
-  readonly isQuery: boolean;
-  readonly settle: Settle;
-  /** Lets a query wait until there is room for its answer. */
-  readonly inTurn?: InTurn;
-  /** Who is to get the answer; none: the program itself. */
-  readonly visitor?: Visitor | undefined;
-  /** The whole command. */
-  readonly encoded: Uint8Array;
-}
 
 const DEFAULT_MAX_IN_FLIGHT = 131_072;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
@@ -273,7 +261,6 @@ export class KvService {
     return null;
   }
 
-  /** Whoever loses the right to a watch hears so in the place of the next changes. */
   #watch(
     request: WatchRequest,
     encoded: Uint8Array,
@@ -281,22 +268,12 @@ export class KvService {
     inTurn: InTurn,
     visitor: Visitor | undefined,
   ): OpenWatch {
-    let open: OpenWatch | null = null;
-    // It stays though its reason may pass: no answer may follow one that was kept back.
-    let why: Refusal | null = null;
-    const tell: OnChanges = (reply, goesOn) =>
-      this.#guard.judge(visitor, encoded, (denied) => {
-        why ??= denied;
-        if (why === null) onChanges(this.#tally.replied(reply), goesOn);
-        // Which comes back here, for the last time.
-        else if (goesOn) open?.end();
-        else this.#refuse((refused) => onChanges(refused, false), why);
-      });
     this.#stalls.start();
-    open = this.#watches.watch(request, tell, inTurn);
-    // Changes that waited were judged before there was a watch to end.
-    if (why !== null) open.end();
-    return open;
+    return guardWatch(
+      (done) => this.#guard.judge(visitor, encoded, done),
+      (guarded) => this.#watches.watch(request, guarded, inTurn),
+      (reply, goesOn) => onChanges(this.#tally.replied(reply), goesOn),
+    );
   }
 
   /** Carries out what came with feature level 2. */

@@ -109,10 +109,10 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     precedent: 'lost updates',
     edits: [
       {
-        file: STATE_MACHINE,
-        find: '        return this.#outcome(this.#store.compareAndSet(command.key, command.expected, command.value));',
+        file: 'kv-server/src/machine/change-key.ts',
+        find: 'return store.compareAndSet(',
         replace:
-          '        return this.#outcome(this.#store.get(command.key)?.version === 1 ? this.#store.put(Buffer.concat([command.key, command.value]), command.keyLength) : this.#store.compareAndSet(command.key, command.expected, command.value));',
+          'return store.get(command.key)?.version === 1 ? store.put(Buffer.concat([command.key, command.value]), command.keyLength) : store.compareAndSet(',
       },
     ],
   },

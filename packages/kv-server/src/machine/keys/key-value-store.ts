@@ -1,32 +1,20 @@
 import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
 
 import { detached, lengthOf, sameBytes } from '../bytes.ts';
+import type { ChangeOutcome } from './change-outcome.ts';
 import type { HashSecret } from './key-hash.ts';
 import { Journal } from './journal.ts';
 import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
+import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
 import { bornAt, deletedAt, keyOf, recordBytes, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
-
-/** What a change did, or why it was not made. */
-export type ChangeOutcome =
-  | { readonly changed: true; readonly revision: number }
-  | { readonly changed: false; readonly reason: 'mismatch'; readonly current: KeyState | null }
-  | { readonly changed: false; readonly reason: 'absent' | 'twice' | 'full' }
-  | { readonly changed: false; readonly reason: 'too_large'; readonly bytes: number };
-
-/** Hears which keys end with which lease. */
-export interface LeasedKeys {
-  attach(lease: number, key: Uint8Array): void;
-  detach(lease: number, key: Uint8Array): void;
-}
 
 /** Changes that are forgotten with each new one, so that a long history is never forgotten in one go. */
 const FORGOTTEN_EACH = 64;
 /** The same for so many bytes that a new one replaces: a large value may take the place of a long history of small ones. */
 const BYTES_FORGOTTEN_EACH = 256;
 const NOTHING = new Uint8Array(0);
-const NO_LEASES: LeasedKeys = { attach: () => undefined, detach: () => undefined };
 
 /**
  * Keys, values and revisions as etcd has them: every change raises the store's revision by one, and so does a transaction of many;
@@ -445,20 +433,18 @@ export class KeyValueStore {
     });
   }
 
-  /** Counts a record from now on, or, with `times` -1, no more. Returns the bytes of its key and value; 0 if it says that there is no key. */
-  #count(location: RecordLocation, times: 1 | -1): number {
+  /** Counts a record from now on, or, with `times` -1, no more. One that says that there is no key counts nothing. */
+  #count(location: RecordLocation, times: 1 | -1): void {
     const page = this.#records.pageAt(location);
     const place = placeOf(location);
-    if (page.versionAt(place) === 0) return 0;
-    const bytes = page.contentBytesAt(place);
+    if (page.versionAt(place) === 0) return;
     this.#size += times;
-    this.#liveBytes += times * bytes;
+    this.#liveBytes += times * page.contentBytesAt(place);
     const lease = page.leaseAt(place);
     if (lease !== 0) {
       if (times === 1) this.#leases.attach(lease, page.keyAt(place));
       else this.#leases.detach(lease, page.keyAt(place));
     }
-    return bytes;
   }
 
   /** Removes a key of which no history is kept. */

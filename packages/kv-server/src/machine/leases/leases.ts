@@ -1,5 +1,5 @@
 import { keyToString } from '../bytes.ts';
-import type { LeasedKeys } from '../keys/key-value-store.ts';
+import type { LeasedKeys } from '../keys/leased-keys.ts';
 import { Deadlines } from './deadlines.ts';
 
 /** Leases that end with one entry of the log. Replicas of all releases must agree on it, so it never changes. */

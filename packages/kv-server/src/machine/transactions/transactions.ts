@@ -3,7 +3,8 @@ import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@
 import { keyToString } from '../bytes.ts';
 import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
-import type { ChangeOutcome, KeyValueStore } from '../keys/key-value-store.ts';
+import type { ChangeOutcome } from '../keys/change-outcome.ts';
+import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { Refused } from '../refused.ts';
 import { itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
 

@@ -1,0 +1,33 @@
+import type { Membership } from '../members/membership.ts';
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { NativeDoorOptions } from '../native/native-door.ts';
+import type { KvNode } from '../service/kv-node.ts';
+import type { FindUrl } from '../service/refusals.ts';
+import type { CompleteOptions } from './server-options.ts';
+
+interface Parts {
+  /** Null until the server has recovered its data, like `membership`. */
+  readonly node: KvNode | null;
+  readonly membership: Membership | null;
+  readonly stateMachine: KvStateMachine;
+  readonly findUrl: FindUrl;
+}
+
+/** What a server tells a native client of itself and its cluster as the connection begins. */
+export function welcomeOf(
+  { id, clusterId, tracing }: CompleteOptions,
+  { node, membership, stateMachine: { floor }, findUrl }: Parts,
+): ReturnType<NativeDoorOptions['welcome']> {
+  const { leader = null, voters = [] } = node?.status() ?? {};
+  const identity = membership?.place?.identity ?? '';
+  return {
+    node: node?.id ?? id,
+    cluster: clusterId,
+    // An empty one says nothing: that of a cluster that release 0.1.0 began.
+    ...(identity === '' ? {} : { identity }),
+    ...(floor === 0 ? {} : { floor }),
+    memberUrls: voters.flatMap((voter) => (voter === node?.id ? [] : (findUrl(voter) ?? []))),
+    leader,
+    ...(tracing ? { traces: true } : {}),
+  };
+}
