@@ -18,6 +18,7 @@ import { parseDuration } from '../temporal.ts';
 import { VERSION } from '../version.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-command.ts';
+import { featuresCommand, type FeaturesFlags } from './features-command.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
 import { NEMESIS_NAMES, runCommand } from './run-command.ts';
 import { simCommand } from './sim-command.ts';
@@ -69,6 +70,13 @@ function makeProgram({ output, complain }: CliIo, exit: (code: number) => void):
     .showHelpAfterError('(see --help)')
     .addHelpText('after', EXIT_HELP);
   addRun(program, { output, complain }, exit);
+  program
+    .command('features')
+    .description(
+      'Checks locks, leases and watches on a local cluster that is restored and recovered meanwhile.',
+    )
+    .option('--seed <number>', 'seed for the order of events and the clients (default: random)', toSeed)
+    .action(async (flags: FeaturesFlags) => exit(await featuresCommand(flags, print)));
   program
     .command('hostile')
     .description('Runs misbehaving clients against a local cluster and checks that it keeps working.')

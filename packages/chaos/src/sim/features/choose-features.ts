@@ -2,7 +2,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
 
 import type { Fault, FeatureEvent, Features, Limits, Plan } from '../plan.ts';
-import { boundSeconds } from './feature-run.ts';
+import { boundSeconds } from './scenario.ts';
 
 /** The share of seeds whose plans have {@link Features}. */
 const SHARE = 1 / 8;

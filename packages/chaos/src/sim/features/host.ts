@@ -1,36 +1,42 @@
 import { request, type Agent, type IncomingMessage } from 'node:http';
 
 import { isSeaworthyError, type JsonAnswer, type JsonRequest, type SeaworthyError } from '@seaworthy/client';
-import { SeededRandom } from '@seaworthy/core/testing';
+import type { Clock } from '@seaworthy/core';
+import type { SeededRandom } from '@seaworthy/core/testing';
 
-import type { Gate } from '../world/gate.ts';
-import { ComputerClock, ProcessClock } from '../world/node-clock.ts';
-import { simulatedAgent } from '../world/simulated-agent.ts';
-import type { World } from '../world/world.ts';
+import type { RunContext } from './run-context.ts';
 
 export type Headers = Readonly<Record<string, string>>;
 
+export interface HostPorts {
+  readonly clock: Clock;
+  /** The time since the run began. */
+  readonly nowMs: () => number;
+  readonly random: SeededRandom;
+  readonly agent: Agent;
+}
+
 /** The computer on which clients and the operator run. It never fails, and its clock is right. */
 export class Host {
-  readonly gate: Gate;
-  readonly clock: ProcessClock;
+  readonly clock: Clock;
   readonly random: SeededRandom;
-  readonly #world: World;
-  readonly #agent: Agent = simulatedAgent();
+  readonly #run: RunContext;
+  readonly #nowMs: () => number;
+  readonly #agent: Agent;
   readonly #closers: (() => void)[] = [];
 
-  constructor(world: World, wallMs: number) {
-    this.#world = world;
-    this.gate = world.clientGate();
-    this.clock = new ProcessClock(new ComputerClock(world.scheduler, wallMs), this.gate);
-    this.random = new SeededRandom(world.random.uint32());
+  constructor(run: RunContext, { clock, nowMs, random, agent }: HostPorts) {
+    this.#run = run;
+    this.clock = clock;
+    this.#nowMs = nowMs;
+    this.random = random;
+    this.#agent = agent;
   }
 
   get nowMs(): number {
-    return this.#world.scheduler.nowMs;
+    return this.#nowMs();
   }
 
-  /** Waits in virtual time. */
   wait(ms: number): Promise<void> {
     return new Promise((resolve) => this.clock.schedule(ms, resolve));
   }
@@ -38,11 +44,11 @@ export class Host {
   /** Runs a task beside the others. Tasks handle the errors that the API documents, so any other one is a violation. */
   spawn(name: string, task: () => Promise<void>): void {
     this.clock.schedule(0, () => {
-      task().catch((error: unknown) => this.#world.violate('crash', `${name} failed: ${String(error)}`));
+      task().catch((error: unknown) => this.#run.violate('crash', `${name} failed: ${String(error)}`));
     });
   }
 
-  /** Sends a request over a simulated connection, and resolves when the answer begins. */
+  /** Sends a request, and resolves when the answer begins. */
   send({ method, url, body }: JsonRequest, headers: Headers, signal: AbortSignal): Promise<IncomingMessage> {
     const json = body === undefined ? {} : { 'content-type': 'application/json' };
     const options = { method, signal, agent: this.#agent, headers: { ...headers, ...json } };
@@ -77,7 +83,6 @@ export class Host {
   }
 
   close(): void {
-    this.gate.close();
     for (const close of this.#closers) close();
     this.#agent.destroy();
   }

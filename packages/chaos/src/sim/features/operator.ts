@@ -1,20 +1,23 @@
 import { isSeaworthyError, type Client } from '@seaworthy/client';
 
 import type { FeatureEvent } from '../plan.ts';
-import type { World } from '../world/world.ts';
 import { GUEST_RIGHTS } from './accounts.ts';
 import type { Checks } from './checks.ts';
 import { attempt, type Host } from './host.ts';
 import type { Rebuilder } from './rebuilder.ts';
+import type { RunContext } from './run-context.ts';
 import { HELD_PREFIX } from './store-client.ts';
 import type { Workload } from './workload.ts';
 
+/** What takes backups, and puts new clusters in the place of the old one. */
+export type Rebuilds = Pick<Rebuilder, 'backUp' | 'restore' | 'recover'>;
+
 export interface OperatorOptions {
-  readonly world: World;
+  readonly run: RunContext;
   readonly host: Host;
   readonly checks: Checks;
   readonly workload: Workload;
-  readonly rebuilder: Rebuilder;
+  readonly rebuilder: Rebuilds;
   /** A client that may do everything. */
   readonly root: Client;
 }
@@ -30,16 +33,16 @@ export class Operator {
   }
 
   async carryOut(events: readonly FeatureEvent[]): Promise<void> {
-    const { world, host } = this.#options;
-    for (const event of events.filter(({ atMs }) => atMs < world.plan.durationMs)) {
+    const { run, host } = this.#options;
+    for (const event of events.filter(({ atMs }) => atMs < run.plan.durationMs)) {
       await host.wait(event.atMs - host.nowMs);
-      world.note(`event ${JSON.stringify(event)}`);
+      run.note(`event ${JSON.stringify(event)}`);
       await this.#carryOut(event);
     }
   }
 
   async #carryOut(event: FeatureEvent): Promise<void> {
-    const { world, host, workload, rebuilder } = this.#options;
+    const { run, host, workload, rebuilder } = this.#options;
     switch (event.type) {
       case 'backup':
         return await rebuilder.backUp();
@@ -54,8 +57,8 @@ export class Operator {
       case 'grant':
         return await this.#grant();
       case 'quiet': {
-        const untilMs = Math.min(event.atMs + event.forMs, world.plan.durationMs);
-        world.exercised.quietMinutes += Math.max(0, Math.floor((untilMs - host.nowMs) / 60_000));
+        const untilMs = Math.min(event.atMs + event.forMs, run.plan.durationMs);
+        run.exercised.quietMinutes += Math.max(0, Math.floor((untilMs - host.nowMs) / 60_000));
         return workload.keepQuiet(untilMs);
       }
     }

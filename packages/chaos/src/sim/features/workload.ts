@@ -1,9 +1,9 @@
 import { isSeaworthyError, type SeaworthyError } from '@seaworthy/client';
 
-import type { World } from '../world/world.ts';
 import type { Checks } from './checks.ts';
 import type { Holding } from './holders.ts';
 import { attempt, type Host } from './host.ts';
+import type { RunContext } from './run-context.ts';
 import { DATA_PREFIX, HELD_PREFIX, type HeldLease, type StoreClient } from './store-client.ts';
 import type { WatchStart } from './watches.ts';
 
@@ -17,7 +17,7 @@ const TTL_TIMEOUTS = 12;
 
 /** What clients do, each in a loop of its own. They tell the checks everything that they see. */
 export class Workload {
-  readonly #world: World;
+  readonly #run: RunContext;
   readonly #host: Host;
   readonly #checks: Checks;
   readonly #ttlMs: number;
@@ -25,11 +25,11 @@ export class Workload {
   #quietUntilMs = 0;
   #isStopped = false;
 
-  constructor(world: World, host: Host, checks: Checks) {
-    this.#world = world;
+  constructor(run: RunContext, host: Host, checks: Checks) {
+    this.#run = run;
     this.#host = host;
     this.#checks = checks;
-    this.#ttlMs = TTL_TIMEOUTS * world.plan.electionTimeoutMs;
+    this.#ttlMs = TTL_TIMEOUTS * run.plan.electionTimeoutMs;
   }
 
   /** No client changes a key until then. Watches stay open, and so do some leases. */
@@ -79,7 +79,7 @@ export class Workload {
     const revision = await this.#call(client, `put ${key} ${value}`, client.put(key, value));
     if (isSeaworthyError(revision)) {
       writes.failed(write, revision.outcome);
-      if (revision.outcome === 'unknown') this.#world.exercised.unknownOperations++;
+      if (revision.outcome === 'unknown') this.#run.exercised.unknownOperations++;
       else if (!revision.retryable) this.#checks.answered(client.name);
       return;
     }
@@ -129,7 +129,7 @@ export class Workload {
     host.onClose(() => stop.abort());
     const watching = client.watch(since, stop.signal, (change) => {
       if (watch.isOver) return;
-      this.#world.note(`${client.name} sees ${change.value} at ${change.revision}`);
+      this.#run.note(`${client.name} sees ${change.value} at ${change.revision}`);
       watches.delivered(watch, change, writes.observed(change)?.beganMs ?? 0);
     });
     const ending = this.#call(client, `watch from ${since}`, watching);
@@ -177,8 +177,8 @@ export class Workload {
     if (lock === null) await this.#outwaitQuiet(HEAD_START_MS);
     while (holders.isOwedSignal(holding)) await this.#host.wait(LOOK_MS);
     holders.released(holding);
-    if (held.signal.aborted) this.#world.exercised.losses++;
-    this.#world.note(`${name} ${held.signal.aborted ? 'has lost' : 'releases'} ${lock?.key ?? 'its lease'}`);
+    if (held.signal.aborted) this.#run.exercised.losses++;
+    this.#run.note(`${name} ${held.signal.aborted ? 'has lost' : 'releases'} ${lock?.key ?? 'its lease'}`);
     const error = await attempt(held.dispose());
     if (isSeaworthyError(error))
       violate('true-outcome', `disposing threw ${error.code} at ${name}, which hides any error of the block`);
@@ -190,13 +190,13 @@ export class Workload {
     what: string,
     call: Promise<Result>,
   ): Promise<Result | SeaworthyError> {
-    const { exercised } = this.#world;
-    this.#world.note(`${name} ${what}`);
+    const { exercised } = this.#run;
+    this.#run.note(`${name} ${what}`);
     const result = await attempt(call);
     if (isSeaworthyError(result))
-      this.#world.note(`${name} ${what}: ${result.code} (${result.outcome}), ${result.message}`);
+      this.#run.note(`${name} ${what}: ${result.code} (${result.outcome}), ${result.message}`);
     else {
-      this.#world.note(`${name} ${what}: ${JSON.stringify(result ?? 'done')}`);
+      this.#run.note(`${name} ${what}: ${JSON.stringify(result ?? 'done')}`);
       exercised.operations++;
       if (api === 'etcd') exercised.etcdOperations++;
     }
@@ -216,6 +216,6 @@ export class Workload {
   }
 
   #pickKey(): string {
-    return `${DATA_PREFIX}${this.#host.random.below(this.#world.plan.keys)}`;
+    return `${DATA_PREFIX}${this.#host.random.below(this.#run.plan.keys)}`;
   }
 }

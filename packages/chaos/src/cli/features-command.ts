@@ -1,0 +1,46 @@
+import { randomInt } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { runFeatures } from '../features/run-features.ts';
+import { EXIT } from '../run/exit-codes.ts';
+import { listenForInterrupts } from '../run/interrupt.ts';
+
+export interface FeaturesFlags {
+  readonly seed?: number;
+}
+
+/** Runs locks, leases and watches through restores and recoveries of a cluster of its own; returns the exit code. */
+export async function featuresCommand(flags: FeaturesFlags, print: (text: string) => void): Promise<number> {
+  const { seed = randomInt(0, 2 ** 32) } = flags;
+  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-features-'));
+  const interrupt = listenForInterrupts(print);
+  let isValid = false;
+  try {
+    print(
+      `Seed ${seed}; native and etcd clients behind a balancer, with access control, for about a minute.`,
+    );
+    const { violation, exercised } = await runFeatures({
+      seed,
+      directory,
+      signal: interrupt.signal,
+      onEvent: print,
+    });
+    if (violation !== null) {
+      print(
+        `INVALID: ${violation.property}, after ${(violation.atMs / 1_000).toFixed(1)} s: ${violation.message}`,
+      );
+      return EXIT.invalid;
+    }
+    const { operations, etcdOperations, rebuilds, losses } = exercised;
+    const done = `${operations} operations (${etcdOperations} through etcd's API), ${rebuilds} new clusters, ${losses} leases and locks lost`;
+    isValid = etcdOperations > 0 && operations > etcdOperations && losses > 0;
+    print(isValid ? `VALID: ${done}` : `UNKNOWN: too little happened: ${done}`);
+    return isValid ? EXIT.valid : EXIT.unknown;
+  } finally {
+    interrupt.dispose();
+    if (isValid) await rm(directory, { recursive: true, force: true });
+    else print(`The trace of the clients and the logs of the servers are in ${directory}`);
+  }
+}

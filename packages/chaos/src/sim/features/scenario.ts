@@ -1,0 +1,110 @@
+import type { Features } from '../plan.ts';
+import { createUsers, NO_TOKENS, persist, type Tokens } from './accounts.ts';
+import { Checks } from './checks.ts';
+import { etcdClient } from './etcd-client.ts';
+import type { Host } from './host.ts';
+import { connectLibrary, nativeClient, type Access } from './native-client.ts';
+import { Operator, type Rebuilds } from './operator.ts';
+import type { RunContext } from './run-context.ts';
+import { Workload } from './workload.ts';
+
+/** A healed cluster must have met all expectations after so many bounds. */
+const FINISH_BOUNDS = 6;
+
+/** How long a client may wait for a change or a signal: a quiet watch hears every 10 s, and an election may come on top. */
+export function boundSeconds(electionTimeoutMs: number): number {
+  return 12 + Math.ceil((6 * electionTimeoutMs) / 1_000);
+}
+
+export interface ScenarioOptions {
+  readonly run: RunContext;
+  readonly host: Host;
+  readonly features: Features;
+  /** What clients are given, as `host:port`. */
+  readonly addresses: readonly string[];
+  /** `token` is that of root, if any; `onNewCluster` is to be called right before a new cluster starts. */
+  readonly makeRebuilder: (token: string | null, onNewCluster: () => void) => Rebuilds;
+}
+
+/** The clients, the operator and the checks of a run with {@link Features}. It knows the cluster only by its addresses. */
+export class Scenario {
+  readonly #options: ScenarioOptions;
+  readonly #checks: Checks;
+  readonly #workload: Workload;
+  #isOperatorDone = false;
+
+  constructor(options: ScenarioOptions) {
+    const { run, host } = options;
+    this.#options = options;
+    this.#checks = new Checks(boundSeconds(run.plan.electionTimeoutMs), (property, message) =>
+      run.violate(property, message),
+    );
+    this.#workload = new Workload(run, host, this.#checks);
+  }
+
+  start(): void {
+    this.#options.host.spawn('the operator', () => this.#operate());
+  }
+
+  /** Clients go on until every watch and every holder has what it is owed. `waitFor` says whether a condition came to hold in time. */
+  async finish(waitFor: (limitMs: number, condition: () => boolean) => Promise<boolean>): Promise<void> {
+    const { run } = this.#options;
+    const { deadlines, revisions } = this.#checks;
+    const limitMs = FINISH_BOUNDS * 1_000 * boundSeconds(run.plan.electionTimeoutMs);
+    const reach = async (what: string, condition: () => boolean): Promise<void> => {
+      if (!(await waitFor(limitMs, condition)))
+        run.violate('liveness', `${what} within ${limitMs / 1_000} s of healing`);
+    };
+    await reach('the operator did not finish', () => this.#isOperatorDone);
+    const { highest } = revisions;
+    await reach('no write succeeded', () => revisions.highest > highest);
+    await reach('watches and holders did not catch up', deadlines.pending());
+    this.#workload.stop();
+  }
+
+  async #operate(): Promise<void> {
+    const { run, host, features, makeRebuilder } = this.#options;
+    const [checks, workload] = [this.#checks, this.#workload];
+    const { hasAccessControl, events } = features;
+    const tokens = hasAccessControl ? await this.#createUsers() : NO_TOKENS;
+    const root = connectLibrary(host, this.#accessOf(tokens.root));
+    if (hasAccessControl) await persist(host, () => root.access.enable());
+    this.#startClients(tokens);
+    const rebuilder = makeRebuilder(tokens.root, () => checks.onNewCluster(host.nowMs));
+    await new Operator({ run, host, checks, workload, rebuilder, root }).carryOut(events);
+    this.#isOperatorDone = true;
+  }
+
+  async #createUsers(): Promise<Tokens> {
+    await using client = connectLibrary(this.#options.host, this.#accessOf(null));
+    return await createUsers(this.#options.host, client);
+  }
+
+  #startClients(tokens: Tokens): void {
+    const [host, workload] = [this.#options.host, this.#workload];
+    const { nativeClients, etcdClients, endpoints, hasAccessControl } = this.#options.features;
+    for (let number = 0; number < nativeClients + etcdClients; number++) {
+      const isNative = number < nativeClients;
+      const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];
+      const client = connect(`${api}-${number}`, host, this.#accessOf(tokens.app));
+      workload.addWriter(client);
+      workload.addHolder(client);
+      const isGuest = hasAccessControl && number % 2 === 1;
+      const access = this.#accessOf(isGuest ? tokens.guest : tokens.app);
+      // Only the client library learns of other nodes than those that it was given.
+      const place = number % access.endpoints.length;
+      const known =
+        isNative && endpoints === 'one' ? access.endpoints.slice(place, place + 1) : access.endpoints;
+      workload.addWatcher(
+        connect(`${api}-watcher-${number}`, host, { ...access, endpoints: known }),
+        isGuest,
+      );
+    }
+  }
+
+  #accessOf(token: string | null): Access {
+    const { addresses, run } = this.#options;
+    const endpoints = addresses.map((address) => `http://${address}`);
+    return { endpoints, token, attemptTimeoutMs: 2 * run.plan.electionTimeoutMs };
+  }
+}
