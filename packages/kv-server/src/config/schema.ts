@@ -44,7 +44,7 @@ export const configurationSchema = z.strictObject({
     defaultText: 'only this node',
   }),
   expect: described(wholeNumber(1, 99), {
-    description: 'Number of initial members if --cluster is a DNS name; further nodes join later',
+    description: 'Fewest nodes that start a cluster if --cluster is a DNS name; further nodes join later',
     placeholder: 'n',
     defaultText: 'none',
   }),
