@@ -128,7 +128,9 @@ class Timeline {
     if (type === 'restore' && random.chance(0.5))
       this.events.push({ type: 'backup', atMs: this.#pass(2_000) });
     // The survivor then lacks writes that clients have seen.
-    if (type === 'recover' && random.chance(0.7))
+    if (type === 'recover' && random.chance(0.7)) {
+      // It must not lead: `recover` keeps the uncommitted entries of a leader that was cut off (see the README's known limits).
+      this.faults.push({ type: 'transfer', atMs: this.#pass(1_000), to: (node % this.#size) + 1 });
       this.faults.push({
         type: 'partition',
         atMs: this.#pass(3_000),
@@ -136,6 +138,7 @@ class Timeline {
         isolate: [node],
         direction: 'both',
       });
+    }
     for (const isRepeated of random.chance(0.4) ? [false, true] : [false]) {
       const forMs = random.pick([100, 100, 1_000, 7_000]);
       const atMs = this.#pass(forMs + 2 * this.#electionTimeoutMs + 5_000);

@@ -106,7 +106,8 @@ export class EtcdGateway {
     let rest = '';
     try {
       const request = { method: 'POST', url: this.#urlOf('watch'), body } as const;
-      const response = await this.#host.send(request, this.#headers, signal);
+      // Behind a balancer, only a new connection leads to another node.
+      const response = await this.#host.send(request, { ...this.#headers, connection: 'close' }, signal);
       for await (const chunk of response.setEncoding('utf8')) {
         const lines = `${rest}${chunk as string}`.split('\n');
         rest = lines.pop() ?? '';
