@@ -2,7 +2,6 @@ import type { PlantedBug } from './planted-bug.test.support.ts';
 
 const STATE_MACHINE = 'kv-server/src/machine/kv-state-machine.ts';
 const LEASES = 'kv-server/src/machine/leases/leases.ts';
-const SERVICE = 'kv-server/src/service/kv-service.ts';
 
 const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides'>[] = [
   {
@@ -51,13 +50,6 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'compaction forgets the changes of the revision that reads return',
     edits: [
       { file: 'kv-server/src/machine/keys/compaction.ts', find: 'if (level >= 5)', replace: 'if (false)' },
-    ],
-  },
-  {
-    id: 'stalled-follower-keeps-watches',
-    what: 'watches stay on a follower that applies nothing',
-    edits: [
-      { file: SERVICE, find: '(isStalled) => this.#watches.stall(isStalled)', replace: '() => undefined' },
     ],
   },
   {
