@@ -109,6 +109,7 @@ export async function runFeatures({
       run,
       host,
       features,
+      hasKeeper: true,
       addresses: [address],
       makeRebuilder: (token, onNewCluster) => cluster.rebuilder(address, token, onNewCluster),
     });

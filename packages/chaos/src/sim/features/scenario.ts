@@ -20,6 +20,8 @@ export interface ScenarioOptions {
   readonly run: RunContext;
   readonly host: Host;
   readonly features: Features;
+  /** Whether one more client keeps a lease until it is lost. A single run needs that; of many seeds, some meet a loss by chance. */
+  readonly hasKeeper?: boolean;
   /** What clients are given, as `host:port`. */
   readonly addresses: readonly string[];
   /** `token` is that of root, if any; `onNewCluster` is to be called right before a new cluster starts. */
@@ -83,6 +85,8 @@ export class Scenario {
   #startClients(tokens: Tokens): void {
     const [host, workload] = [this.#options.host, this.#workload];
     const { nativeClients, etcdClients, endpoints, hasAccessControl } = this.#options.features;
+    if (this.#options.hasKeeper === true)
+      workload.addKeeper(nativeClient('keeper', host, this.#accessOf(tokens.app)));
     for (let number = 0; number < nativeClients + etcdClients; number++) {
       const isNative = number < nativeClients;
       const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];

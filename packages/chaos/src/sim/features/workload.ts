@@ -63,6 +63,14 @@ export class Workload {
     });
   }
 
+  /** Keeps each lease until it is lost, so that every new cluster meets a holder. */
+  addKeeper(client: StoreClient): void {
+    this.#repeat(client, async () => {
+      await this.#lease(client, true);
+      await this.#think(1_000);
+    });
+  }
+
   #repeat({ name }: StoreClient, act: () => Promise<void>): void {
     this.#host.spawn(name, async () => {
       while (!this.#isStopped) {
@@ -147,13 +155,13 @@ export class Workload {
     stop.abort();
   }
 
-  async #lease(client: StoreClient): Promise<void> {
+  async #lease(client: StoreClient, isKept = false): Promise<void> {
     const { leaseIds } = this.#checks;
     const floor = leaseIds.highest;
     const lease = await this.#call(client, 'lease', client.lease(this.#ttlMs));
     if (isSeaworthyError(lease)) return;
     leaseIds.given(lease.id, `${client.name} at ${this.#host.nowMs} ms`, floor);
-    await this.#hold(client, lease, null);
+    await this.#hold(client, lease, null, isKept);
   }
 
   async #lock(client: StoreClient): Promise<void> {
@@ -169,13 +177,19 @@ export class Workload {
     await this.#hold(client, lock, { name, key, hearsOfDeletion: client.api === 'native' });
   }
 
-  async #hold({ name }: StoreClient, held: Omit<HeldLease, 'id'>, lock: Holding['lock']): Promise<void> {
+  async #hold(
+    { name }: StoreClient,
+    held: Omit<HeldLease, 'id'>,
+    lock: Holding['lock'],
+    isKept = false,
+  ): Promise<void> {
     const { holders, violate } = this.#checks;
     const holding = { client: name, signal: held.signal, ttlMs: this.#ttlMs, lock };
     holders.acquired(holding);
     await this.#think(lock === null ? 6_000 : 2_500);
     if (lock === null) await this.#outwaitQuiet(HEAD_START_MS);
-    while (holders.isOwedSignal(holding)) await this.#host.wait(LOOK_MS);
+    while (holders.isOwedSignal(holding) || (isKept && !held.signal.aborted && !this.#isStopped))
+      await this.#host.wait(LOOK_MS);
     holders.released(holding);
     if (held.signal.aborted) this.#run.exercised.losses++;
     this.#run.note(`${name} ${held.signal.aborted ? 'has lost' : 'releases'} ${lock?.key ?? 'its lease'}`);
