@@ -14,7 +14,7 @@ import { Access } from './access/access.ts';
 import { decodeAccess, isAccessCommand } from './access/changes.ts';
 import { changeKey } from './change-key.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
-import { levelIn, NEWEST_LEVEL, UnreadableEntryError } from './entries/level.ts';
+import { levelIn, NEWEST_LEVEL, SUCCESSION_LEVEL, UnreadableEntryError } from './entries/level.ts';
 import {
   decodeSettings,
   INITIAL_HISTORY,
@@ -23,7 +23,7 @@ import {
   sameSettings,
   type Settings,
 } from './entries/settings.ts';
-import { floorAbove, SUCCESSION_LEVEL, successionIn } from './entries/succession.ts';
+import { floorAbove, successionIn, type Succession } from './entries/succession.ts';
 import { HistoryMarks } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
@@ -31,6 +31,7 @@ import { RecordPages } from './keys/record-pages.ts';
 import { keysOf, Leases } from './leases/leases.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
+import { renumber } from './keys/renumber.ts';
 import { refusal, refusalOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { Sessions } from './sessions/sessions.ts';
@@ -299,8 +300,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (isAccessCommand(data)) return this.#applyAccess(index, data);
     const level = levelIn(data);
     if (level !== null) return this.#applyLevel(index, level);
-    const floor = successionIn(data);
-    if (floor !== null) return this.#applySuccession(index, floor);
+    const succession = successionIn(data);
+    if (succession !== null) return this.#applySuccession(index, succession);
     const reply = this.#applyCommand(index, data, 0, data.length, false);
     this.#limitHistory();
     return reply;
@@ -405,10 +406,13 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#answer(true);
   }
 
-  #applySuccession(index: number, wanted: number): Reply {
+  #applySuccession(index: number, { floor: wanted, committed }: Succession): Reply {
+    const { revision } = this;
     const floor = floorAbove(this.highestNumber, wanted);
     this.#applyLevel(index, SUCCESSION_LEVEL);
     this.succeed(floor - 1, true);
+    // What an earlier succession left is committed, too.
+    if (committed !== null) renumber(this.#store, Math.max(committed, this.#floor), revision);
     // A revision without changes, so that a watch can begin at the first revision that a read returns.
     this.#store.passRevision();
     this.#leases.inherit(floor);

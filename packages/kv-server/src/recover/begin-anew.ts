@@ -13,7 +13,6 @@ import {
 } from '@seaworthy/core';
 import type { Storage } from '@seaworthy/storage-fs';
 import { encodeSuccession } from '../machine/entries/succession.ts';
-
 import { drawLife, laterId } from '../members/member-id.ts';
 import { encodeRecord, newRecord } from '../members/record.ts';
 
@@ -26,6 +25,8 @@ export interface Founder {
   readonly names: readonly string[];
   /** Above which revisions, lease ids and session ids go on; see `floorAt`. */
   readonly floor: number;
+  /** The revision up to which its data are known to be committed; null if all of them are. */
+  readonly committed: number | null;
 }
 
 /** A cluster that goes on with the data of one node. */
@@ -80,11 +81,12 @@ export async function beginAnew(
   // Of a later term than any in which entries were lost to damage, so that nobody is waited for to bring them.
   const next = term(Math.max(stored.hardState.term, kept.term) + 1);
   const data = encodeConfiguration(configuration([member]));
+  const succession = encodeSuccession(founder.floor, founder.committed);
   await logStore.append({
     hardState: { term: next, votedFor: null },
     entries: [
       // First: a node that has its vote is taken for recovered, and the power may go between the two.
-      { index: logIndex(index - 1), term: next, kind: 'command', data: encodeSuccession(founder.floor) },
+      { index: logIndex(index - 1), term: next, kind: 'command', data: succession },
       { index, term: next, kind: 'configuration', data },
     ],
   });

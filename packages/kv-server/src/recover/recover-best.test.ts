@@ -149,7 +149,7 @@ describe('a recovery', () => {
     expect(log.entries.slice(0, 3)).toEqual([entry(1, 1), entry(2, 1), entry(3, 2)]);
     const members = configuration([recovered?.member ?? nodeId('nobody')]);
     expect(log.entries.slice(3)).toEqual([
-      { index: 4, term: 3, kind: 'command', data: encodeSuccession(NOW_MS * 1_000) },
+      { index: 4, term: 3, kind: 'command', data: encodeSuccession(NOW_MS * 1_000, 0) },
       { index: 5, term: 3, kind: 'configuration', data: Buffer.from(encodeConfiguration(members)) },
     ]);
     expect(log.hardState).toEqual({ term: 3, votedFor: null });

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 
-import type { Clock, Random } from '@seaworthy/core';
+import type { Clock, Random, SnapshotStore } from '@seaworthy/core';
 import {
   LockHeldError,
   openStorage,
@@ -8,8 +8,10 @@ import {
   type FileLock,
   type FileSystem,
 } from '@seaworthy/storage-fs';
-import { floorAt } from '../machine/entries/succession.ts';
 
+import { floorAt } from '../machine/entries/succession.ts';
+import { readRevision } from '../machine/snapshot/read-snapshot.ts';
+import { SnapshotError } from '../machine/snapshot/snapshot-records.ts';
 import { nameOf } from '../members/member-id.ts';
 import { beginAnew, type NewCluster } from './begin-anew.ts';
 import { assertOneCluster, isAlone, ranked } from './choose.ts';
@@ -102,8 +104,21 @@ async function change(
   // What is damaged is as good as it will get: there is nobody left to get the rest from.
   const storage = await openStorage({ ...options, repair: true });
   try {
-    return await beginAnew(storage, { name, member, names: [...names], floor }, random);
+    const committed = await committedRevision(storage.snapshotStore);
+    return await beginAnew(storage, { name, member, names: [...names], floor, committed }, random);
   } finally {
     await storage.close();
+  }
+}
+
+/** A node does not store its commit index, so only what is in its snapshot is known to be committed. */
+async function committedRevision(snapshots: SnapshotStore): Promise<number> {
+  const snapshot = await snapshots.latest();
+  try {
+    return snapshot === null ? 0 : await readRevision(snapshots.read(snapshot));
+  } catch (error) {
+    // The server reports such a snapshot when it starts.
+    if (error instanceof SnapshotError) return 0;
+    throw error;
   }
 }

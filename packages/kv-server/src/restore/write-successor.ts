@@ -37,6 +37,6 @@ export async function writeSuccessor(
   const member = nodeId(name);
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
-  await beginAnew(storage, { name, member, names: [name], floor }, random);
+  await beginAnew(storage, { name, member, names: [name], floor, committed: null }, random);
   return { floor, isAheadOfClock: floor > byClock };
 }

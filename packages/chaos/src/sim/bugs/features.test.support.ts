@@ -11,9 +11,17 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
       { file: 'kv-server/src/recover/recover-best.ts', find: 'floorAt(clock.wallNow())', replace: '1' },
       {
         file: STATE_MACHINE,
-        find: 'if (floor !== null) return',
-        replace: 'if (floor === 1) return this.#answer(true);\n    if (floor !== null) return',
+        find: 'if (succession !== null) return',
+        replace:
+          'if (succession?.floor === 1) return this.#answer(true);\n    if (succession !== null) return',
       },
+    ],
+  },
+  {
+    id: 'uncommitted-revisions-kept',
+    what: 'a recovered leader keeps the revisions of entries that it could not commit',
+    edits: [
+      { file: STATE_MACHINE, find: 'if (committed !== null) renumber(', replace: 'if (false) renumber(' },
     ],
   },
   {
@@ -49,7 +57,11 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'quiet-store-refuses-watch',
     what: 'compaction forgets the changes of the revision that reads return',
     edits: [
-      { file: 'kv-server/src/machine/keys/compaction.ts', find: 'if (level >= 5)', replace: 'if (false)' },
+      {
+        file: 'kv-server/src/machine/keys/compaction.ts',
+        find: 'if (level >= SUCCESSION_LEVEL)',
+        replace: 'if (false)',
+      },
     ],
   },
   {

@@ -129,8 +129,8 @@ class Timeline {
       this.events.push({ type: 'backup', atMs: this.#pass(2_000) });
     // The survivor then lacks writes that clients have seen.
     if (type === 'recover' && random.chance(0.7)) {
-      // It must not lead: `recover` keeps the uncommitted entries of a leader that was cut off (see the README's known limits).
-      this.faults.push({ type: 'transfer', atMs: this.#pass(1_000), to: (node % this.#size) + 1 });
+      // A leader that is cut off also has entries that were never committed.
+      if (random.chance(0.5)) this.faults.push({ type: 'transfer', atMs: this.#pass(1_000), to: node });
       this.faults.push({
         type: 'partition',
         atMs: this.#pass(3_000),

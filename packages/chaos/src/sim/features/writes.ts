@@ -13,6 +13,10 @@ export interface Write {
   readonly floor: number;
   /** Null as long as nobody has seen it take effect. */
   revision: number | null;
+  /** What an acknowledgement or a watch said its revision is; a recovery changes only what reads say. */
+  announced: number | null;
+  /** How many clusters had been replaced when it was last seen. */
+  cluster: number;
   /** Whether its error said that it has not taken effect, and will not. */
   isDenied: boolean;
 }
@@ -24,6 +28,7 @@ export class Writes {
   readonly #byValue = new Map<string, Write>();
   /** Of each key, the latest change that the present cluster is known to hold. */
   #latest = new Map<string, Change>();
+  #cluster = 0;
 
   constructor(revisions: Numbers, violate: Violate) {
     this.#revisions = revisions;
@@ -33,7 +38,16 @@ export class Writes {
   begin(client: string, key: string, nowMs: number): Write {
     const value = `${client}#${this.#byValue.size}`;
     const floor = this.#revisions.highest;
-    const write: Write = { key, value, beganMs: nowMs, floor, revision: null, isDenied: false };
+    const write: Write = {
+      key,
+      value,
+      beganMs: nowMs,
+      floor,
+      revision: null,
+      announced: null,
+      cluster: 0,
+      isDenied: false,
+    };
     this.#byValue.set(value, write);
     return write;
   }
@@ -52,18 +66,19 @@ export class Writes {
   }
 
   /** Some client has seen a change. Returns the write that made it. */
-  observed({ key, value, revision }: Change): Write | null {
+  observed({ key, value, revision }: Change, isRead = false): Write | null {
     const write = this.#byValue.get(value);
     if (write?.key !== key) {
       this.#violate('writes-kept', `${key} has the value ${value}, which no client wrote there`);
       return null;
     }
-    if (write.revision !== null && write.revision !== revision)
-      this.#violate(
-        'true-outcome',
-        `put ${value} took effect at revisions ${write.revision} and ${revision}`,
-      );
+    const inThisCluster = write.cluster === this.#cluster ? write.revision : null;
+    const known = isRead ? inThisCluster : (write.announced ?? write.revision);
+    if (known !== null && known !== revision)
+      this.#violate('true-outcome', `put ${value} took effect at revisions ${known} and ${revision}`);
     write.revision = revision;
+    write.cluster = this.#cluster;
+    if (!isRead) write.announced = revision;
     this.#revisions.given(revision, `put ${value}`, write.floor);
     this.#checkDenial(write);
     return write;
@@ -75,7 +90,7 @@ export class Writes {
     const due = latest.get(key);
     return ({ found, revision }) => {
       this.#revisions.seen(revision, `a read of ${client}`, floor);
-      if (found !== null) this.observed(found);
+      if (found !== null) this.observed(found, true);
       if (due !== undefined && latest === this.#latest && (found?.revision ?? 0) < due.revision)
         this.#violate(
           'writes-kept',
@@ -87,6 +102,7 @@ export class Writes {
   /** A backup or a survivor may lack any of the writes so far. */
   onNewCluster(): void {
     this.#latest = new Map();
+    this.#cluster++;
   }
 
   #checkDenial({ value, revision, isDenied }: Write): void {

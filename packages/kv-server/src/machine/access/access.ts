@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { SUCCESSION_LEVEL } from '../entries/level.ts';
 
 import { Refused } from '../refused.ts';
 import {
@@ -128,7 +129,8 @@ export class Access {
   /** From level 5 on an expired login stays until its room is needed: etcd's clients go on renewing leases with it. */
   #dropExpired(now: number, level: number): void {
     this.#dropTokens(
-      ({ endsAt, isLogin }) => endsAt !== null && endsAt <= now && !(level >= 5 && isLogin === true),
+      ({ endsAt, isLogin }) =>
+        endsAt !== null && endsAt <= now && !(level >= SUCCESSION_LEVEL && isLogin === true),
     );
   }
 

@@ -54,9 +54,13 @@ async function copyOf(machine: KvStateMachine): Promise<KvStateMachine> {
   return copy;
 }
 
-async function successorOf(machine: KvStateMachine, floor: number): Promise<KvStateMachine> {
+async function successorOf(
+  machine: KvStateMachine,
+  floor: number,
+  committed?: number,
+): Promise<KvStateMachine> {
   const successor = await copyOf(machine);
-  apply(successor, encodeSuccession(floor));
+  apply(successor, encodeSuccession(floor, committed));
   return await copyOf(successor);
 }
 
@@ -101,6 +105,38 @@ describe('a succession', () => {
   it('forgets history, and lets a watch begin at its first revision', async () => {
     const { store } = await successorOf(original(), MONDAY);
     expect([store.revision, store.changesAfter]).toEqual([MONDAY, MONDAY - 1]);
+  });
+
+  it('gives new revisions, in their order, to changes that may not have been committed', async () => {
+    const machine = original();
+    const write = (key: string): Reply =>
+      apply(machine, encodeCommand({ op: 'put', key: Buffer.from(key), value: KEY }));
+    for (const key of ['kept', 'changed', 'deleted']) write(key);
+    const committed = machine.revision;
+    write('new');
+    apply(machine, encodeCommand({ op: 'delete', key: Buffer.from('deleted') }));
+    write('changed');
+    run(machine, put(1));
+
+    const successor = await successorOf(machine, MONDAY, committed);
+    const stateOf = (key: string): unknown => successor.get(Buffer.from(key)).current;
+    expect(['kept', 'new', 'deleted', 'changed', 'k'].map(stateOf)).toMatchObject([
+      { createRevision: 2, modRevision: 2, version: 1 },
+      { createRevision: MONDAY, modRevision: MONDAY, version: 1 },
+      null,
+      { createRevision: 3, modRevision: MONDAY + 2, version: 2 },
+      { createRevision: 1, modRevision: MONDAY + 3, version: 2 },
+    ]);
+    expect([successor.revision, successor.store.changesAfter]).toEqual([MONDAY + 4, MONDAY + 3]);
+    expect(successor.liveBytes).toBe(machine.liveBytes);
+    run(successor, { do: 'revoke', lease: 1 });
+    expect(stateOf('k')).toBeNull();
+  });
+
+  it('keeps the revisions from before an earlier succession that no snapshot holds yet', async () => {
+    const successor = await successorOf(await successorOf(original(), MONDAY, 0), MONDAY + A_SECOND, 0);
+    expect(successor.get(KEY).current?.modRevision).toBe(MONDAY);
+    expect(successor.revision).toBe(MONDAY + A_SECOND + 1);
   });
 
   it('takes the data of the first release', async () => {

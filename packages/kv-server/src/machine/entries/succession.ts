@@ -4,15 +4,22 @@
  * above a floor: the time of day in microseconds. No cluster uses a million numbers a second, so none of them has reached it.
  */
 
-/** The feature level that knows the entry. The entry raises the level to it, as the cluster has a single member then. */
-export const SUCCESSION_LEVEL = 5;
-
 /** How far above the highest known number a successor goes on where the clock is behind that number. */
 export const BLIND_MARGIN = 1_000_000_000;
 
-/** The first byte of the entry; the floor follows as a float of 8 bytes, little-endian. Servers alone write it. */
+/** The first byte of the entry; one or two floats of 8 bytes follow, little-endian. Servers alone write it. */
 const SUCCESSION_OPERATION = 0xf5;
-const ENTRY_BYTES = 9;
+const COMMITTED_AT = 9;
+const ENTRY_BYTES = 17;
+
+export interface Succession {
+  readonly floor: number;
+  /**
+   * The revision up to which the log is known to have been committed; null if all of it is. Later entries may be those of a leader
+   * that was cut off, whose revisions the majority gave to other changes.
+   */
+  readonly committed: number | null;
+}
 
 /** The floor for a time of day, in milliseconds since 1970. It stays below 2^52 until the year 2112. */
 export function floorAt(wallMs: number): number {
@@ -24,15 +31,19 @@ export function floorAbove(highest: number, wanted: number): number {
   return wanted > highest ? wanted : highest + BLIND_MARGIN;
 }
 
-export function encodeSuccession(floor: number): Uint8Array {
+export function encodeSuccession(floor: number, committed: number | null = null): Uint8Array {
   if (!Number.isSafeInteger(floor) || floor < 0) throw new RangeError(`${floor} is no floor for revisions`);
-  const entry = Buffer.alloc(ENTRY_BYTES, SUCCESSION_OPERATION);
+  const entry = Buffer.alloc(committed === null ? COMMITTED_AT : ENTRY_BYTES, SUCCESSION_OPERATION);
   entry.writeDoubleLE(floor, 1);
+  if (committed !== null) entry.writeDoubleLE(committed, COMMITTED_AT);
   return entry;
 }
 
-/** The floor in an entry; null if it is another kind of entry. */
-export function successionIn(entry: Uint8Array): number | null {
-  if (entry[0] !== SUCCESSION_OPERATION || entry.length !== ENTRY_BYTES) return null;
-  return new DataView(entry.buffer, entry.byteOffset, ENTRY_BYTES).getFloat64(1, true);
+/** The succession in an entry; null if it is another kind of entry. */
+export function successionIn(entry: Uint8Array): Succession | null {
+  const { buffer, byteOffset, length } = entry;
+  if (entry[0] !== SUCCESSION_OPERATION || (length !== COMMITTED_AT && length !== ENTRY_BYTES)) return null;
+  const view = new DataView(buffer, byteOffset, length);
+  const committed = length === ENTRY_BYTES ? view.getFloat64(COMMITTED_AT, true) : null;
+  return { floor: view.getFloat64(1, true), committed };
 }

@@ -1,7 +1,8 @@
+import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 
 /** Makes `revision` the oldest that can be read. Replicas below feature level 5 forget its own changes too, and all must do alike. */
 export function compactAt(level: number, store: KeyValueStore, revision: number): void {
-  if (level >= 5) store.compact(revision);
+  if (level >= SUCCESSION_LEVEL) store.compact(revision);
   else store.forgetBefore(revision);
 }

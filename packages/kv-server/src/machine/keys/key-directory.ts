@@ -33,6 +33,11 @@ export class KeyDirectory {
     return this.#index.find(hash, key, length);
   }
 
+  /** The numbers of all keys, in no particular order. */
+  numbers(): Iterable<KeyNumber> {
+    return this.#index.all();
+  }
+
   locationOf(number: KeyNumber): RecordLocation {
     return this.#index.locationOf(number);
   }

@@ -7,6 +7,7 @@ import { Journal } from './journal.ts';
 import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
 import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
+import { followMove, releaseOldest } from './reclaim.ts';
 import { bornAt, deletedAt, keyOf, recordBytes, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 
@@ -163,6 +164,13 @@ export class KeyValueStore {
     if (number === undefined) this.#add(hash, record.keyLength, [record.keyAndValue], record);
     else this.#replace(hash, number, record.keyLength, [record.keyAndValue], record);
     return true;
+  }
+
+  /** Gives a key that exists other revisions; see `renumber`. */
+  rewrite(item: KeyItem): void {
+    const { key, value } = item;
+    const hash = this.keys.hashOf(key);
+    this.#replace(hash, this.keys.find(hash, key) as KeyNumber, key.length, [key, value], item);
   }
 
   /** Puts a value, which stands right behind its key. */
@@ -460,7 +468,10 @@ export class KeyValueStore {
   #tidy(): void {
     if (this.#journal.start < this.#journal.horizon) this.#forgetSome();
     const forgotten = this.#keepsHistory ? this.#forgotten : this.#revision;
-    if (this.#records.isWasteful) this.#records.compact(forgotten, (from, to) => this.#onMoved(from, to));
+    if (this.#records.isWasteful)
+      this.#records.compact(forgotten, (from, to) =>
+        followMove(this.#records, this.keys, this.#journal, from, to),
+      );
   }
 
   #forgetSome(): void {
@@ -471,48 +482,7 @@ export class KeyValueStore {
       if (journal.revisionAt(journal.start) > this.heldFrom) return;
       this.#forgotten = journal.revisionAt(journal.start);
       for (; journal.start < journal.horizon && journal.revisionAt(journal.start) === this.#forgotten; left--)
-        this.#forgetOldest();
+        releaseOldest(this.#records, this.keys, journal, this.#forgotten);
     }
-  }
-
-  #forgetOldest(): void {
-    const journal = this.#journal;
-    const records = this.#records;
-    const { keys } = this;
-    const at = journal.start;
-    const location = journal.locationAt(at);
-    const previous = journal.previousAt(at);
-    const bytes = journal.bytesAt(at);
-    // A key that was deleted has no bytes, but a record.
-    if (previous !== 0) records.release(previous - 1, bytes === 0 ? undefined : recordBytes(bytes, 0));
-    if (journal.isDeletionAt(at)) {
-      const key = records.keyAt(location);
-      const hash = keys.hashOf(key);
-      const number = keys.find(hash, key);
-      if (number !== undefined && keys.locationOf(number) === location) {
-        keys.remove(hash, number);
-        records.pageAt(location).end(placeOf(location), this.#forgotten);
-        records.release(location);
-      }
-    }
-    journal.shift();
-  }
-
-  #onMoved(from: RecordLocation, to: RecordLocation): void {
-    const records = this.#records;
-    const { keys } = this;
-    const journal = this.#journal;
-    const ended = records.pageAt(to).endedAt(placeOf(to));
-    if (ended === 0) {
-      const key = records.keyAt(to);
-      keys.move(keys.find(keys.hashOf(key), key) as KeyNumber, to);
-      return;
-    }
-    // The change that ended it knows it as what was before.
-    let at = journal.find(ended);
-    while (journal.previousAt(at) !== from + 1) at++;
-    journal.setPrevious(at, to + 1);
-    const next = journal.locationAt(at);
-    records.pageAt(next).setPrevious(placeOf(next), to + 1);
   }
 }

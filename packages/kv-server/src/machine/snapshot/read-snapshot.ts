@@ -8,7 +8,7 @@ import { Access } from '../access/access.ts';
 import { Leases } from '../leases/leases.ts';
 import { Session } from '../sessions/session.ts';
 import { RecordPages } from '../keys/record-pages.ts';
-import { NEWEST_LEVEL } from '../entries/level.ts';
+import { NEWEST_LEVEL, SUCCESSION_LEVEL } from '../entries/level.ts';
 import { parseSettings, type Settings } from '../entries/settings.ts';
 import {
   FORMAT,
@@ -72,6 +72,15 @@ export async function readSnapshot(
   return state;
 }
 
+/** The revision of a snapshot, for which only its header is read. Throws {@link SnapshotError} if that is anything else. */
+export async function readRevision(chunks: AsyncIterable<Uint8Array>): Promise<number> {
+  const reader = new RecordReader();
+  for await (const chunk of chunks)
+    for (const { type, body } of reader.push(chunk))
+      return readHeader(type, body, new RecordPages(), [0, 0]).store.revision;
+  throw new SnapshotError('the snapshot has no header');
+}
+
 function readHeader(type: number, body: Buffer, records: RecordPages, secret: HashSecret): Restoring {
   if (type !== RECORD.header) throw new SnapshotError(`the snapshot begins with a record of type ${type}`);
   let fields: Record<string, unknown>;
@@ -98,7 +107,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
   const leases = new Leases();
   const store = new KeyValueStore(secret, revision, records, leases);
   const more = (name: string, otherwise: number): number => (isFirst ? otherwise : whole(name, fields[name]));
-  const ofLevel5 = (name: string): number => (level >= 5 ? whole(name, fields[name]) : 0);
+  const ofLevel5 = (name: string): number => (level >= SUCCESSION_LEVEL ? whole(name, fields[name]) : 0);
   leases.take(more('chosenLease', 0));
   const keepsOrder = fields['keepsOrder'] === true;
   // There are no keys yet, so this is done at once, and every key finds its place as it comes.

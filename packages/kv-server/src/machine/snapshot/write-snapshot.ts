@@ -2,6 +2,7 @@ import { encodeAnswer, encodeRefusal, type Reply } from '@seaworthy/client/wire'
 
 import type { HistoryMark } from '../keys/history-marks.ts';
 import type { CapturedAccess } from '../access/access.ts';
+import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import { placeOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
 import type { Session } from '../sessions/session.ts';
 import type { Settings } from '../entries/settings.ts';
@@ -110,7 +111,7 @@ function headerOf(state: Captured): unknown {
     chosenLease,
     keepsOrder,
     leases: leases.length,
-    ...(level >= 5 ? { compacted, floor, sessionBase } : {}),
+    ...(level >= SUCCESSION_LEVEL ? { compacted, floor, sessionBase } : {}),
   };
   return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };
 }

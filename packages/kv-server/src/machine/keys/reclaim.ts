@@ -1,0 +1,53 @@
+import type { Journal } from './journal.ts';
+import type { KeyDirectory } from './key-directory.ts';
+import type { KeyNumber } from './key-index.ts';
+import { recordBytes } from './record-page.ts';
+import { placeOf, type RecordLocation, type RecordPages } from './record-pages.ts';
+
+/** Removes the oldest change from the journal, and releases the records that only it needed. `forgotten` is its revision. */
+export function releaseOldest(
+  records: RecordPages,
+  keys: KeyDirectory,
+  journal: Journal,
+  forgotten: number,
+): void {
+  const at = journal.start;
+  const location = journal.locationAt(at);
+  const previous = journal.previousAt(at);
+  const bytes = journal.bytesAt(at);
+  // A key that was deleted has no bytes, but a record.
+  if (previous !== 0) records.release(previous - 1, bytes === 0 ? undefined : recordBytes(bytes, 0));
+  if (journal.isDeletionAt(at)) {
+    const key = records.keyAt(location);
+    const hash = keys.hashOf(key);
+    const number = keys.find(hash, key);
+    if (number !== undefined && keys.locationOf(number) === location) {
+      keys.remove(hash, number);
+      records.pageAt(location).end(placeOf(location), forgotten);
+      records.release(location);
+    }
+  }
+  journal.shift();
+}
+
+/** Updates the references to a record that was copied to another page. */
+export function followMove(
+  records: RecordPages,
+  keys: KeyDirectory,
+  journal: Journal,
+  from: RecordLocation,
+  to: RecordLocation,
+): void {
+  const ended = records.pageAt(to).endedAt(placeOf(to));
+  if (ended === 0) {
+    const key = records.keyAt(to);
+    keys.move(keys.find(keys.hashOf(key), key) as KeyNumber, to);
+    return;
+  }
+  // The change that ended it knows it as what was before.
+  let at = journal.find(ended);
+  while (journal.previousAt(at) !== from + 1) at++;
+  journal.setPrevious(at, to + 1);
+  const next = journal.locationAt(at);
+  records.pageAt(next).setPrevious(placeOf(next), to + 1);
+}
