@@ -1,12 +1,9 @@
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { Encoding } from '../wire/index.ts';
+import { FIRST_LONG_LEASE, type Encoding } from '../wire/index.ts';
 import { bodyOf, type Caller } from './caller.ts';
 import { onlyOutcome } from './results.ts';
 import { Watch } from './watch.ts';
-
-/** Leases from this number on stand for ids of etcd's clients that have more than 53 bits. */
-const FIRST_LONG_LEASE = 2 ** 52;
 
 /** The key of a client that holds a lock. */
 export interface Holder {

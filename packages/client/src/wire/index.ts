@@ -42,7 +42,7 @@ export {
   type OutgoingReply,
   type Welcome,
 } from './frame.ts';
-export { DEFAULT_LIMITS, type Limits } from './limits.ts';
+export { DEFAULT_LIMITS, FIRST_LONG_LEASE, type Limits } from './limits.ts';
 export { MEMBER_ERROR_CODES, type MemberErrorCode } from './member-errors.ts';
 export {
   decodeReply,

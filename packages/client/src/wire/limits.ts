@@ -13,3 +13,6 @@ export const DEFAULT_LIMITS: Limits = {
   frameBytes: 4_194_304,
   inFlight: 16_384,
 };
+
+/** Leases have numbers below 2^53. Those from this number on may stand for longer ids of etcd's clients. */
+export const FIRST_LONG_LEASE = 2 ** 52;

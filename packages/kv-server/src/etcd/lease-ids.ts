@@ -1,7 +1,7 @@
+import { FIRST_LONG_LEASE } from '@seaworthy/client/wire';
+
 import type { Int } from '../grpc/proto-writer.ts';
 
-/** Here, leases have numbers below 2^53. Those that stand for longer ones are in the upper half. */
-const FIRST_LONG = 2 ** 52;
 const LEAST_ALIAS = BigInt(Number.MAX_SAFE_INTEGER) + 1n;
 const END_OF_ALIASES = 2n ** 63n;
 
@@ -21,12 +21,12 @@ export function numberOfLease(id: Int): number {
   mixed = BigInt.asUintN(64, (mixed ^ (mixed >> 30n)) * 0xbf58_476d_1ce4_e5b9n);
   mixed = BigInt.asUintN(64, (mixed ^ (mixed >> 27n)) * 0x94d0_49bb_1331_11ebn);
   mixed ^= mixed >> 31n;
-  return FIRST_LONG + Number(mixed >> 12n);
+  return FIRST_LONG_LEASE + Number(mixed >> 12n);
 }
 
 /** Whether a number may stand for a longer one. */
 export function mayBeLong(lease: number): boolean {
-  return lease >= FIRST_LONG;
+  return lease >= FIRST_LONG_LEASE;
 }
 
 /** A long id as the store keeps it with its lease. */
