@@ -46,7 +46,10 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     }),
     Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, caller) =>
       header({
-        token: await asEtcd(store, caller, () => auth.login(request.name, request.password, caller)),
+        // The Go client logs in with the headers of the watch that it opens again, and gives that up if the login fails.
+        token: await asEtcd(store, { ...caller, needsLeader: false }, () =>
+          auth.login(request.name, request.password, caller),
+        ),
       }),
     ),
     UserAdd: unary(

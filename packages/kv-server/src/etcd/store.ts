@@ -73,11 +73,14 @@ export class EtcdStore {
   readonly #whereabouts: () => Whereabouts;
   readonly #line: WriteLine;
   readonly #marks = new WriteMarks();
+  readonly #startedAt: number;
+  #firstLeader: Promise<void> | null = null;
 
   constructor({ service, machine, clock, whereabouts }: EtcdStoreOptions) {
     this.service = service;
     this.machine = machine;
     this.clock = clock;
+    this.#startedAt = clock.monotonicNow();
     this.history = new HeldHistory(machine);
     this.#whereabouts = whereabouts;
     this.#line = new WriteLine(clock, (bytes) => !service.isFull(bytes));
@@ -122,6 +125,25 @@ export class EtcdStore {
   /** Throws a `GrpcError` if a caller that needs a leader would find none. */
   checkLeader({ needsLeader }: Caller): void {
     if (needsLeader && this.service.leader === null) throw etcdError('unavailable', 'no leader');
+  }
+
+  /**
+   * The wait of a server that has just started for its first leader; null where there is nothing to wait for. Callers share one promise,
+   * so they go on in the order in which they came.
+   */
+  firstLeader(): Promise<void> | null {
+    const mustWait = (): boolean =>
+      this.service.leader === null && this.clock.monotonicNow() < this.#startedAt + PATIENCE_MS;
+    if (this.#firstLeader === null && mustWait())
+      this.#firstLeader = new Promise((resolve) => {
+        const check = (): void => {
+          if (mustWait()) return void this.clock.schedule(RETRY_MS, check);
+          this.#firstLeader = null;
+          resolve();
+        };
+        this.clock.schedule(RETRY_MS, check);
+      });
+    return this.#firstLeader;
   }
 
   /** Rejects with a `GrpcError`. */

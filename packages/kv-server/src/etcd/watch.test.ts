@@ -1,15 +1,19 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 
 import type { Caller, Outgoing } from '../grpc/method.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { Accounts } from '../service/accounts.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { hashOfSecret } from '../service/identities.ts';
 import { atOnce } from '../service/in-turn.ts';
 import { KvService } from '../service/kv-service.ts';
+import { refusal } from '../service/refusals.ts';
+import { authMethods } from './auth.ts';
+import { etcdError } from './errors.ts';
 import { leaseMethods } from './lease.ts';
 import { watchRequest, type WatchResponse } from './messages.ts';
 import { EtcdStore, only } from './store.ts';
@@ -100,4 +104,66 @@ it('lets a watch and renewals outlive their login, with which nothing else can b
   keepAlive.open(renewals, caller).onMessage({ ID: 7 });
   await settle();
   expect(renewals.send.mock.calls).toMatchObject([[{ ID: 7, TTL: 60 }]]);
+});
+
+it('begins a watch on a follower that has not yet applied the login', async () => {
+  const { store, watch } = setUp();
+  const query = store.query.bind(store);
+  vi.spyOn(store, 'query').mockImplementation((transaction, serializable, caller) =>
+    serializable
+      ? Promise.reject(etcdError('unauthenticated', 'invalid auth token', 'unauthenticated'))
+      : query(transaction, serializable, caller),
+  );
+  expect((await watch(0)).send.mock.calls).toEqual([[expect.not.objectContaining({ canceled: true })]]);
+});
+
+describe('a client that requires a leader', () => {
+  const caller = { ...ANYBODY, needsLeader: true };
+
+  function setUpLeaderless() {
+    const all = setUp();
+    all.node.emit({ type: 'role', role: 'follower', term: term(2), leader: null });
+    const elect = (): void =>
+      all.node.emit({ type: 'role', role: 'leader', term: term(3), leader: nodeId('n1') });
+    const pass = async (ms: number): Promise<void> => {
+      all.clock.advance(ms);
+      await all.settle();
+    };
+    return { ...all, elect, pass };
+  }
+
+  it('gets its watch from a server that has just started, once that knows a leader', async () => {
+    const { watch, elect, pass } = setUpLeaderless();
+    const { send, fail } = await watch(0, caller);
+    await pass(2_000);
+    elect();
+    await pass(100);
+    expect(fail).not.toHaveBeenCalled();
+    expect(send.mock.calls).toMatchObject([[{ created: true }]]);
+  });
+
+  it('hears that there is none when the start is 7 s past', async () => {
+    const { watch, pass } = setUpLeaderless();
+    const { fail } = await watch(0, caller);
+    await pass(7_000);
+    expect(fail.mock.calls).toMatchObject([[{ message: 'etcdserver: no leader' }]]);
+    await expect(watch(0, caller)).rejects.toThrow('etcdserver: no leader');
+  });
+
+  it('logs in after an election', async () => {
+    const { service, store, settle, pass } = setUpLeaderless();
+    vi.spyOn(service.privileges, 'catchUp')
+      .mockRejectedValueOnce(refusal('not_leader', 'no leader is known'))
+      .mockResolvedValue();
+    vi.spyOn(store.machine.access, 'isOn', 'get').mockReturnValue(true);
+    const accounts = { login: () => Promise.resolve('id.secret') } as unknown as Accounts;
+    const method = authMethods(store, accounts)['Authenticate'];
+    if (method?.kind !== 'unary') throw new Error('expected a unary method');
+    const login = method
+      .answer({ name: 'ann', password: 'x' }, caller, vi.fn())
+      .catch((error: unknown) => error);
+    await settle();
+    await pass(100);
+    expect(await login).toMatchObject({ token: 'id.secret' });
+  });
 });

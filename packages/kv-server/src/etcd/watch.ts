@@ -2,12 +2,12 @@ import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworth
 
 import type { Caller, Incoming, Outgoing } from '../grpc/method.ts';
 import { SharedFields } from '../grpc/message-type.ts';
-import { GrpcError } from '../grpc/status.ts';
+import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import type { OpenWatch } from '../service/watches.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
-import { isPassing, isReversed, only, pastLogin, rangeOf, type EtcdStore } from './store.ts';
+import { isPassing, isReversed, only, pastLogin, rangeOf, type Done, type EtcdStore } from './store.ts';
 import { ToldChanges } from './told-changes.ts';
 
 const NO_PUTS = 0;
@@ -16,6 +16,7 @@ const NO_DELETES = 1;
 const PROGRESS_MS = 30_000;
 /** How soon a progress that was asked for is looked for again. */
 const LOOK_MS = 10;
+const DENIALS: ReadonlySet<GrpcCode> = new Set(['unauthenticated', 'permissionDenied']);
 /** How soon a watch begins again that there was no leader for. */
 const RETRY_MS = 500;
 /** After so many refusals in a row the stream fails, so that its client goes on at another server. */
@@ -60,7 +61,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#outgoing = outgoing;
     this.#caller = caller;
     this.#admitted = pastLogin(caller);
-    store.checkLeader(caller);
+    if (this.#firstLeader() === null) store.checkLeader(caller);
   }
 
   onMessage({ create_request, cancel_request, progress_request }: WatchRequest): void {
@@ -114,12 +115,29 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#outgoing.send({ header, watch_id: NO_ID, created: true, canceled: true, cancel_reason: reason });
   }
 
+  /** The Go client gives its watches up at "no leader", and it connects again as soon as a restarted server listens. */
+  #firstLeader(): Promise<void> | null {
+    return this.#caller.needsLeader ? this.#store.firstLeader() : null;
+  }
+
+  /** Returns the revision of the store. Who may not see the keys hears so now, and not when they change. */
+  async #admit(range: KeyRange): Promise<Done> {
+    const look = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
+    const query = this.#store.machine.access.isOn ? only(look) : only();
+    try {
+      return await this.#store.query(query, true, this.#caller);
+    } catch (error) {
+      if (!(error instanceof GrpcError) || !DENIALS.has(error.code)) throw error;
+      // A follower may not have applied yet the login or the right that another server has just confirmed.
+      return await this.#store.query(query, false, this.#caller);
+    }
+  }
+
   async #begin(watcher: Watcher): Promise<void> {
     const { range, request, id } = watcher;
-    // Who may not see the keys hears so now, and not when they change.
-    const mustAsk = this.#store.machine.access.isOn;
-    const look = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
-    const { revision } = await this.#store.query(mustAsk ? only(look) : only(), true, this.#caller);
+    const firstLeader = this.#firstLeader();
+    if (firstLeader !== null) await firstLeader;
+    const { revision } = await this.#admit(range);
     if (this.#watchers.get(id) !== watcher) return;
     const start = Number(request.start_revision);
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
