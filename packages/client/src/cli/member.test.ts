@@ -178,6 +178,22 @@ describe('member', () => {
   });
 });
 
+describe('doctor', () => {
+  it('says why another server cannot reach a member, as its advertised address may never lead there from here', async () => {
+    for (const id of ['n1', 'n2', 'n3']) model.set(id, { clientUrl: 'http://127.0.0.1:1' });
+    const silent = { code: 'node_unreachable', error: 'n3 does not answer n1: timed out', askedBy: 'n1' };
+    answer = (request) => {
+      const id = /members\/(\w+)\/status$/.exec(request.url)?.[1];
+      if (id === undefined) return model.answer(request);
+      return id === 'n3' ? { status: 503, body: silent } : { status: 200, body: { status: statusOf(id) } };
+    };
+    const { stdout } = await run({ args: ['doctor'] });
+    expect(stdout).toMatch(
+      /BAD +nodes +n3 does not answer: .*ECONNREFUSED.*; n3 does not answer n1: timed out\./,
+    );
+  });
+});
+
 describe('status', () => {
   it('shows members that are no endpoints, too', async () => {
     await using second = await listen(new FakeServer('n2'), () => statusOf('n2'));

@@ -79,7 +79,11 @@ async function look(settings: Settings, member: Member, signals: readonly AbortS
   const own = await lookDirectly(settings, member, signals);
   if (own.status !== null) return own;
   const told = await askThroughEndpoints(settings, member, settings.timeoutMs, signals);
-  if ('failure' in told) return { ...own, runs: member.active && !told.isSilent };
+  if ('failure' in told) {
+    // From outside of the cluster's network the advertised address fails for healthy members too, so it explains nothing alone.
+    const failure = told.isSilent ? `${own.failure}; ${told.failure}` : own.failure;
+    return { ...own, failure, runs: member.active && !told.isSilent };
+  }
   const status = told.status as Status;
   return {
     member,
