@@ -1,14 +1,16 @@
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess, type IOType } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { closeSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { MARKER_DESCRIPTOR, openMarkerFile } from './marker-file.ts';
 import { ProcessTree } from './process-tree.ts';
 import { exitCodeOf } from './signals.ts';
 
 /** A command that was asked to end is given so long. */
 const GRACE_MS = 5_000;
 const LOOK_MS = 100;
-/** Between two looks while the command runs: a process that clears its environment is known only by its parent. */
+/** Between two looks while the command runs: a process that clears its environment and closes its files is known only by its parent. */
 const TRACK_MS = 250;
 /** In the environment of the command, and so of all that it starts. */
 const MARK = 'SEAWORTHY_LOCK_OWNER';
@@ -49,17 +51,22 @@ export async function runHeldCommand(
   { env, ownsTerminal, lost, onStart, graceMs = GRACE_MS }: HeldCommand,
 ): Promise<number> {
   const mark = randomUUID();
-  const child = spawn(command, args, {
-    env: { ...env, [MARK]: mark },
-    detached: !ownsTerminal,
-    stdio: [ownsTerminal ? 'inherit' : 'ignore', 'inherit', 'inherit'],
-  });
+  const marker = openMarkerFile(`seaworthy-lock-${mark}`);
+  const stdio: (IOType | number)[] = [ownsTerminal ? 'inherit' : 'ignore', 'inherit', 'inherit'];
+  if (marker !== null)
+    stdio.push(...Array<IOType>(MARKER_DESCRIPTOR - stdio.length).fill('ignore'), marker.descriptor);
+  let child: ChildProcess;
+  try {
+    child = spawn(command, args, { env: { ...env, [MARK]: mark }, detached: !ownsTerminal, stdio });
+  } finally {
+    if (marker !== null) closeSync(marker.descriptor);
+  }
   const send = (signal: NodeJS.Signals): void => {
     if (ownsTerminal) child.kill(signal);
     else if (child.pid !== undefined) kill(-child.pid, signal);
   };
   // A shell that is ended leaves its commands running. In a group of their own they would lose the terminal.
-  const tree = new ProcessTree(child.pid ?? 0, `${MARK}=${mark}`);
+  const tree = new ProcessTree(child.pid ?? 0, `${MARK}=${mark}`, marker);
   const sendAll = (signal: NodeJS.Signals): void => {
     const ids = tree.look();
     if (ids.length > 0) for (const id of ids) kill(id, signal);

@@ -163,6 +163,23 @@ describe('lock', () => {
     expect(existsSync(join(folder, 'told'))).toBe(true);
   });
 
+  it.runIf(process.platform === 'linux')('waits for an orphan that has cleared its environment', async () => {
+    const orphan = `(${join(folder, 'orphan')} &)`;
+    const done = join(folder, 'done');
+    // The orphan goes on when the command has ended, and then takes longer than one search for processes.
+    const work = `while kill -0 $COMMAND 2>/dev/null; do :; done; i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > ${done}`;
+    writeFileSync(join(folder, 'orphan'), `#!/bin/sh\n${work}\n`, { mode: 0o755 });
+    await runHeldCommand('env', ['-i', '/bin/sh', '-c', `export COMMAND=$$; ${orphan}`], {
+      ...{
+        env: process.env,
+        ownsTerminal: true,
+        lost: new AbortController().signal,
+        onStart: () => undefined,
+      },
+    });
+    expect(existsSync(done)).toBe(true);
+  });
+
   it('kills a command that does not end when it should', async () => {
     const lost = new AbortController();
     const [command = '', ...args] = script('trap "" TERM', 'exec sleep 60');

@@ -1,5 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
+import { hasMarkerFile, type MarkerFile } from './marker-file.ts';
+
 interface Running {
   readonly id: number;
   readonly parent: number;
@@ -9,18 +11,20 @@ interface Running {
 }
 
 /**
- * A process and all that it has started. A process whose parent has ended is known from an earlier look, by its process group, or by a variable that it has
- * inherited. Empty where the system has no `/proc`.
+ * A process and all that it has started. A process whose parent has ended is known from an earlier look, by its process group, or by a
+ * variable or an open file that it has inherited. Empty where the system has no `/proc`.
  */
 export class ProcessTree {
   readonly #starts = new Map<number, string>();
   /** Those whose environment was read, and lacks the variable. */
   readonly #others = new Map<number, string>();
   readonly #variable: string;
+  readonly #marker: MarkerFile | null;
   readonly #root: number;
 
   /** `variable` is `NAME=value`, and in the environment of no other process. */
-  constructor(root: number, variable: string) {
+  constructor(root: number, variable: string, marker: MarkerFile | null) {
+    this.#marker = marker;
     this.#variable = variable;
     this.#root = root;
     for (const { id, start } of read(root, true)) this.#starts.set(id, start);
@@ -36,7 +40,7 @@ export class ProcessTree {
     const found = new Set(
       all.filter(
         (each) =>
-          this.#starts.get(each.id) === each.start || each.group === this.#root || this.#hasVariable(each),
+          this.#starts.get(each.id) === each.start || each.group === this.#root || this.#isMarked(each),
       ),
     );
     for (const { id, start } of found) {
@@ -46,8 +50,9 @@ export class ProcessTree {
     return [...found].map(({ id }) => id);
   }
 
-  #hasVariable({ id, start }: Running): boolean {
+  #isMarked({ id, start }: Running): boolean {
     if (this.#others.get(id) === start) return false;
+    if (this.#marker !== null && hasMarkerFile(id, this.#marker)) return true;
     try {
       const environment = readFileSync(`/proc/${id}/environ`, 'latin1');
       if (environment.split('\0').includes(this.#variable)) return true;
