@@ -111,6 +111,23 @@ describe('a watch whose only endpoint dies', () => {
     expect(await world.failure(client.watch().ready())).toMatchObject({ code: 'unavailable' });
     expect(() => client.watch({ maxSilenceMs: Number.NaN })).toThrow('maxSilenceMs');
   });
+
+  it.each([5_000, Infinity])(
+    'gives up its start after maxSilenceMs, though calls wait for %d ms',
+    async (timeoutMs) => {
+      const world = new World(0);
+      await using client = world.client({ endpoints: 'n1:1', timeoutMs });
+      let failure: unknown;
+      client
+        .watch({ maxSilenceMs: 2_000 })
+        .ready()
+        .catch((error: unknown) => (failure = error));
+      await world.clock.advance(1_900);
+      expect(failure).toBeUndefined();
+      await world.clock.advance(600);
+      expect(failure).toMatchObject({ code: 'unavailable' });
+    },
+  );
 });
 
 it('keeps the connection of a watch where the server refuses the request for a sign of life', async () => {

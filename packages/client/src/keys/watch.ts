@@ -22,7 +22,10 @@ import { SilenceTimer } from './silence-timer.ts';
 export interface WatchOptions extends RangeOptions {
   /** A single key, in the place of a range. */
   readonly key?: Bytes | undefined;
-  /** The first revision whose changes are wanted. Default: what comes after the watch has begun. */
+  /**
+   * The first revision whose changes are wanted; the watch waits for one that the store has not reached. Default: what comes after the
+   * watch has begun.
+   */
   readonly since?: number | undefined;
   /** Whether events tell what a key was before. */
   readonly previous?: boolean | undefined;
@@ -148,7 +151,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     };
     const { signal, unlink } = linkSignals(this.#options.signal, this.#replaced);
     const silence = new SilenceTimer(this.#caller.clock, maxSilenceMs, () => {
-      pages.end(new SeaworthyError('unavailable', `no server has served the watch for ${maxSilenceMs} ms`));
+      pages.end(notServed(maxSilenceMs));
       following.stop();
     });
     const onPage = (answer: Answer): void => {
@@ -183,16 +186,18 @@ export class Watch implements AsyncIterable<KeyEvent> {
 
   async #findNow(): Promise<number> {
     const { clock } = this.#caller;
-    const givesUpAt = clock.monotonicNow() + (this.#options.maxSilenceMs ?? MAX_SILENCE_MS);
+    const { maxSilenceMs = MAX_SILENCE_MS, signal } = this.#options;
+    const givesUpAt = clock.monotonicNow() + maxSilenceMs;
     for (;;) {
       try {
-        const { revision } = await this.#caller.query(encodeTransaction(NOTHING), {
-          signal: this.#options.signal,
-        });
+        const leftMs = Math.max(1, Math.ceil(givesUpAt - clock.monotonicNow()));
+        const timeoutMs = Math.min(this.#caller.timeoutMs, leftMs);
+        const { revision } = await this.#caller.query(encodeTransaction(NOTHING), { signal, timeoutMs });
         this.#replaced = this.#caller.cluster();
         return revision + 1;
       } catch (error) {
-        if (!this.#isOver && clock.monotonicNow() >= givesUpAt) throw error;
+        if (!this.#isOver && clock.monotonicNow() >= givesUpAt)
+          throw isSeaworthyError(error) && error.code === 'timeout' ? notServed(maxSilenceMs, error) : error;
         if (!(await this.#goesOn(error))) throw error;
         // It ends before it has begun, and tells nothing.
         if (this.#isOver) return 0;
@@ -207,6 +212,10 @@ export class Watch implements AsyncIterable<KeyEvent> {
     await pause(this.#caller.clock, RETRY_MS, this.#options.signal, this.#caller.end);
     return true;
   }
+}
+
+function notServed(limitMs: number, cause?: SeaworthyError): SeaworthyError {
+  return new SeaworthyError('unavailable', `no server has served the watch for ${limitMs} ms`, { cause });
 }
 
 /** To a reader it is the same as history that was forgotten: it reads the keys again. */
