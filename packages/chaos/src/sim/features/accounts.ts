@@ -1,13 +1,16 @@
 import { isSeaworthyError, type Client, type Permission } from '@seaworthy/client';
 
 import { attempt, type Host } from './host.ts';
-import { DATA_PREFIX, HELD_PREFIX } from './store-client.ts';
+import { DATA_PREFIX, HELD_PREFIX, NOTICE_KEY } from './store-client.ts';
 
 /** The token of each user; null without access control. */
 export type Tokens = Readonly<Record<'root' | 'app' | 'guest', string | null>>;
 
 export const NO_TOKENS: Tokens = { root: null, app: null, guest: null };
-export const GUEST_RIGHTS: readonly Permission[] = [{ prefix: DATA_PREFIX, access: 'read' }];
+export const GUEST_RIGHTS: readonly Permission[] = [
+  { prefix: DATA_PREFIX, access: 'read' },
+  { prefix: NOTICE_KEY, access: 'read' },
+];
 const APP_RIGHTS: readonly Permission[] = [
   { prefix: DATA_PREFIX, access: 'readwrite' },
   { prefix: HELD_PREFIX, access: 'readwrite' },
@@ -23,12 +26,16 @@ export async function persist<Result>(host: Host, call: () => Promise<Result>): 
   }
 }
 
-/** Creates the users. They have no passwords: scrypt runs on another thread, outside of virtual time. */
+export function passwordOf(user: string): string {
+  return `the password of ${user}`;
+}
+
+/** Creates the users, each with a password and a token. */
 export async function createUsers(host: Host, { access }: Client): Promise<Tokens> {
   await persist(host, () => access.setRole('app', APP_RIGHTS));
   await persist(host, () => access.setRole('guest', GUEST_RIGHTS));
   const create = async (name: string): Promise<string> => {
-    await persist(host, () => access.setUser(name, { roles: [name] }));
+    await persist(host, () => access.setUser(name, { roles: [name], password: passwordOf(name) }));
     return (await persist(host, () => access.createToken(name))).token;
   };
   return { root: await create('root'), app: await create('app'), guest: await create('guest') };

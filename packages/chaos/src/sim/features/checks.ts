@@ -11,6 +11,7 @@ export class Checks {
   readonly deadlines: Deadlines;
   readonly revisions: Numbers;
   readonly leaseIds: Numbers;
+  readonly sessionIds: Numbers;
   readonly writes: Writes;
   readonly holders: Holders;
   readonly watches: Watches;
@@ -23,6 +24,7 @@ export class Checks {
     this.deadlines = new Deadlines(boundSeconds, violate);
     this.revisions = new Numbers('revision', violate);
     this.leaseIds = new Numbers('lease id', violate);
+    this.sessionIds = new Numbers('session id', violate);
     this.writes = new Writes(this.revisions, violate);
     this.holders = new Holders(this.deadlines, violate);
     this.watches = new Watches(this.deadlines, violate);

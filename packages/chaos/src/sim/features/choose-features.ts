@@ -7,8 +7,8 @@ import { boundSeconds } from './scenario.ts';
 /** The share of seeds whose plans have {@link Features}. */
 const SHARE = 1 / 8;
 const MINUTE_MS = 60_000;
-/** Beyond the default time for which history is kept, beyond that of a session, and hours. */
-const QUIET_MINUTES = [7, 20, 20, 130] as const;
+/** Beyond the default time for which history is kept, beyond that of a session, beyond that of a login, and hours. */
+const QUIET_MINUTES = [7, 20, 65, 130] as const;
 const USUAL_PACE = { heartbeatMs: 100, electionTimeoutMs: 500 } as const;
 /** Heartbeats are most of what a quiet time costs. */
 const QUIET_PACE = { heartbeatMs: 2_500, electionTimeoutMs: 7_500 } as const;
@@ -166,7 +166,8 @@ class Timeline {
   /** One node is of no use for longer than a watch may be silent. */
   #longFault(): void {
     const random = this.#random;
-    const forMs = 1_000 * (boundSeconds(this.#electionTimeoutMs) + 10);
+    // A stall begins 5 s late, and a watch must then find the node.
+    const forMs = 1_000 * (boundSeconds(this.#electionTimeoutMs) + 13);
     const atMs = this.#pass(forMs + 2_000);
     const node = 1 + random.below(this.#size);
     // A follower with a full disk applies entries from its memory. It stalls when it has missed so many that it needs a snapshot.

@@ -8,6 +8,8 @@ export interface Expectation {
   readonly isMet: () => boolean;
   /** Seconds that it may take beyond the usual bound. Default 0. */
   readonly extraSeconds?: number;
+  /** Takes the place of the usual bound. */
+  readonly boundSeconds?: number;
 }
 
 /**
@@ -44,8 +46,8 @@ export class Deadlines {
     this.#lastSecond = second;
     this.#seconds++;
     for (const [expectation, since] of this.#open) {
-      const { property, failure, isMet, extraSeconds = 0 } = expectation;
-      const bound = this.#boundSeconds + extraSeconds;
+      const { property, failure, isMet, extraSeconds = 0, boundSeconds = this.#boundSeconds } = expectation;
+      const bound = boundSeconds + extraSeconds;
       if (isMet()) this.#open.delete(expectation);
       else if (this.#seconds - since > bound)
         this.#violate(property, `${failure}, although the cluster has taken writes for ${bound} s since`);

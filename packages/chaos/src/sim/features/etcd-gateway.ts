@@ -1,5 +1,6 @@
 import { SeaworthyError } from '@seaworthy/client';
 
+import { passwordOf } from './accounts.ts';
 import type { Headers, Host } from './host.ts';
 import type { Access } from './native-client.ts';
 
@@ -18,6 +19,8 @@ export interface EtcdAnswer {
   readonly ID?: string;
   readonly TTL?: string;
   readonly events?: readonly { readonly type?: 'PUT' | 'DELETE'; readonly kv: EtcdKeyValue }[];
+  readonly token?: string;
+  readonly created?: boolean;
   readonly canceled?: boolean;
   readonly compact_revision?: string;
   readonly cancel_reason?: string;
@@ -26,6 +29,9 @@ export interface EtcdAnswer {
 /** gRPC's `UNKNOWN`, `DEADLINE_EXCEEDED`, `INTERNAL` and `UNAVAILABLE`; every other status says that nothing was done. */
 const UNCERTAIN: ReadonlySet<number | undefined> = new Set([2, 4, 13, 14, undefined]);
 const RECONNECT_MS = 200;
+const INVALID_TOKEN = 'invalid auth token';
+/** As `WithRequireLeader` of the Go client: without it, etcd too leaves a watch silent on a member that is cut off. */
+const REQUIRE_LEADER = { 'grpc-metadata-hasleader': 'true' } as const;
 
 export function toBase64(text: string): string {
   return Buffer.from(text).toString('base64');
@@ -44,31 +50,39 @@ export function rangeOf(prefix: string): { readonly key: string; readonly range_
 export class EtcdGateway {
   readonly #host: Host;
   readonly #access: Access;
-  readonly #headers: Headers;
+  /** Null before the first login, and after a server has refused the token. */
+  #token: string | null = null;
   #turn: number;
 
   constructor(host: Host, access: Access) {
     this.#host = host;
     this.#access = access;
     this.#turn = host.random.below(access.endpoints.length);
-    // As `WithRequireLeader` of the Go client: without it, etcd too leaves a watch silent on a member that is cut off.
-    this.#headers = {
-      'grpc-metadata-hasleader': 'true',
-      ...(access.token === null ? {} : { authorization: access.token }),
-    };
   }
 
   /** One attempt. Of a streaming method, this is the first answer. */
   async call(path: string, body: object): Promise<EtcdAnswer> {
+    return await this.#post(path, body, await this.#logIn());
+  }
+
+  /** Resolves with the headers of a call. Like the Go client, it keeps a token until a server refuses it. */
+  async #logIn(): Promise<Headers> {
+    const { user } = this.#access;
+    if (user === null) return REQUIRE_LEADER;
+    const credentials = { name: user, password: passwordOf(user) };
+    this.#token ??= (await this.#post('auth/authenticate', credentials, REQUIRE_LEADER)).token ?? '';
+    return { ...REQUIRE_LEADER, authorization: this.#token };
+  }
+
+  async #post(path: string, body: object, headers: Headers): Promise<EtcdAnswer> {
     const request = { method: 'POST', url: this.#urlOf(path), body } as const;
     const answer = await this.#host
-      .within(2 * this.#access.attemptTimeoutMs, (signal) =>
-        this.#host.requestJson(request, this.#headers, signal),
-      )
+      .within(2 * this.#access.attemptTimeoutMs, (signal) => this.#host.requestJson(request, headers, signal))
       .catch(() => null);
     const fields = (answer?.body ?? {}) as Partial<EtcdAnswer> & { result?: EtcdAnswer; code?: number };
     if (fields.result !== undefined) return fields.result;
     if (fields.header !== undefined) return fields as EtcdAnswer;
+    if (JSON.stringify(fields).includes(INVALID_TOKEN)) this.#token = null;
     this.#turn++;
     throw new SeaworthyError('unavailable', `${path} failed: ${JSON.stringify(fields)}`, {
       outcome: UNCERTAIN.has(fields.code) ? 'unknown' : 'none',
@@ -91,6 +105,11 @@ export class EtcdGateway {
         { create_request: { ...keys, start_revision: next } },
         signal,
       )) {
+        // A watch needs a valid login to begin, but not to go on.
+        if (answer.created === true && answer.cancel_reason?.includes(INVALID_TOKEN) === true) {
+          this.#token = null;
+          break;
+        }
         if (answer.canceled === true) throw cancellationOf(answer);
         for (const event of answer.events ?? []) {
           next = Number(event.kv.mod_revision) + 1;
@@ -106,8 +125,9 @@ export class EtcdGateway {
     let rest = '';
     try {
       const request = { method: 'POST', url: this.#urlOf('watch'), body } as const;
+      const headers = await this.#logIn();
       // Behind a balancer, only a new connection leads to another node.
-      const response = await this.#host.send(request, { ...this.#headers, connection: 'close' }, signal);
+      const response = await this.#host.send(request, { ...headers, connection: 'close' }, signal);
       for await (const chunk of response.setEncoding('utf8')) {
         const lines = `${rest}${chunk as string}`.split('\n');
         rest = lines.pop() ?? '';
@@ -117,7 +137,7 @@ export class EtcdGateway {
         }
       }
     } catch (error) {
-      // A connection that is refused, reset or aborted has a code, and only ends the stream.
+      // A connection that is refused, reset or aborted has a code, as has a failed login, and only ends the stream.
       if (!(error instanceof Error && 'code' in error)) throw error;
     }
   }

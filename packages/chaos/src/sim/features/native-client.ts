@@ -1,7 +1,7 @@
 import { createClient, type Client } from '@seaworthy/client';
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import type { Host } from './host.ts';
+import type { Headers, Host } from './host.ts';
 import { DATA_PREFIX, type StoreClient } from './store-client.ts';
 
 /** How a client reaches the cluster. */
@@ -9,13 +9,20 @@ export interface Access {
   readonly endpoints: readonly string[];
   /** Null without access control. */
   readonly token: string | null;
+  /** Whose token it is. Clients of etcd's API log in as this user instead; null without access control. */
+  readonly user: string | null;
   /** After so long a silent server is given up. */
   readonly attemptTimeoutMs: number;
 }
 
+export function headersOf({ token }: Access): Headers {
+  return token === null ? {} : { authorization: `Bearer ${token}` };
+}
+
 /** The client library on simulated connections. It is closed with its host. */
-export function connectLibrary(host: Host, { endpoints, token, attemptTimeoutMs }: Access): Client {
-  const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+export function connectLibrary(host: Host, access: Access): Client {
+  const { endpoints, token, attemptTimeoutMs } = access;
+  const headers = headersOf(access);
   const client = createClient({
     endpoints,
     token: token ?? undefined,
@@ -30,11 +37,12 @@ export function connectLibrary(host: Host, { endpoints, token, attemptTimeoutMs 
   return client;
 }
 
-export function nativeClient(name: string, host: Host, access: Access): StoreClient {
+export function nativeClient(name: string, host: Host, access: Access): StoreClient & AsyncDisposable {
   const client = connectLibrary(host, access);
   return {
     name,
     api: 'native',
+    [Symbol.asyncDispose]: () => client.close(),
     put: async (key, value) => (await client.put(key, value)).revision,
     get: async (key) => {
       // Unlike `get`, a transaction tells the revision of the store also where the key does not exist.

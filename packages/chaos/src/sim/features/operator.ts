@@ -6,8 +6,11 @@ import type { Checks } from './checks.ts';
 import { attempt, type Host } from './host.ts';
 import type { Rebuilder } from './rebuilder.ts';
 import type { RunContext } from './run-context.ts';
-import { HELD_PREFIX } from './store-client.ts';
+import { HELD_PREFIX, NOTICE_KEY } from './store-client.ts';
 import type { Workload } from './workload.ts';
+
+/** Less than the 10 s after which a server tells an idle watch its progress, and would refuse it then at the latest. */
+const REFUSAL_SECONDS = 7;
 
 /** What takes backups, and puts new clusters in the place of the old one. */
 export type Rebuilds = Pick<Rebuilder, 'backUp' | 'restore' | 'recover'>;
@@ -20,6 +23,8 @@ export interface OperatorOptions {
   readonly rebuilder: Rebuilds;
   /** A client that may do everything. */
   readonly root: Client;
+  /** Connects as the user whose rights are taken away. */
+  readonly connectGuest: () => Client;
 }
 
 /** Carries out the events of a plan, one after the other. */
@@ -77,7 +82,26 @@ export class Operator {
   async #revoke(): Promise<void> {
     const { host, checks, root } = this.#options;
     const error = await attempt(root.access.setRole('guest', []));
-    if (!isSeaworthyError(error) && !this.#isGrantPending) checks.watches.revokedAtMs ??= host.nowMs;
+    if (isSeaworthyError(error)) return;
+    if (!this.#isGrantPending) checks.watches.revokedAtMs ??= host.nowMs;
+    const notice = await attempt(root.put(NOTICE_KEY, 'revoked'));
+    if (!isSeaworthyError(notice)) host.spawn('the guest', () => this.#watchNotice(notice.revision));
+  }
+
+  /** A guest begins a watch for which a change waits. No further change follows that could make the server end the watch. */
+  async #watchNotice(since: number): Promise<void> {
+    const { run, checks, connectGuest } = this.#options;
+    await using guest = connectGuest();
+    let isAnswered = false;
+    checks.deadlines.expect({
+      property: 'watch-not-silent',
+      failure: `the watch of a guest without rights has neither delivered revision ${since} nor ended`,
+      isMet: () => isAnswered,
+      boundSeconds: REFUSAL_SECONDS,
+    });
+    const answer = await attempt(guest.watch({ key: NOTICE_KEY, since }).revisions().next());
+    isAnswered = true;
+    run.note(`the guest's watch of ${NOTICE_KEY}: ${isSeaworthyError(answer) ? answer.code : 'delivered'}`);
   }
 
   async #grant(): Promise<void> {

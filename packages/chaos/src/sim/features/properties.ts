@@ -1,6 +1,6 @@
 /** What clients may rely on where features meet, by the name that a violation has. */
 export const FEATURE_PROPERTIES = {
-  'numbers-grow': 'no revision, fencing token or lease id is given out twice, and none goes back',
+  'numbers-grow': 'no revision, fencing token, lease id or session id is given out twice, and none goes back',
   'writes-kept': 'a read finds the latest acknowledged write of its cluster, or a later one',
   'true-outcome':
     'a write takes effect at most once, and never after an error that denies it; disposing never throws',

@@ -6,6 +6,7 @@ import type { Host } from './host.ts';
 import { connectLibrary, nativeClient, type Access } from './native-client.ts';
 import { Operator, type Rebuilds } from './operator.ts';
 import type { RunContext } from './run-context.ts';
+import { sampleSessionId } from './sessions.ts';
 import { Workload } from './workload.ts';
 
 /** A healed cluster must have met all expectations after so many bounds. */
@@ -33,6 +34,7 @@ export class Scenario {
   readonly #options: ScenarioOptions;
   readonly #checks: Checks;
   readonly #workload: Workload;
+  #tokens = NO_TOKENS;
   #isOperatorDone = false;
 
   constructor(options: ScenarioOptions) {
@@ -68,33 +70,34 @@ export class Scenario {
     const { run, host, features, makeRebuilder } = this.#options;
     const [checks, workload] = [this.#checks, this.#workload];
     const { hasAccessControl, events } = features;
-    const tokens = hasAccessControl ? await this.#createUsers() : NO_TOKENS;
-    const root = connectLibrary(host, this.#accessOf(tokens.root));
+    if (hasAccessControl) this.#tokens = await this.#createUsers();
+    const root = connectLibrary(host, this.#accessOf('root'));
     if (hasAccessControl) await persist(host, () => root.access.enable());
-    this.#startClients(tokens);
-    const rebuilder = makeRebuilder(tokens.root, () => checks.onNewCluster(host.nowMs));
-    await new Operator({ run, host, checks, workload, rebuilder, root }).carryOut(events);
+    this.#startClients();
+    const rebuilder = makeRebuilder(this.#tokens.root, () => checks.onNewCluster(host.nowMs));
+    const connectGuest = () => connectLibrary(host, this.#accessOf('guest'));
+    await new Operator({ run, host, checks, workload, rebuilder, root, connectGuest }).carryOut(events);
     this.#isOperatorDone = true;
   }
 
   async #createUsers(): Promise<Tokens> {
-    await using client = connectLibrary(this.#options.host, this.#accessOf(null));
+    await using client = connectLibrary(this.#options.host, this.#accessOf('root'));
     return await createUsers(this.#options.host, client);
   }
 
-  #startClients(tokens: Tokens): void {
+  #startClients(): void {
     const [host, workload] = [this.#options.host, this.#workload];
     const { nativeClients, etcdClients, endpoints, hasAccessControl } = this.#options.features;
     if (this.#options.hasKeeper === true)
-      workload.addKeeper(nativeClient('keeper', host, this.#accessOf(tokens.app)));
+      workload.addKeeper(nativeClient('keeper', host, this.#accessOf('app')));
     for (let number = 0; number < nativeClients + etcdClients; number++) {
       const isNative = number < nativeClients;
       const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];
-      const client = connect(`${api}-${number}`, host, this.#accessOf(tokens.app));
+      const client = connect(`${api}-${number}`, host, this.#accessOf('app'));
       workload.addWriter(client);
       workload.addHolder(client);
       const isGuest = hasAccessControl && number % 2 === 1;
-      const access = this.#accessOf(isGuest ? tokens.guest : tokens.app);
+      const access = this.#accessOf(isGuest ? 'guest' : 'app');
       // Only the client library learns of other nodes than those that it was given.
       const place = number % access.endpoints.length;
       const known =
@@ -104,11 +107,21 @@ export class Scenario {
         isGuest,
       );
     }
+    const app = this.#accessOf('app');
+    workload.addSessionOpener('session-opener', () => sampleSessionId(host, app));
+    workload.addRoamingWatcher('roaming-watcher', (turn) => {
+      const first = turn % app.endpoints.length;
+      const rotated = [...app.endpoints.slice(first), ...app.endpoints.slice(0, first)];
+      return nativeClient('roaming-watcher', host, { ...app, endpoints: rotated });
+    });
   }
 
-  #accessOf(token: string | null): Access {
+  /** Anonymous as long as there are no users. */
+  #accessOf(name: keyof Tokens): Access {
     const { addresses, run } = this.#options;
     const endpoints = addresses.map((address) => `http://${address}`);
-    return { endpoints, token, attemptTimeoutMs: 2 * run.plan.electionTimeoutMs };
+    const token = this.#tokens[name];
+    const user = token === null ? null : name;
+    return { endpoints, token, user, attemptTimeoutMs: 2 * run.plan.electionTimeoutMs };
   }
 }

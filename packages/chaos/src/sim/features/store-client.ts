@@ -2,6 +2,8 @@
 export const DATA_PREFIX = 'data/';
 /** Keys of locks and leases are below this one. */
 export const HELD_PREFIX = 'held/';
+/** A key that the operator writes after it has taken the guests' rights away, and nobody else. */
+export const NOTICE_KEY = 'notice';
 
 /** A value as a write left it. Revisions are the native ones, whichever API told them. */
 export interface Change {

@@ -10,6 +10,8 @@ import type { WatchStart } from './watches.ts';
 /** How often a client that is owed something looks whether it has come. */
 const LOOK_MS = 250;
 const RETRY_MS = 500;
+const SHORT_WATCH_MS = 2_000;
+const LONG_WATCH_MS = 10_000;
 /** After a quiet time, watchers read and watch for so long before the first write. */
 const HEAD_START_MS = 1_000;
 /** A lease lasts so many election timeouts. */
@@ -52,7 +54,29 @@ export class Workload {
 
   addWatcher(client: StoreClient, isGuest: boolean): void {
     this.#host.spawn(client.name, async () => {
-      while (!this.#isStopped) await this.#watch(client, isGuest);
+      while (!this.#isStopped) await this.#watch(client, isGuest, [SHORT_WATCH_MS, LONG_WATCH_MS]);
+    });
+  }
+
+  /** Each watch is short and has a new connection, so that one begins on a node soon after that has stalled. */
+  addRoamingWatcher(name: string, connect: (turn: number) => StoreClient & AsyncDisposable): void {
+    this.#host.spawn(name, async () => {
+      for (let turn = 0; !this.#isStopped; turn++) {
+        await using client = connect(turn);
+        await this.#watch(client, false, [SHORT_WATCH_MS]);
+      }
+    });
+  }
+
+  /** `open` resolves with the id of a new session, or with null. */
+  addSessionOpener(name: string, open: () => Promise<number | null>): void {
+    const { sessionIds } = this.#checks;
+    this.#repeat({ name }, async () => {
+      const floor = sessionIds.highest;
+      const id = await open();
+      this.#run.note(`${name} opens session: ${id ?? 'failed'}`);
+      if (id !== null) sessionIds.given(id, `${name} at ${this.#host.nowMs} ms`, floor);
+      await this.#think(2_000);
     });
   }
 
@@ -71,7 +95,7 @@ export class Workload {
     });
   }
 
-  #repeat({ name }: StoreClient, act: () => Promise<void>): void {
+  #repeat({ name }: Pick<StoreClient, 'name'>, act: () => Promise<void>): void {
     this.#host.spawn(name, async () => {
       while (!this.#isStopped) {
         await act();
@@ -123,7 +147,8 @@ export class Workload {
       : null;
   }
 
-  async #watch(client: StoreClient, isGuest: boolean): Promise<void> {
+  /** The watch stays open for up to one of `spansMs`, and for as long as it is owed something. */
+  async #watch(client: StoreClient, isGuest: boolean, spansMs: readonly number[]): Promise<void> {
     const host = this.#host;
     const { watches, writes } = this.#checks;
     const start = await this.#findStart(client);
@@ -145,7 +170,7 @@ export class Workload {
       const error = await ending;
       if (isSeaworthyError(error) && !watch.isOver) watches.ended(watch, error.code, host.nowMs);
     });
-    await this.#think(host.random.pick([2_000, 10_000]));
+    await this.#think(host.random.pick(spansMs));
     if (this.#isQuiet) {
       await this.#outwaitQuiet(0);
       if (host.random.chance(0.3)) await this.#think(10_000);

@@ -9,6 +9,7 @@ import { SafetyWatch } from '../safety/safety-watch.ts';
 import { Clients } from './clients.ts';
 import { Faults } from './faults.ts';
 import { finish } from './finish.ts';
+import { installInstantScrypt } from './instant-scrypt.ts';
 import { breathe } from './scheduler.ts';
 import { Witnesses } from './witnesses.ts';
 import { World, type Watch } from './world.ts';
@@ -66,6 +67,7 @@ async function play(world: World): Promise<RunResult> {
 async function playFeatures(world: World, features: Features): Promise<RunResult> {
   const run = new FeatureRun(world, features, () => world.replaceWatch(new SafetyWatch()));
   const faults = new Faults(world);
+  const restoreScrypt = installInstantScrypt();
   const leave = world.connections?.install();
   try {
     for (const node of world.nodes) node.start();
@@ -79,6 +81,7 @@ async function playFeatures(world: World, features: Features): Promise<RunResult
     run.close();
     await breathe();
     await leave?.();
+    restoreScrypt();
   }
 }
 
