@@ -41,6 +41,11 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [{ file: LEASES, find: 'this.#chosen = floor;', replace: '' }],
   },
   {
+    id: 'session-ids-repeat',
+    what: 'a restored or recovered cluster numbers its sessions by the indexes of its own log',
+    edits: [{ file: STATE_MACHINE, find: 'this.#sessionBase = floor - index;', replace: '' }],
+  },
+  {
     id: 'old-leases-renewed',
     what: 'leases of the old cluster can be renewed in the new one',
     edits: [{ file: LEASES, find: 'lease.isInherited = true;', replace: '' }],
@@ -101,6 +106,35 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'a watch waits for its only configured endpoint, although the client knows other members',
     edits: [
       { file: 'client/src/connection/seeker.ts', find: 'if (!anyMember) return [];', replace: 'return [];' },
+    ],
+  },
+  {
+    id: 'stalled-follower-keeps-watches',
+    what: 'a follower that cannot apply keeps its watches, which stay silent',
+    edits: [
+      {
+        file: 'kv-server/src/service/kv-service.ts',
+        find: '(isStalled) => this.#watches.stall(isStalled)',
+        replace: '() => undefined',
+      },
+    ],
+  },
+  {
+    id: 'denied-watch-stays-silent',
+    what: 'a watch that is denied the changes that waited for it does not end',
+    edits: [
+      { file: 'kv-server/src/service/guard-watch.ts', find: 'if (why !== null) open.end();', replace: '' },
+    ],
+  },
+  {
+    id: 'watch-ends-with-login',
+    what: "a watch of etcd's clients ends when their login expires",
+    edits: [
+      {
+        file: 'kv-server/src/etcd/watch.ts',
+        find: 'this.#admitted = pastLogin(caller);',
+        replace: 'this.#admitted = caller;',
+      },
     ],
   },
 ];
