@@ -18,7 +18,7 @@ export function changeKey(store: KeyValueStore, command: CommandReader, valueByt
     case 'too_large':
       return tooLarge(outcome.bytes, valueBytes);
     case 'full':
-      return refusalOf(quotaExceeded(store.quotaBytes));
+      return refusalOf(quotaExceeded(store));
     case 'twice':
       throw new RangeError('a single change came twice');
   }

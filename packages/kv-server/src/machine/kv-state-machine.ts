@@ -131,7 +131,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#leases.dueAt;
   }
 
-  /** Bytes of all keys and their values, which the quota limits. */
+  /** Bytes of all keys and their values. */
   get liveBytes(): number {
     return this.#store.liveBytes;
   }
@@ -291,7 +291,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     const first = this.#level > 2 && isTraces(data, bounds[0] as number) ? 2 : 0;
     for (let at = first; at < bounds.length; at += 2)
       replies.push(this.#applyCommand(index, data, bounds[at] as number, bounds[at + 1] as number, true));
-    this.#limitHistory();
+    this.#limitMemory();
     return replies;
   }
 
@@ -303,12 +303,13 @@ export class KvStateMachine implements StateMachine<Replies> {
     const succession = successionIn(data);
     if (succession !== null) return this.#applySuccession(index, succession);
     const reply = this.#applyCommand(index, data, 0, data.length, false);
-    this.#limitHistory();
+    this.#limitMemory();
     return reply;
   }
 
   /** Once for each entry of the log: doing it for each command would make all of them dearer. */
-  #limitHistory(): void {
+  #limitMemory(): void {
+    this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
     if (this.#level > 1)
       this.#store.limitHistory(this.#settings.historyBytes ?? INITIAL_HISTORY.historyBytes);
   }
@@ -374,7 +375,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #use(settings: Settings): void {
     this.#settings = settings;
     this.#marks.dueAt = 0;
-    this.#store.quotaBytes = settings.quotaBytes ?? INITIAL_HISTORY.quotaBytes;
+    this.#store.setQuota(settings.quotaBytes, settings.quotaCountsOverhead);
   }
 
   #applyAccess(index: number, data: Uint8Array): Reply {

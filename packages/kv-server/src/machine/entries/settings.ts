@@ -23,9 +23,13 @@ const settingsSchema = z.strictObject({
   historyBytes: whole(0).optional(),
   /** Bytes of all keys and values; 0: as many as there are. */
   quotaBytes: whole(0).optional(),
+  /** Whether the quota also counts the overhead of keys and leases. From feature level 5 on, like what follows. */
+  quotaCountsOverhead: z.boolean().optional(),
+  /** Memory for the answers of all sessions; beyond it, sessions that keep many end. Absent: no limit. */
+  maxAnswerMemoryBytes: whole(1).optional(),
 });
 
-/** Those of feature level 2 may be left out. */
+/** Those of feature levels 2 and 5 may be left out. */
 export type Settings = Readonly<z.infer<typeof settingsSchema>>;
 
 /** What holds as long as the log says nothing else; replicas of all releases must agree on it. */
@@ -33,8 +37,10 @@ export const INITIAL_HISTORY = { historyMs: 300_000, historyBytes: 16_777_216, q
 
 /** The settings that replicas of a feature level know. */
 export function settingsAt(level: number, settings: Settings): Settings {
-  if (level >= 2) return settings;
-  const { historyMs: _ms, historyBytes: _bytes, quotaBytes: _quota, ...first } = settings;
+  if (level >= 5) return settings;
+  const { quotaCountsOverhead: _overhead, maxAnswerMemoryBytes: _answers, ...second } = settings;
+  if (level >= 2) return second;
+  const { historyMs: _ms, historyBytes: _bytes, quotaBytes: _quota, ...first } = second;
   return first;
 }
 

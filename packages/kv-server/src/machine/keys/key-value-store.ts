@@ -7,6 +7,7 @@ import { Journal } from './journal.ts';
 import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
 import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
+import { KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
 import { followMove, releaseOldest } from './reclaim.ts';
 import { bornAt, deletedAt, keyOf, recordBytes, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
@@ -44,6 +45,8 @@ export class KeyValueStore {
   readonly #leases: LeasedKeys;
   /** More bytes of keys and values are refused; 0: none are. */
   quotaBytes = 0;
+  /** Whether the quota also counts the overhead of keys and leases. */
+  quotaCountsOverhead = false;
   /** What a reader on this replica still needs stays in memory from this revision on, though nobody else can ask for it. */
   heldFrom = Infinity;
   /** Called, between transactions, while the changes up to a revision can be read for the last time. */
@@ -96,9 +99,29 @@ export class KeyValueStore {
     return this.#liveBytes;
   }
 
+  setQuota(bytes = 0, countsOverhead = false): void {
+    this.quotaBytes = bytes;
+    this.quotaCountsOverhead = countsOverhead;
+  }
+
+  /** The bytes that count against the quota. */
+  get quotaUsedBytes(): number {
+    if (!this.quotaCountsOverhead) return this.#liveBytes;
+    return this.#liveBytes + this.#size * KEY_OVERHEAD_BYTES + this.#leases.overheadBytes;
+  }
+
+  /** Whether the quota refuses a change that adds `bytes` of keys and values and `overhead` besides. */
+  exceedsQuota(bytes: number, overhead: number): boolean {
+    const more = this.quotaCountsOverhead ? bytes + overhead : bytes;
+    if (more <= 0 || this.quotaBytes === 0) return false;
+    const exceeds = this.quotaUsedBytes + more > this.quotaBytes;
+    this.#lackingBytes = exceeds ? more : 0;
+    return exceeds;
+  }
+
   /** Whether changes are refused for the quota. */
   get isFull(): boolean {
-    return this.quotaBytes > 0 && this.#liveBytes + Math.max(1, this.#lackingBytes) > this.quotaBytes;
+    return this.quotaBytes > 0 && this.quotaUsedBytes + Math.max(1, this.#lackingBytes) > this.quotaBytes;
   }
 
   /** What is kept of the past, in bytes. All replicas count alike. */
@@ -346,7 +369,8 @@ export class KeyValueStore {
     const number = this.keys.find(hash, key, keyLength);
     const revision = this.#revision + 1;
     if (number === undefined) {
-      if (this.quotaBytes > 0 && this.#isTooMuch(pieces, 0)) return { changed: false, reason: 'full' };
+      if (this.exceedsQuota(lengthOf(pieces), keyOverhead(keyLength, lease ?? 0)))
+        return { changed: false, reason: 'full' };
       this.#add(hash, keyLength, pieces, bornAt(revision, lease));
     } else {
       const location = this.keys.locationOf(number);
@@ -354,8 +378,6 @@ export class KeyValueStore {
       const place = placeOf(location);
       if (page.modRevisionAt(place) === revision) return { changed: false, reason: 'twice' };
       const version = page.versionAt(place);
-      if (this.quotaBytes > 0 && this.#isTooMuch(pieces, version === 0 ? 0 : page.contentBytesAt(place)))
-        return { changed: false, reason: 'full' };
       const history =
         version === 0
           ? bornAt(revision, lease)
@@ -365,18 +387,14 @@ export class KeyValueStore {
               version: version + 1,
               lease: lease ?? page.leaseAt(place),
             };
+      const bytes = lengthOf(pieces) - (version === 0 ? 0 : page.contentBytesAt(place));
+      const overheadBefore = version === 0 ? 0 : keyOverhead(keyLength, page.leaseAt(place));
+      if (this.exceedsQuota(bytes, keyOverhead(keyLength, history.lease) - overheadBefore))
+        return { changed: false, reason: 'full' };
       this.#replace(hash, number, keyLength, pieces, history);
     }
     this.#changed();
     return { changed: true, revision };
-  }
-
-  #isTooMuch(pieces: readonly Uint8Array[], bytesBefore: number): boolean {
-    const more = lengthOf(pieces) - bytesBefore;
-    if (more <= 0) return false;
-    const isTooMuch = this.#liveBytes + more > this.quotaBytes;
-    this.#lackingBytes = isTooMuch ? more : 0;
-    return isTooMuch;
   }
 
   #changed(): void {

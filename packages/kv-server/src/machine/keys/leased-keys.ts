@@ -1,7 +1,9 @@
 /** Hears which keys end with which lease. */
 export interface LeasedKeys {
+  /** The memory that the leases and their copies of keys take, as all replicas count it. */
+  readonly overheadBytes: number;
   attach(lease: number, key: Uint8Array): void;
   detach(lease: number, key: Uint8Array): void;
 }
 
-export const NO_LEASES: LeasedKeys = { attach: () => undefined, detach: () => undefined };
+export const NO_LEASES: LeasedKeys = { overheadBytes: 0, attach: () => undefined, detach: () => undefined };

@@ -1,5 +1,6 @@
 import { keyToString } from '../bytes.ts';
 import type { LeasedKeys } from '../keys/leased-keys.ts';
+import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
 import { Deadlines } from './deadlines.ts';
 
 /** Leases that end with one entry of the log. Replicas of all releases must agree on it, so it never changes. */
@@ -35,6 +36,11 @@ export class Leases implements LeasedKeys {
   readonly #untimed = new Set<Lease>();
   /** Only for showing them, and no part of the state: other replicas may know more of them, or fewer. */
   readonly #endedAliases = new Map<number, Uint8Array>();
+  #keysOverhead = 0;
+
+  get overheadBytes(): number {
+    return this.size * LEASE_OVERHEAD_BYTES + this.#keysOverhead;
+  }
 
   get size(): number {
     return this.#byId.size;
@@ -132,10 +138,12 @@ export class Leases implements LeasedKeys {
 
   /** Where a snapshot is read, what happened comes again: the lease may have ended since, and the key with it. */
   attach(id: number, key: Uint8Array): void {
+    this.#keysOverhead += leasedKeyOverhead(key.length);
     this.#byId.get(id)?.keys.add(keyToString(key));
   }
 
   detach(id: number, key: Uint8Array): void {
+    this.#keysOverhead -= leasedKeyOverhead(key.length);
     this.#byId.get(id)?.keys.delete(keyToString(key));
   }
 }

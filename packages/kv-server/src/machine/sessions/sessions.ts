@@ -1,19 +1,30 @@
 import { Session } from './session.ts';
 
+/** The memory of an answer besides its values. All replicas must count alike, so it never changes within a feature level. */
+const ANSWER_OVERHEAD_BYTES = 128;
+
 /** The sessions of all clients, the one that was used least recently first. */
 export class Sessions {
   readonly #byId: Map<number, Session>;
-  /** The one used most recently, where that is known; it may have ended since. */
+  /** The one used most recently, where that is known. Only its answers change. */
   #newest: Session | null = null;
+  /** The memory for the answers of all sessions but the newest. */
+  #olderBytes = 0;
   /** No session was last used before this. */
   #oldestUse = -Infinity;
 
   constructor(sessions: Iterable<Session> = []) {
     this.#byId = new Map([...sessions].map((session) => [session.id, session]));
+    for (const session of this.#byId.values()) this.#olderBytes += memoryOf(session);
   }
 
   get size(): number {
     return this.#byId.size;
+  }
+
+  /** The memory for the answers of all sessions, as all replicas count it. */
+  get answerMemoryBytes(): number {
+    return this.#olderBytes + memoryOf(this.#newest);
   }
 
   values(): IterableIterator<Session> {
@@ -26,12 +37,18 @@ export class Sessions {
 
   open(id: number, now: number, maxSessions: number, owner: string | null = null): void {
     this.#oldestUse = Math.min(this.#oldestUse, now);
+    this.close(id);
+    this.#olderBytes = this.answerMemoryBytes;
     this.#newest = new Session(id, now, 1, owner);
     this.#byId.set(id, this.#newest);
     this.limit(maxSessions);
   }
 
   close(id: number): void {
+    const session = this.#byId.get(id);
+    if (session === undefined) return;
+    if (session === this.#newest) this.#newest = null;
+    else this.#olderBytes -= memoryOf(session);
     this.#byId.delete(id);
   }
 
@@ -44,6 +61,7 @@ export class Sessions {
     // A `Map` iterates in order of insertion, which thereby is the order of use.
     this.#byId.delete(id);
     this.#byId.set(id, session);
+    this.#olderBytes = this.answerMemoryBytes - memoryOf(session);
     this.#newest = session;
     return session;
   }
@@ -54,7 +72,7 @@ export class Sessions {
     for (const { id, lastUsed } of this.#byId.values()) {
       this.#oldestUse = lastUsed;
       if (now - lastUsed <= ttlMs) return;
-      this.#byId.delete(id);
+      this.close(id);
     }
     this.#oldestUse = Infinity;
   }
@@ -63,7 +81,25 @@ export class Sessions {
   limit(maxSessions: number): void {
     for (const id of this.#byId.keys()) {
       if (this.#byId.size <= maxSessions) return;
-      this.#byId.delete(id);
+      this.close(id);
     }
   }
+
+  /**
+   * Ends sessions until the answers of all take no more than `maxBytes`, the one used least recently first. A session that keeps less
+   * than the average stays: its client is not the cause.
+   */
+  limitAnswers(maxBytes: number): void {
+    while (this.answerMemoryBytes > maxBytes) {
+      const average = this.answerMemoryBytes / this.size;
+      for (const session of this.#byId.values()) {
+        if (memoryOf(session) >= average) this.close(session.id);
+        if (this.answerMemoryBytes <= maxBytes) return;
+      }
+    }
+  }
+}
+
+function memoryOf(session: Session | null): number {
+  return session === null ? 0 : session.size * ANSWER_OVERHEAD_BYTES + session.answerBytes;
 }

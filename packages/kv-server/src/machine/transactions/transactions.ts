@@ -5,6 +5,7 @@ import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
+import { LEASE_OVERHEAD_BYTES } from '../keys/overhead.ts';
 import { Refused } from '../refused.ts';
 import { itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
 
@@ -252,7 +253,7 @@ export class Transactions {
       case 'twice':
         throw new Refused('changed_twice', `the transaction changes the key ${nameOf(key)} twice`);
       case 'full':
-        throw quotaExceeded(this.#store.quotaBytes);
+        throw quotaExceeded(this.#store);
       case 'too_large':
         return this.#checkValue(outcome.bytes);
       case 'absent':
@@ -264,6 +265,7 @@ export class Transactions {
   #grant({ lease: wanted, ttlMs, alias }: Extract<Action, { do: 'grant' }>): WrittenOutcome {
     const leases = this.#leases;
     if (leases.get(wanted) !== undefined) throw new Refused('lease_exists', `lease ${wanted} exists already`);
+    if (this.#store.exceedsQuota(0, LEASE_OVERHEAD_BYTES)) throw quotaExceeded(this.#store);
     const { chosen } = leases;
     const id = wanted === 0 ? leases.choose() : wanted;
     if (wanted === 0) leases.take(id);
@@ -355,6 +357,9 @@ export function compacted(revision: number, since: number): Refused {
   return new Refused('compacted', `revision ${revision} is compacted; history begins at ${since}`, since);
 }
 
-export function quotaExceeded(quotaBytes: number): Refused {
-  return new Refused('quota_exceeded', `the keys and values would have more than ${quotaBytes} bytes`);
+export function quotaExceeded({ quotaBytes, quotaCountsOverhead }: KeyValueStore): Refused {
+  const message = quotaCountsOverhead
+    ? `keys, values and leases would take more than ${quotaBytes} bytes, which is what the memory of the smallest member allows`
+    : `the keys and values would have more than ${quotaBytes} bytes`;
+  return new Refused('quota_exceeded', message);
 }
