@@ -39,7 +39,9 @@ export function securityOf(options: Credentials & { readonly tls?: ClientTlsOpti
     ]),
   );
   const authorization = authorizationOf(options);
-  return { tls, headers: authorization === null ? {} : { authorization } };
+  // An intermediate authority in `ca` is trusted without its root, as the servers do.
+  const trust = ca === undefined ? {} : { allowPartialTrustChain: true };
+  return { tls: { ...tls, ...trust }, headers: authorization === null ? {} : { authorization } };
 }
 
 function authorizationOf({ user, password, token }: Credentials): string | null {

@@ -43,7 +43,11 @@ export function createAuthority(name: string, validity: Validity): Issued {
       new asn1.BasicConstraints({ cA: true, pathLenConstraint: 0 }),
       true,
     ),
-    extension(asn1.id_ce_keyUsage, new asn1.KeyUsage(asn1.KeyUsageFlags.keyCertSign), true),
+    extension(
+      asn1.id_ce_keyUsage,
+      new asn1.KeyUsage(asn1.KeyUsageFlags.keyCertSign | asn1.KeyUsageFlags.cRLSign),
+      true,
+    ),
   ]);
 }
 

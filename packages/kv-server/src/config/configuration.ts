@@ -2,17 +2,13 @@ import type { NodeId } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
 import { given, type EngineOptions } from '../server/engine-options.ts';
-import {
-  readCertificates,
-  type CertificateFiles,
-  type ClientTls,
-  type PeerTls,
-} from '../server/certificates.ts';
+import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { RateLimits } from '../service/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { formatAddress, isLoopback, isWildcard, type Address } from '../address.ts';
+import { readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { engineOptions } from './engine-flags.ts';
 import {
   check,
@@ -59,6 +55,7 @@ export interface Configuration extends EngineOptions {
   readonly listenPeers: Address;
   readonly listenHealth?: Address | undefined;
   readonly advertiseClients: string;
+  readonly allowedHosts?: readonly string[] | undefined;
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
   readonly secret: string | null;
@@ -318,7 +315,10 @@ function checkTls(reading: Reading): void {
     try {
       const asksOthers = directory === peers || values['require-client-cert'] === true;
       if (readCertificates(directory).ca === null && asksOthers)
-        reading.complain(name, `${directory} has no ca.crt, which is needed to verify other certificates`);
+        reading.complain(
+          name,
+          `${directory} has no ca.crt or an empty one; it is needed to verify other certificates`,
+        );
     } catch (error) {
       reading.complain(name, `cannot use the certificates: ${reasonOf(error)}`);
     }
@@ -384,6 +384,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     listenPeers: options['listen-peers'],
     listenHealth: options['listen-health'],
     advertiseClients: options['advertise-clients'],
+    allowedHosts: options['allowed-hosts'],
     advertisePeers: options['advertise-peers'],
     dataDirectory: options['data-dir'],
     secret,

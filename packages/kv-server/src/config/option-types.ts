@@ -117,6 +117,19 @@ export function cipherSuites(): OptionType<string> {
   });
 }
 
+/** Host names separated by commas; one may begin with `*.`, and `*` stands for all. */
+export function hostNames(): OptionType<readonly string[]> {
+  return readAs(
+    'a list of host names without ports, such as kv.example.com,*.example.net',
+    (input, blame) => {
+      if (typeof input !== 'string') return undefined;
+      const names = partsOf(input);
+      const wrong = names.find((name) => !/^(?:\*|(?:\*\.)?[\w.-]{1,253})$/.test(name));
+      return wrong === undefined ? names : blame(JSON.stringify(wrong));
+    },
+  );
+}
+
 export function webUrl(): OptionType<string> {
   return readAs('a URL such as http://host:7400', (input) => {
     if (typeof input !== 'string' || !URL.canParse(input)) return undefined;

@@ -10,6 +10,7 @@ import {
   address,
   addresses,
   cipherSuites,
+  hostNames,
   members,
   nodeIdentifier,
   oneOf,
@@ -131,6 +132,12 @@ export const configurationSchema = z.strictObject({
   'tls-optional': described(truth(), {
     description: 'Also accept and make unencrypted connections, while a running cluster changes to TLS',
     default: false,
+  }),
+  'allowed-hosts': described(hostNames(), {
+    description:
+      'Further public host names under which browsers may use this server without TLS, separated by commas',
+    placeholder: 'names',
+    defaultText: 'none',
   }),
   insecure: described(truth(), {
     description: 'Allow non-loopback listen addresses without TLS or a secret',

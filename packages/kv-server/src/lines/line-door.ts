@@ -7,10 +7,10 @@ import { acceptPlainToo } from '@seaworthy/transport-ws';
 import type { Address } from '../address.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Watchers } from '../http/watch-feed.ts';
-import { HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../server/client-listener.ts';
 import type { Places } from '../server/places.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { Pace } from '../service/pace.ts';
+import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../tls/client-port.ts';
 import { LineConnection } from './line-connection.ts';
 
 /** A line takes some hundredths of a millisecond. */
@@ -56,7 +56,7 @@ export class LineDoor {
       return;
     }
     const server = createTlsServer({ ...common, ...serverTls(tls) }, receive);
-    tls.certificates.onRenewal((context) => server.setSecureContext(context));
+    followCertificates(server, tls);
     if (tls.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
     this.#server = server;
   }

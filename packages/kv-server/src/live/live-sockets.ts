@@ -5,7 +5,7 @@ import type { Clock } from '@seaworthy/core';
 import { WebSocketServer, type WebSocket } from 'ws';
 
 import { HttpError } from '../http/http-error.ts';
-import { isForeign } from '../http/is-foreign.ts';
+import { isForeign } from '../http/browsers.ts';
 import { rawAnswer } from '../http/raw-answer.ts';
 import type { Guest } from '../server/places.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';

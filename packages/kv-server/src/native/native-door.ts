@@ -6,7 +6,7 @@ import { NATIVE_PATH, NATIVE_PROTOCOL, type Welcome } from '@seaworthy/client/wi
 import { WebSocketServer } from 'ws';
 
 import { HttpError } from '../http/http-error.ts';
-import { isForeign } from '../http/is-foreign.ts';
+import { isForeign } from '../http/browsers.ts';
 import { rawAnswer } from '../http/raw-answer.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { Pace } from '../service/pace.ts';

@@ -8,7 +8,7 @@ import {
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { TlsOptions, TLSSocket } from 'node:tls';
+import type { Server as TlsServer, TLSSocket } from 'node:tls';
 
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { systemClock, type Clock } from '@seaworthy/core';
@@ -22,7 +22,7 @@ import type { LiveSockets } from '../live/live-sockets.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { Backlog } from '../service/right-of-way.ts';
 import { usageOf } from '../service/usage.ts';
-import type { Certificates, ClientTls } from './certificates.ts';
+import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../tls/client-port.ts';
 import { ClientRequest } from './client-request.ts';
 import { handToHttp, hearFirstBytes } from './first-bytes.ts';
 import { createHealthServer } from './health-server.ts';
@@ -46,6 +46,8 @@ export interface ClientListenerOptions {
   readonly grpc?: GrpcDoor | undefined;
   /** Refuses requests before anything is done for them. Default: none. */
   readonly refuse?: (request: IncomingMessage) => HttpError | null;
+  /** The same for requests for a WebSocket. */
+  readonly refuseUpgrade?: (request: IncomingMessage) => HttpError | null;
   /** Who comes when all of them are busy is refused with `busy`. */
   readonly maxConnections: number;
   /** Where health checks and metrics are answered as well. Default: nowhere. */
@@ -58,13 +60,8 @@ export interface ClientListenerOptions {
   readonly tls?: ListenerTls | undefined;
 }
 
-export interface ListenerTls extends Omit<ClientTls, 'read'> {
-  readonly certificates: Certificates;
-}
-
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 60_000;
-export const HANDSHAKE_TIMEOUT_MS = 5_000;
 const MAX_HEADER_BYTES = 32_768;
 
 /** Where clients come in. */
@@ -182,6 +179,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     answer(request, response);
   });
   receiveAt(server, options, { clock, reception, readingTurns, inTurn });
+  if (options.tls !== undefined) followCertificates(server as Server & TlsServer, options.tls);
   if (options.tls?.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
   server.maxConnections = maxConnections + MAX_GOODBYES;
   // Node would drop those after the thousandth without a word, be it the session of a write. Their bytes are limited.
@@ -189,6 +187,8 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   server.on('upgrade', (request, socket, head) => {
     const guest = reception.guestAt(socket);
     readingTurns.leave(request.socket);
+    const refused = options.refuseUpgrade?.(request) ?? null;
+    if (refused !== null) return void socket.end(rawAnswer(refused), () => socket.destroy());
     const door = options.live?.isFor(request) === true ? options.live : native;
     inTurn(() => door.upgrade(request, socket, head, (connection) => guest?.becomes(connection)));
   });
@@ -211,19 +211,7 @@ function createServerFor(tls: ListenerTls | undefined, options: ServerOptions): 
   // Who speaks either gets HTTP/1.1, as HTTP/2 is there for gRPC alone.
   const ALPNCallback = ({ protocols }: { readonly protocols: readonly string[] }): string | undefined =>
     ['http/1.1', 'h2'].find((protocol) => protocols.includes(protocol));
-  const server = createTlsServer({ ...options, ...serverTls(tls), ALPNCallback });
-  tls.certificates.onRenewal((context) => server.setSecureContext(context));
-  return server;
-}
-
-/** What servers of `node:tls` need for the connections of clients. */
-export function serverTls({ certificates, requireCertificate = false }: ListenerTls): TlsOptions {
-  return {
-    ...certificates.context,
-    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-    requestCert: certificates.knowsOthers,
-    rejectUnauthorized: requireCertificate,
-  };
+  return createTlsServer({ ...options, ...serverTls(tls), ALPNCallback });
 }
 
 async function listenAt(server: Server, { host, port }: Address): Promise<void> {

@@ -13,7 +13,7 @@ function setUp() {
   const disk = { isFull: false, syncMs: 1 };
   const space = { free: 50 * GIB, total: 100 * GIB };
   const certificate = {
-    endsAt: wallMs + 400 * 86_400_000,
+    expiry: { endsAt: wallMs + 400 * 86_400_000, what: 'CN=root in ca.crt' },
     revocationsEndAt: Infinity,
     trouble: null as string | null,
   };
@@ -54,8 +54,8 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   ['clock', ({ setClock }) => setClock(-5_000), /jumped by -5000 ms/],
   [
     'certificates',
-    ({ certificate }) => (certificate.endsAt -= 390 * 86_400_000),
-    /expires in 9 days.*Replace/,
+    ({ certificate }) => (certificate.expiry.endsAt -= 390 * 86_400_000),
+    /CN=root in ca.crt expires in 9 days.*Replace/,
   ],
   [
     'certificates',
@@ -75,7 +75,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   space.free = space.total;
   memory.used = 1;
   stateMachine.liveBytes = 0;
-  Object.assign(certificate, { endsAt: Infinity, revocationsEndAt: Infinity, trouble: null });
+  Object.assign(certificate, { expiry: { endsAt: Infinity }, revocationsEndAt: Infinity, trouble: null });
   if (name === 'clock') clock.advance(600_000);
   expect(await wrong()).toEqual([]);
   expect(told).toHaveLength(2);

@@ -5,7 +5,7 @@ import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import { every } from '../every.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Certificates } from './certificates.ts';
+import type { Certificates } from '../tls/certificates.ts';
 import type { Disk } from './disk-watch.ts';
 import type { Warning } from './server-options.ts';
 
@@ -30,7 +30,7 @@ export interface ConditionsOptions {
   readonly disk: () => Disk | null;
   /** The room on the disk, in bytes; null where nobody knows. */
   readonly space: () => Promise<DiskSpace | null>;
-  readonly certificates: readonly Pick<Certificates, 'endsAt' | 'revocationsEndAt' | 'trouble'>[];
+  readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
   readonly onWarning: (warning: Warning) => void;
   /** Default: those of this process and of its container. */
   readonly memory?: () => readonly Share[];
@@ -162,15 +162,14 @@ export class Conditions {
 
   #lookAtCertificates(): string | null {
     const now = this.#options.clock.wallNow();
-    for (const { endsAt, revocationsEndAt, trouble } of this.#options.certificates) {
-      if (trouble !== null)
-        return `new certificates cannot be used: ${trouble}. Those from before stay in use`;
-      const days = Math.floor((endsAt - now) / DAY_MS);
+    for (const { expiry, revocationsEndAt, trouble } of this.#options.certificates) {
+      if (trouble !== null) return trouble;
+      const days = Math.floor((expiry.endsAt - now) / DAY_MS);
       const when = days < 0 ? 'has expired' : `expires in ${days} days`;
       if (days < CERTIFICATE_DAYS)
-        return `the certificate ${when}. Replace the files in --tls-dir; the server reads them by itself`;
+        return `the certificate ${expiry.what} ${when}. Replace the files in --tls-dir; the server reads them by itself`;
       if (revocationsEndAt - now < DAY_MS)
-        return `the list of revoked certificates ends at ${new Date(revocationsEndAt).toISOString()}, and every certificate is refused from then on. Replace ca.crl`;
+        return `the list of revoked certificates ends at ${new Date(revocationsEndAt).toISOString()}, and every certificate of its authority is refused from then on. Replace ca.crl`;
     }
     return null;
   }

@@ -26,7 +26,8 @@ import { Backups } from '../service/backups.ts';
 import { Accounts } from '../service/accounts.ts';
 import { KvService } from '../service/kv-service.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
-import { Certificates, type CertificateFiles } from './certificates.ts';
+import type { Certificates } from '../tls/certificates.ts';
+import { advertisedUrl, openClientCertificates, openPeerCertificates } from '../tls/open-certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
 import { Conditions } from './conditions.ts';
 import { within } from './deadline.ts';
@@ -125,11 +126,10 @@ export class KvServer {
 
   /** Where clients reach this node. */
   get clientUrl(): string {
-    const { advertiseClients, listenClients, tls } = this.#options;
-    if (advertiseClients !== undefined) return advertiseClients;
+    const { advertiseClients, listenClients } = this.#options;
     const { host, port } = this.#listener?.address ?? listenClients;
-    const scheme = tls === undefined || tls.isOptional === true ? 'http' : 'https';
-    return `${scheme}://${formatAddress({ host: isWildcard(host) ? '127.0.0.1' : host, port })}`;
+    const address = formatAddress({ host: isWildcard(host) ? '127.0.0.1' : host, port });
+    return advertisedUrl(advertiseClients ?? `http://${address}`, this.#options);
   }
 
   /** Where peers reach this node. */
@@ -201,7 +201,7 @@ export class KvServer {
   }
 
   async #open(): Promise<void> {
-    const { clock, id, random, tls, waitToBeAdded } = this.#options;
+    const { clock, id, random, waitToBeAdded } = this.#options;
     const accounts = new Accounts(this.#service.privileges, this.#stateMachine, random);
     // Whoever asks for its health while a node recovers gets an answer.
     this.#listener = await openDoors(this.#options, {
@@ -213,7 +213,7 @@ export class KvServer {
       changeMembers: (change) => this.#changeMembers(change),
       accounts,
       backups: this.#backups,
-      certificates: tls === undefined ? null : this.#openCertificates('clients', tls.read),
+      certificates: this.#keep(await openClientCertificates(this.#options)),
     });
     this.#observer.connections = () => this.#listener?.connections ?? 0;
     this.#storage = await openDirectory(this.#options, !this.#isAlone);
@@ -223,7 +223,7 @@ export class KvServer {
     const { note } = this.#storage;
     const record = note === undefined ? null : await RecordKeeper.open(note, random);
     const membership = record === null ? null : this.#createMembership(record);
-    this.#transport = this.#createTransport(membership);
+    this.#transport = await this.#createTransport(membership);
     if (membership === null || !isPeerNetwork(this.#transport)) {
       await this.#takePart(id, waitToBeAdded ? [] : [...this.#members.keys()]);
       return;
@@ -334,25 +334,17 @@ export class KvServer {
     });
   }
 
-  #openCertificates(component: 'clients' | 'peers', read: () => CertificateFiles): Certificates {
-    const { clock, onWarning } = this.#options;
-    const onTrouble = (message: string): void =>
-      onWarning({
-        component,
-        code: 'certificates_unusable',
-        message: `the certificates from before stay in use: ${message}`,
-      });
-    const certificates = new Certificates({ use: component, clock, read, onWarning: onTrouble });
-    this.#certificates.push(certificates);
+  #keep(certificates: Certificates | null): Certificates | null {
+    if (certificates !== null) this.#certificates.push(certificates);
     return certificates;
   }
 
-  #createTransport(membership: Membership | null): Transport {
-    const { peerTls, createTransport } = this.#options;
+  async #createTransport(membership: Membership | null): Promise<Transport> {
+    const { createTransport } = this.#options;
     const look = (): Disk => (this.#storage === null ? UNKNOWN_DISK : diskOf(this.#storage));
     const hooks = membership === null ? null : tellingOfDisk(membership, look);
     if (createTransport !== undefined) return createTransport(hooks);
-    const certificates = peerTls === undefined ? null : this.#openCertificates('peers', peerTls.read);
+    const certificates = this.#keep(await openPeerCertificates(this.#options));
     const transport = createPeerTransport(this.#options, hooks, membership, certificates);
     this.#peerAddress = () => transport.address();
     return transport;

@@ -8,7 +8,7 @@ import type { NativeDoor } from '../native/native-door.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { usedBytes } from '../used-bytes.ts';
-import type { Certificates } from './certificates.ts';
+import type { Certificates } from '../tls/certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
 import type { Observer } from './observer.ts';
 import type { Scrubber } from './scrubber.ts';
@@ -22,7 +22,7 @@ export interface MetricSources {
   readonly native: NativeDoor;
   readonly doors: () => ClientDoors | null;
   readonly stateMachine: KvStateMachine;
-  readonly certificates: () => readonly Pick<Certificates, 'use' | 'endsAt'>[];
+  readonly certificates: () => readonly Pick<Certificates, 'use' | 'expiry'>[];
 }
 
 /** Of either text format. */
@@ -139,7 +139,7 @@ function observeConditions(registry: AnyRegistry, { observer, certificates }: Me
   });
   const expiry = 'Time at which a certificate expires, in seconds since 1970';
   add(registry, 'gauge', 'seaworthy_certificate_expiry_timestamp_seconds', expiry, (observe) => {
-    for (const { use, endsAt } of certificates()) observe(endsAt / MS_PER_SECOND, { use });
+    for (const { use, expiry } of certificates()) observe(expiry.endsAt / MS_PER_SECOND, { use });
   });
 }
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 
 import type { Address } from '../address.ts';
-import { isForged } from '../http/is-foreign.ts';
+import { refusalOfPage } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
 import { etcdMethods } from '../etcd/etcd-door.ts';
 import { GrpcDoor } from '../grpc/grpc-door.ts';
@@ -20,7 +20,7 @@ import type { Backups } from '../service/backups.ts';
 import type { Accounts } from '../service/accounts.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { refusal, tooFast } from '../service/refusals.ts';
-import type { Certificates } from './certificates.ts';
+import type { Certificates } from '../tls/certificates.ts';
 import { listenForClients, type ClientDoors, type ClientListener } from './client-listener.ts';
 import { connectionsWithin, descriptorLimit } from './descriptors.ts';
 import type { Observer } from './observer.ts';
@@ -94,10 +94,10 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     app.fetch(request, bindings);
   const maxConnections = withinDescriptors(options);
   const tls = certificates === null ? undefined : { ...options.tls, certificates };
+  const hosts = publicNamesOf(options);
+  const refusePage = (request: IncomingMessage): HttpError | null => refusalOfPage(request, hosts);
   const refuse = (request: IncomingMessage): HttpError | null =>
-    isForged(request)
-      ? new HttpError('invalid_request', 'forms of web pages of other origins are refused', { status: 403 })
-      : whyUnread(request, service);
+    refusePage(request) ?? whyUnread(request, service);
   const door = await listenForClients({
     ...listenClients,
     health,
@@ -109,6 +109,7 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     backlog: service.rightOfWay,
     maxConnections,
     refuse,
+    refuseUpgrade: refusePage,
     tls,
   });
   const { listenLines: listen } = options;
@@ -124,6 +125,12 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     await door.close();
     throw error;
   }
+}
+
+function publicNamesOf({ allowedHosts = [], advertiseClients = '' }: CompleteOptions): readonly string[] {
+  return URL.canParse(advertiseClients)
+    ? [...allowedHosts, new URL(advertiseClients).hostname]
+    : allowedHosts;
 }
 
 /** The door for HTTP and WebSockets, and the one for lines next to it. */

@@ -2,7 +2,8 @@ import { createWebSocketTransport, type WebSocketTransport } from '@seaworthy/tr
 
 import type { Membership } from '../members/membership.ts';
 import type { PeerHooks } from '../members/peers.ts';
-import { transportTls, type Certificates } from './certificates.ts';
+import type { Certificates } from '../tls/certificates.ts';
+import { transportTls } from '../tls/credentials.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** WebSockets to the other nodes. `certificates`: null where they are not encrypted. */
@@ -12,7 +13,7 @@ export function createPeerTransport(
   membership: Membership | null,
   certificates: Certificates | null,
 ): WebSocketTransport {
-  const tls = peerTls && certificates && transportTls(certificates.context, peerTls);
+  const tls = peerTls && certificates && transportTls(certificates.current, peerTls);
   const transport = createWebSocketTransport({
     id,
     clusterId,
@@ -29,6 +30,6 @@ export function createPeerTransport(
       onWarning({ component: 'peers', code, message: peer === null ? message : `${peer}: ${message}` });
     },
   });
-  if (peerTls) certificates?.onRenewal((context) => transport.renewTls(transportTls(context, peerTls)));
+  if (peerTls) certificates?.onRenewal((next) => transport.renewTls(transportTls(next, peerTls)));
   return transport;
 }

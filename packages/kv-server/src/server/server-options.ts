@@ -22,7 +22,7 @@ import type { AuditOptions } from '../service/audit.ts';
 import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service-options.ts';
 import type { RateLimits } from '../service/rate-limiter.ts';
-import type { ClientTls, PeerTls } from './certificates.ts';
+import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
 import type { EngineOptions } from './engine-options.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
@@ -89,6 +89,8 @@ export interface KvServerOptions extends EngineOptions {
   readonly listenHealth?: Address | undefined;
   /** The URL that other nodes send clients to. Default: where the server listens for clients. */
   readonly advertiseClients?: string;
+  /** Public host names, or patterns such as `*.example.com`, under which browsers may use this server without TLS. Default: that of `advertiseClients`. */
+  readonly allowedHosts?: readonly string[] | undefined;
   readonly dataDirectory: string;
   /** What the nodes of the cluster share to know each other. Default: none. */
   readonly secret?: string | null;
@@ -160,6 +162,7 @@ type OptionalParts =
   | 'advertisePeers'
   | 'onRemoved'
   | 'advertiseClients'
+  | 'allowedHosts'
   | 'authorise'
   | 'audit'
   | 'tracing'

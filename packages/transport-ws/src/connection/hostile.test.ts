@@ -499,6 +499,13 @@ describe('after the introduction, on the snapshot channel', () => {
 });
 
 describe('plain HTTP', () => {
+  it('refuses the WebSocket of a web page', async () => {
+    const url = `ws://127.0.0.1:${node.address().port}/raft/v1/messages`;
+    const socket = new WebSocket(url, { origin: 'http://example.com' });
+    const outcome = await new Promise((resolve) => socket.on('error', resolve).on('open', resolve));
+    expect(String(outcome)).toMatch(/403/);
+  });
+
   it.each([
     ['GET', '/', 426, 'upgrade_required'],
     ['POST', '/raft/v1/messages', 426, 'upgrade_required'],

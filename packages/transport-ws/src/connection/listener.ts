@@ -153,7 +153,8 @@ export class Listener {
       refuseUpgrade(socket, 404);
       return;
     }
-    if (!this.#admits(request.socket)) {
+    // Browsers name the page that connects, and nodes do not. Any page could otherwise reach a node on loopback.
+    if (request.headers.origin !== undefined || !this.#admits(request.socket)) {
       refuseUpgrade(socket, 403);
       return;
     }
@@ -173,7 +174,9 @@ export class Listener {
   /** Where TLS is optional, there may be no certificate. */
   #admits(socket: Socket | TLSSocket): boolean {
     const admits = this.#tls?.admits;
-    return admits === undefined || !('getPeerCertificate' in socket) || admits(socket.getPeerCertificate());
+    return (
+      admits === undefined || !('getPeerCertificate' in socket) || admits(socket.getPeerCertificate(true))
+    );
   }
 
   #accept(webSocket: WebSocket, socket: Duplex, { channel, queue }: Door, remote: string): void {

@@ -5,14 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 
-import { VirtualClock } from '@seaworthy/core/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { createAuthority, createCertificate, type Issued } from '../certs/certificate.ts';
-import { Certificates, type CertificateFiles } from './certificates.ts';
-import { freePorts } from './free-ports.test.support.ts';
-import { startServer, type KvServer } from './kv-server.ts';
-import type { KvServerOptions } from './server-options.ts';
+import { freePorts } from '../server/free-ports.test.support.ts';
+import { startServer, type KvServer } from '../server/kv-server.ts';
+import type { KvServerOptions } from '../server/server-options.ts';
+import type { CertificateFiles } from './files.ts';
 
 const DAY_MS = 86_400_000;
 const validity = { from: Date.now(), to: Date.now() + DAY_MS };
@@ -26,30 +25,6 @@ const forServer = (name: string): CertificateFiles =>
   filesOf(createCertificate({ name, hosts: ['localhost', '127.0.0.1'] }, validity, authority));
 const forClient = (name: string): CertificateFiles =>
   filesOf(createCertificate({ name, hosts: [] }, validity, authority));
-
-it('takes new certificates when they fit, and says once what is wrong with them', () => {
-  const clock = new VirtualClock();
-  let files = forServer('n1');
-  const warnings: string[] = [];
-  const certificates = new Certificates({
-    use: 'clients',
-    clock,
-    read: () => files,
-    onWarning: (text) => warnings.push(text),
-  });
-  const renewed: unknown[] = [];
-  certificates.onRenewal(({ cert }) => renewed.push(cert));
-  clock.advance(60_000);
-  expect([renewed, certificates.endsAt]).toEqual([[], Math.floor(validity.to / 1000) * 1000]);
-  const next = forServer('n1');
-  files = { ...files, key: next.key };
-  clock.advance(60_000);
-  expect([renewed.length, warnings.length, certificates.trouble]).toEqual([0, 1, warnings[0]]);
-  files = next;
-  clock.advance(10_000);
-  expect([renewed, certificates.trouble]).toEqual([[next.cert], null]);
-  certificates.stop();
-});
 
 describe('a server with TLS', () => {
   let directory: string;
@@ -119,6 +94,14 @@ describe('a server with TLS', () => {
     expect(await put(server.clientUrl)).not.toBe(200);
     const { cert, key } = forClient('alice');
     expect(await put(server.clientUrl, { cert, key })).toBe(200);
+  });
+
+  it('advertises https, and warns if it was told otherwise', async () => {
+    const codes: string[] = [];
+    const tls = { read: () => forServer('n1') };
+    const advertiseClients = 'http://db.example.com:7400';
+    const server = await start('n1', { tls, advertiseClients, onWarning: ({ code }) => codes.push(code) });
+    expect([server.clientUrl, codes]).toEqual(['https://db.example.com:7400', ['advertised_url']]);
   });
 
   it('uses no other cipher suites than it is told', async () => {

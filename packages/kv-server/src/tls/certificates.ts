@@ -1,0 +1,154 @@
+import type { Cancel, Clock } from '@seaworthy/core';
+
+import { every } from '../every.ts';
+import type { Expiry } from './chain.ts';
+import { loadCredentials, type Credentials } from './credentials.ts';
+import { isBlank, type CertificateFiles } from './files.ts';
+
+/** TLS at the ports for clients. */
+export interface ClientTls {
+  /** Asked again every ten seconds; throws where there is nothing to be had at present. */
+  readonly read: () => CertificateFiles;
+  /** Whether clients without a certificate are turned away. Default false. */
+  readonly requireCertificate?: boolean;
+  /** Whether unencrypted connections are taken, too. Default false. */
+  readonly isOptional?: boolean;
+}
+
+/** TLS between nodes. Each knows the others by `ca`, and takes only certificates that are good for servers. */
+export interface PeerTls {
+  readonly read: () => CertificateFiles;
+  /** A name that the certificates of all nodes hold. Default: each holds the address at which it is called. */
+  readonly name?: string | undefined;
+  /** Whether unencrypted connections are taken and made, too. Default false. */
+  readonly isOptional?: boolean;
+}
+
+const READ_EVERY_MS = 10_000;
+
+export interface CertificatesOptions {
+  /** Whose connections they are for. */
+  readonly use: 'clients' | 'peers';
+  readonly clock: Clock;
+  readonly read: () => CertificateFiles;
+  /** Why connections would fail with these credentials; null if they would not. */
+  readonly trial: (credentials: Credentials) => Promise<string | null>;
+  readonly onWarning: (message: string) => void;
+}
+
+/** Certificates that are read again while they are in use. New ones take the place of the old ones only after a trial handshake. */
+export class Certificates {
+  readonly #options: CertificatesOptions;
+  readonly #cancel: Cancel;
+  readonly #listeners: ((credentials: Credentials) => void)[] = [];
+  #current: Credentials;
+  /** Why the files in use failed their trial. */
+  #defect: string | null = null;
+  /** Why the newest files are not in use. */
+  #rejection: string | null = null;
+  /** The newest files that were loaded; they are tried again, as their time may not have come yet. */
+  #candidate: Credentials;
+  #renewal: Promise<void> | null = null;
+
+  private constructor(options: CertificatesOptions, first: Credentials) {
+    this.#options = options;
+    this.#current = this.#candidate = first;
+    this.#cancel = every(options.clock, READ_EVERY_MS, () => void this.renew());
+  }
+
+  /** Rejects if the files cannot be loaded. Files that fail their trial are used with a warning, as a single node needs no peers. */
+  static async open(options: CertificatesOptions): Promise<Certificates> {
+    const first = await loadCredentials(options.read(), options.clock);
+    const defect = await options.trial(first);
+    const certificates = new Certificates(options, first);
+    certificates.#defect = defect;
+    if (certificates.trouble !== null) options.onWarning(certificates.trouble);
+    certificates.#warnOfForeignLists();
+    return certificates;
+  }
+
+  get use(): 'clients' | 'peers' {
+    return this.#options.use;
+  }
+
+  get current(): Credentials {
+    return this.#current;
+  }
+
+  /** The certificate of the chain that expires first. */
+  get expiry(): Expiry {
+    return this.#current.expiry;
+  }
+
+  /** When a list of revoked certificates expires, after which all of its authority are refused; Infinity without one. */
+  get revocationsEndAt(): number {
+    return this.#current.revocationsEndAt;
+  }
+
+  /** What is wrong with the newest files or with those in use, and the remedy; null if nothing is. */
+  get trouble(): string | null {
+    if (this.#rejection !== null || this.#defect === null) return this.#rejection;
+    return `connections of ${this.use} will fail: ${this.#defect}`;
+  }
+
+  /** Calls `listener` whenever there are new ones. */
+  onRenewal(listener: (credentials: Credentials) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Reads the files, and uses them if they are new and pass their trial. Never rejects. */
+  renew(): Promise<void> {
+    this.#renewal ??= this.#renew()
+      .then(
+        () => this.#reject(null),
+        (error: unknown) => this.#reject((error as Error).message),
+      )
+      .finally(() => (this.#renewal = null));
+    return this.#renewal;
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  async #renew(): Promise<void> {
+    const { read, trial, clock } = this.#options;
+    const files = read();
+    const before = this.#current.files;
+    if (areSame(files, before)) {
+      if (this.#defect !== null && (await trial(this.#current)) === null) this.#defect = null;
+      return;
+    }
+    // Without authorities of its own, Node trusts the public ones.
+    if (isBlank(files.ca) && !isBlank(before.ca)) throw new Error('ca.crt is missing or empty. Put it back');
+    if (typeof files.crl === 'string' && isBlank(files.crl) && !isBlank(before.crl))
+      throw new Error('ca.crl is empty. Put the list back, or remove the file');
+    if (!areSame(files, this.#candidate.files)) this.#candidate = await loadCredentials(files, clock);
+    const failure = await trial(this.#candidate);
+    // Files with the defect that the server started with are no worse, and the old ones will expire.
+    if (failure !== null && failure !== this.#defect) throw new Error(failure);
+    this.#current = this.#candidate;
+    this.#defect = failure;
+    for (const listener of this.#listeners) listener(this.#current);
+    this.#warnOfForeignLists();
+  }
+
+  #reject(why: string | null): void {
+    const { use, onWarning } = this.#options;
+    const rejection =
+      why === null ? null : `the new certificates for ${use} cannot be used, and the old ones stay: ${why}`;
+    if (rejection !== null && rejection !== this.#rejection) onWarning(rejection);
+    this.#rejection = rejection;
+  }
+
+  #warnOfForeignLists(): void {
+    if (this.#current.hasForeignLists)
+      this.#options.onWarning(
+        'no authority in ca.crt or tls.crt has issued a list in ca.crl; check that it is the right file',
+      );
+  }
+}
+
+function areSame(a: CertificateFiles, b: CertificateFiles): boolean {
+  return a.cert === b.cert && a.key === b.key && a.ca === b.ca && a.crl === b.crl;
+}

@@ -1,0 +1,76 @@
+import type { X509Certificate } from 'node:crypto';
+import {
+  checkServerIdentity,
+  type DetailedPeerCertificate,
+  type PeerCertificate,
+  type SecureContextOptions,
+} from 'node:tls';
+
+import type { Clock } from '@seaworthy/core';
+import type { TransportTls } from '@seaworthy/transport-ws';
+
+import { certificatesIn, firstExpiry, SERVER_AUTH, type Expiry } from './chain.ts';
+import { contextOf, isBlank, type CertificateFiles } from './files.ts';
+import type { Revocations } from './revocations.ts';
+
+/** One set of certificate files, loaded. */
+export interface Credentials {
+  readonly files: CertificateFiles;
+  readonly context: SecureContextOptions;
+  readonly certificate: X509Certificate;
+  readonly expiry: Expiry;
+  /** When the first list of revoked certificates expires; Infinity without one. */
+  readonly revocationsEndAt: number;
+  /** Whether there are lists, and none is of an authority in the files. */
+  readonly hasForeignLists: boolean;
+  /** Why a verified certificate of another party is refused; null if it is not. */
+  whyRevoked(chain: DetailedPeerCertificate): string | null;
+}
+
+/** Rejects, naming the file, if one of them cannot be loaded. */
+export async function loadCredentials(
+  files: CertificateFiles,
+  clock: Pick<Clock, 'wallNow'>,
+): Promise<Credentials> {
+  const context = contextOf(files);
+  const own = certificatesIn(files.cert, 'tls.crt');
+  const authorities = context.ca === undefined ? [] : certificatesIn(files.ca ?? '', 'ca.crt');
+  const revocations = await revocationsIn(files.crl ?? '');
+  return {
+    files,
+    context,
+    certificate: own[0],
+    expiry: firstExpiry(own, authorities),
+    revocationsEndAt: revocations?.endsAt ?? Infinity,
+    hasForeignLists: revocations?.hasListOf([...own, ...authorities].map(({ raw }) => raw)) === false,
+    whyRevoked: (chain) => revocations?.whyRefused(chain, clock.wallNow()) ?? null,
+  };
+}
+
+/** Only a server with lists spends the time to load the ASN.1 library. */
+async function revocationsIn(pem: string): Promise<Revocations | null> {
+  return isBlank(pem) ? null : new (await import('./revocations.ts')).Revocations(pem);
+}
+
+/** What the transport between nodes needs. `name`: what the certificates of all nodes hold, in the place of their addresses. */
+export function transportTls(
+  credentials: Credentials,
+  { name, isOptional = false }: { readonly name?: string | undefined; readonly isOptional?: boolean },
+): TransportTls {
+  const whyRevoked = (certificate: PeerCertificate): string | null =>
+    credentials.whyRevoked(certificate as DetailedPeerCertificate);
+  return {
+    server: { ...credentials.context, requestCert: true, rejectUnauthorized: true },
+    client: {
+      ...credentials.context,
+      checkServerIdentity: (host, certificate) => {
+        const why = whyRevoked(certificate);
+        return why === null ? checkServerIdentity(name ?? host, certificate) : new Error(why);
+      },
+    },
+    isOptional,
+    // The same authority may have signed those of clients, which are not to take part.
+    admits: (certificate) =>
+      certificate.ext_key_usage?.includes(SERVER_AUTH) === true && whyRevoked(certificate) === null,
+  };
+}

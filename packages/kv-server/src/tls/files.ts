@@ -1,0 +1,76 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
+
+import { certificatesIn, trustAnchors } from './chain.ts';
+
+/** Certificates as PEM. */
+export interface CertificateFiles {
+  readonly cert: string;
+  readonly key: string;
+  /** The authorities by which others are known; null where nobody is asked for a certificate. */
+  readonly ca: string | null;
+  /** Certificates that were revoked. */
+  readonly crl?: string | null;
+  /** The suites to use, as OpenSSL lists them. Default: those of Node. */
+  readonly ciphers?: string | undefined;
+}
+
+/** The first byte of a file in DER, which is how most authorities publish their lists. */
+const DER_SEQUENCE = 0x30;
+
+/** Reads a folder as Kubernetes and cert-manager fill it: `tls.crt`, `tls.key`, and where there are such, `ca.crt` and `ca.crl`. */
+export function readCertificates(directory: string): CertificateFiles {
+  const read = (name: string): Buffer => readFileSync(join(directory, name));
+  const readIfThere = (name: string): Buffer | null => {
+    try {
+      return read(name);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+      throw error;
+    }
+  };
+  const ca = readIfThere('ca.crt')?.toString() ?? '';
+  const crl = readIfThere('ca.crl');
+  const files = {
+    cert: read('tls.crt').toString(),
+    key: read('tls.key').toString(),
+    // Issuers of public certificates leave the file empty.
+    ca: isBlank(ca) ? null : ca,
+    crl:
+      crl?.[0] === DER_SEQUENCE
+        ? `-----BEGIN X509 CRL-----\n${crl.toString('base64')}\n-----END X509 CRL-----\n`
+        : (crl?.toString() ?? null),
+  };
+  contextOf(files);
+  return files;
+}
+
+export function isBlank(text: string | null | undefined): boolean {
+  return (text ?? '').trim() === '';
+}
+
+/**
+ * What `node:tls` needs of the files. Throws, naming the file, if they cannot be loaded: Node takes an empty text for none, and
+ * then trusts the public authorities. Lists of revoked certificates are left to `Revocations`.
+ */
+export function contextOf({ cert, key, ca, ciphers }: CertificateFiles): SecureContextOptions {
+  certificatesIn(cert, 'tls.crt');
+  if (isBlank(key)) throw new Error('tls.key is empty');
+  const context: SecureContextOptions = {
+    cert,
+    key,
+    minVersion: 'TLSv1.2',
+    ...(ca === null || isBlank(ca) ? {} : { ca: trustAnchors(certificatesIn(ca, 'ca.crt')) }),
+    ...(ciphers === undefined ? {} : { ciphers }),
+  };
+  try {
+    createSecureContext(context);
+  } catch (cause) {
+    const expected = 'expected the unencrypted key of the first certificate in tls.crt, in PEM';
+    throw new Error(`tls.key cannot be used with tls.crt (${(cause as Error).message}): ${expected}`, {
+      cause,
+    });
+  }
+  return context;
+}

@@ -1,0 +1,44 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import type { Issued } from '../certs/certificate.ts';
+
+export const hasOpenssl: boolean = spawnSync('openssl', ['version']).status === 0;
+
+export const AUTHORITY = 'basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign,cRLSign';
+export const NODE = 'subjectAltName=IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth';
+export const CLIENT = 'extendedKeyUsage=clientAuth';
+
+/** Runs `openssl` in a folder that holds `files` for that time, and returns what it prints. */
+function openssl(files: Readonly<Record<string, string>>, ...commands: readonly string[]): string {
+  const cwd = mkdtempSync(join(tmpdir(), 'seaworthy-'));
+  try {
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+    for (const command of commands) execFileSync('openssl', command.split(' '), { cwd, stdio: 'pipe' });
+    return readFileSync(join(cwd, 'out'), 'utf8');
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
+
+/** A certificate that `signer` signs, or that signs itself. With negative `days` it has expired. */
+export function issue(name: string, extensions: string, signer: Issued | null, days = 365): Issued {
+  const key = openssl({}, 'genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out out');
+  const certificate = openssl(
+    { key, extensions, ca: signer?.certificate ?? '', 'ca-key': signer?.key ?? '' },
+    `req -new -key key -subj /O=Test/CN=${name} -out request`,
+    `x509 -req -in request -days ${days} -extfile extensions -out out ${signer === null ? '-signkey key' : '-CA ca -CAkey ca-key -CAcreateserial'}`,
+  );
+  return { certificate, key };
+}
+
+/** An authority's list of revoked certificates, valid for 30 days. */
+export function revoke({ certificate, key }: Issued, ...revoked: readonly Issued[]): string {
+  const config = '[ca]\ndefault_ca=it\n[it]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=30\n';
+  const as = 'ca -config config -cert certificate -keyfile key';
+  const files = Object.fromEntries(revoked.map((it, at) => [`revoked-${at}`, it.certificate]));
+  const commands = Object.keys(files).map((name) => `${as} -revoke ${name}`);
+  return openssl({ ...files, config, certificate, key, index: '' }, ...commands, `${as} -gencrl -out out`);
+}

@@ -1,0 +1,95 @@
+/** Trial handshakes in memory. They show what files that load well would do to real connections, before any of these depends on them. */
+import { isIP } from 'node:net';
+import { Duplex, PassThrough } from 'node:stream';
+import { connect, createServer, type ConnectionOptions, type TlsOptions, type TLSSocket } from 'node:tls';
+
+import { allows, CLIENT_AUTH, SERVER_AUTH, subjectOf } from './chain.ts';
+import { transportTls, type Credentials } from './credentials.ts';
+
+const RENEW = 'Renew it, or set the clock of this machine right';
+const COMPLETE_CHAIN =
+  'Put the authority that signed it into ca.crt, and intermediate authorities behind it in tls.crt';
+
+/** What the errors of OpenSSL mean for the files. */
+const CAUSES: Readonly<Record<string, string>> = {
+  CERT_HAS_EXPIRED: `tls.crt or one of its authorities has expired. ${RENEW}`,
+  CERT_NOT_YET_VALID:
+    'tls.crt or one of its authorities is not valid yet. Wait, or set the clock of this machine right',
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: `no authority in ca.crt has signed tls.crt. ${COMPLETE_CHAIN}`,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: `no authority in ca.crt has signed tls.crt. ${COMPLETE_CHAIN}`,
+  SELF_SIGNED_CERT_IN_CHAIN: `no authority in ca.crt has signed tls.crt. ${COMPLETE_CHAIN}`,
+  DEPTH_ZERO_SELF_SIGNED_CERT: 'tls.crt is self-signed and not in ca.crt. Add it there',
+  INVALID_PURPOSE:
+    'the key usages of tls.crt or of one of its authorities do not allow this use. Have it issued with digitalSignature and serverAuth, for nodes also with clientAuth',
+};
+
+/** Why clients could not connect to a server with these files; null if they can. */
+export async function tryForClients({ context, certificate }: Credentials): Promise<string | null> {
+  // The server does not know which authorities and names its clients expect.
+  const trust = { ca: certificate.toString(), allowPartialTrustChain: true };
+  const client = { ...trust, ciphers: context.ciphers, checkServerIdentity: () => undefined };
+  return await handshake(context, client, () => null);
+}
+
+/** Why two nodes with these files could not connect; null if they can. `host`: the name that the others expect, where it is known. */
+export async function tryForPeers(credentials: Credentials, host: string | null): Promise<string | null> {
+  const { certificate } = credentials;
+  const subject = `tls.crt (${subjectOf(certificate)})`;
+  const usages = certificate.keyUsage as readonly string[] | undefined;
+  if (usages === undefined || !allows(certificate, SERVER_AUTH) || !allows(certificate, CLIENT_AUTH))
+    return `${subject} lacks the extended key usage serverAuth or clientAuth. Have it issued with both, or name other certificates for nodes with --peer-tls-dir`;
+  if (
+    host !== null &&
+    (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined
+  )
+    return `${subject} does not include ${host}, by which other nodes know this one. Have it issued for that, or set --peer-tls-name to a name that the certificates of all nodes include`;
+  const { server, client } = transportTls(credentials, {});
+  return await handshake(
+    { ...server, rejectUnauthorized: false },
+    { ...client, checkServerIdentity: () => undefined },
+    (socket) => {
+      if (!socket.authorized)
+        return explain(String(socket.authorizationError), String(socket.authorizationError));
+      const why = credentials.whyRevoked(socket.getPeerCertificate(true));
+      return why === null ? null : `tls.crt is refused: ${why}. Replace tls.crt or ca.crl`;
+    },
+  );
+}
+
+/** Resolves with the first failure of either side, or with what `judge` says of the server's side. */
+async function handshake(
+  server: TlsOptions,
+  client: ConnectionOptions,
+  judge: (accepted: TLSSocket) => string | null,
+): Promise<string | null> {
+  const [up, down] = [new PassThrough(), new PassThrough()];
+  const ends = [
+    Duplex.from({ readable: up, writable: down }),
+    Duplex.from({ readable: down, writable: up }),
+  ] as const;
+  try {
+    return await new Promise<string | null>((resolve) => {
+      const fail = ({ code = '', message }: NodeJS.ErrnoException): void => resolve(explain(code, message));
+      for (const end of ends) end.on('error', fail);
+      const accepted = new Promise<TLSSocket>((accept) => {
+        createServer(server, (socket) => accept(socket.on('error', fail)))
+          .on('tlsClientError', fail)
+          .emit('connection', ends[0]);
+      });
+      accepted.catch(fail);
+      connect(
+        { ...client, socket: ends[1], rejectUnauthorized: true },
+        () => void accepted.then(judge).then(resolve, fail),
+      ).on('error', fail);
+    });
+  } finally {
+    for (const end of ends) end.destroy();
+  }
+}
+
+function explain(code: string, message: string): string {
+  return (
+    CAUSES[code] ??
+    `a handshake with tls.crt and tls.key fails (${message.trim()}). Check both, and --tls-ciphers`
+  );
+}
