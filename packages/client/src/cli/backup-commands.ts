@@ -165,7 +165,10 @@ function keyIn({ keyFile }: BackupFlags): string | undefined {
 
 function inWords({ cluster, keys, revision, createdAt, salt, possiblyStale }: BackupHeader): string {
   const of = `${keys} ${keys === 1 ? 'key' : 'keys'} of the cluster ${cluster} at revision ${revision}`;
-  const stale = possiblyStale === true ? ', possibly stale: it may lack acknowledged writes' : '';
+  const stale =
+    possiblyStale === true
+      ? ', possibly stale: it may lack acknowledged writes (`seaworthy-server recover` keeps all that a data directory holds)'
+      : '';
   return `${of}, ${new Date(createdAt).toISOString()}${salt === null ? '' : ', encrypted'}${stale}`;
 }
 

@@ -165,22 +165,34 @@ function findAddresses(seen: readonly Seen[]): Finding[] {
 function findNodes(seen: readonly Seen[]): Finding[] {
   const silent = seen.filter(({ runs }) => !runs);
   if (silent.length === 0) return [good('nodes', `all ${seen.length} answer`)];
+  const canRemove = spareVoters(seen) >= 0;
   return silent.map(({ member, failure }) => {
     const what =
       member.name === ''
-        ? `the member at ${member.peerAddress} was added and has not been started yet. Start it; if it will never come`
-        : `${member.id} does not answer: ${failure}. Start it; if it is gone for good`;
-    return bad('nodes', `${what}, run: seaworthy member remove ${member.id}`);
+        ? `the member at ${member.peerAddress} was added and has not been started yet. Start it`
+        : `${member.id} does not answer: ${failure}. Start it`;
+    const gone = member.name === '' ? 'it will never come' : 'it is gone for good';
+    return bad('nodes', canRemove ? `${what}; if ${gone}, run: seaworthy member remove ${member.id}` : what);
   });
+}
+
+/** How many more voters may stop; negative without a majority. */
+function spareVoters(seen: readonly Seen[]): number {
+  const voters = seen.filter(({ member }) => member.role === 'voter');
+  return voters.filter(({ runs }) => runs).length - Math.floor(voters.length / 2) - 1;
 }
 
 function findQuorum(seen: readonly Seen[]): Finding {
   const voters = seen.filter(({ member }) => member.role === 'voter');
   const up = voters.filter(({ runs }) => runs).length;
-  const majority = Math.floor(voters.length / 2) + 1;
-  const spare = up - majority;
+  const spare = spareVoters(seen);
+  const majority = up - spare;
   const of = `${up} of ${voters.length} voters run, ${majority} are needed`;
-  if (spare < 0) return bad('quorum', `${of}: nothing can be written. Start the others`);
+  if (spare < 0)
+    return bad(
+      'quorum',
+      `${of}: nothing can be written. Start the others; if they are gone for good, see: seaworthy-server recover --help`,
+    );
   if (voters.length === 1)
     return note('quorum', 'there is only one voter: if it stops, so does the cluster. Add two nodes');
   if (spare === 0)
