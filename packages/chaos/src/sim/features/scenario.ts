@@ -73,6 +73,8 @@ export class Scenario {
     if (hasAccessControl) this.#tokens = await this.#createUsers();
     const root = connectLibrary(host, this.#accessOf('root'));
     if (hasAccessControl) await persist(host, () => root.access.enable());
+    // History begins with feature level 2, as ranges do: no watch can deliver a write from before that.
+    await persist(host, () => root.count({ prefix: 'data/' }));
     this.#startClients();
     const rebuilder = makeRebuilder(this.#tokens.root, () => checks.onNewCluster(host.nowMs));
     const connectGuest = () => connectLibrary(host, this.#accessOf('guest'));
