@@ -65,4 +65,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} refuses {{ $value | printf "%.0f" }} requests per second: {{ $labels.code }}'
-          description: busy means too much load, quota_exceeded that --max-store-bytes is reached.
+          description: busy means too much load, quota_exceeded that the store is full.
+      - alert: SeaworthyStoreNearlyFull
+        expr: max by (job) (seaworthy_quota_used_bytes / (seaworthy_quota_bytes > 0)) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The store uses {{ $value | humanizePercentage }} of its quota
+          description: At 100 %, writes that add data are refused. Delete keys, give every member more memory, or raise --max-store-bytes.

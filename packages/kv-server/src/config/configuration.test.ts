@@ -381,6 +381,25 @@ describe('configurationHelp', () => {
   });
 });
 
+describe('the memory of a server', () => {
+  const small = ['--memory-bytes', String(512 * 2 ** 20)];
+
+  it('lowers the defaults of buffers, but not what was given', () => {
+    expect(good({ argv: [...small, '--max-log-memory-bytes=99000000'] })).toMatchObject({
+      maxRequestMemoryBytes: 32 * 2 ** 20,
+      maxLogMemoryBytes: 99_000_000,
+    });
+  });
+
+  it('is a reason to warn of a quota that cannot fit, which still holds', () => {
+    expect(read({ argv: small })).toMatchObject({ warnings: [] });
+    expect(read({ argv: [...small, '--max-store-bytes=400000000'] })).toMatchObject({
+      configuration: { settings: { quotaBytes: 400_000_000 } },
+      warnings: [expect.stringContaining('--max-store-bytes allows 400000000 bytes')],
+    });
+  });
+});
+
 describe('the README', () => {
   it('lists every option as it is', () => {
     const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');

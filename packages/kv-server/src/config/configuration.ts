@@ -3,6 +3,7 @@ import type { Limits } from '@seaworthy/client/wire';
 
 import { given, type EngineOptions } from '../server/engine-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
+import { buffersFor, stateMemoryOf, whyNotFitting } from '../server/memory-budget.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { RateLimits } from '../service/rate-limiter.ts';
@@ -65,6 +66,7 @@ export interface Configuration extends EngineOptions {
   readonly repair: boolean | null;
   readonly scrubEveryMs: number;
   readonly limits: Limits;
+  readonly memoryBytes?: number | undefined;
   readonly maxRequestMemoryBytes: number;
   readonly maxQueueDelayMs: number;
   readonly maxConnections: number;
@@ -82,6 +84,8 @@ export interface ConfigurationInput {
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly hostname: string;
+  /** The memory that the process may use. Default: unknown. */
+  readonly memoryBytes?: number;
   /** Reads a whole text file. Throws if it cannot. */
   readonly readFile: (path: string) => string;
 }
@@ -117,7 +121,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   const environment = readEnvironment(ENVIRONMENT_PREFIX, fileShape, input.env, warnings, FOREIGN_VARIABLES);
   const file = readConfigurationFile(flags.get('config') ?? environment.get('config'), input, mistakes);
   const reading = new Reading([flags, environment, file], mistakes);
-  readAll(reading, input.hostname);
+  readAll(reading, input);
   checkTogether(reading);
   const secret = readSecret(reading, input);
   checkTls(reading);
@@ -125,7 +129,15 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   if (mistakes.length > 0) return { ok: false, mistakes: [...mistakes, ...warnings] };
   // Every option has a default, so without a mistake every one has a value, but for the secret.
   const configuration = toConfiguration(reading.values as Options, secret, reading.isGiven('repair'));
+  warnings.push(...memoryWarnings(configuration));
   return { ok: true, configuration, effective: reading.effective, warnings };
+}
+
+function memoryWarnings(configuration: Configuration): readonly Mistake[] {
+  const { memoryBytes, settings } = configuration;
+  if (memoryBytes === undefined) return [];
+  const why = whyNotFitting(stateMemoryOf(memoryBytes, configuration), settings);
+  return why === null ? [] : [why];
 }
 
 function readConfigurationFile(
@@ -149,6 +161,7 @@ class Reading {
   readonly values: Partial<Options> = {};
   readonly effective: Record<string, { value: unknown; from: string }> = {};
   readonly #mistakes: Mistake[];
+  readonly #read = new Set<OptionName>();
   readonly #sources: readonly ReadonlyMap<string, Given>[];
 
   constructor(sources: readonly ReadonlyMap<string, Given>[], mistakes: Mistake[]) {
@@ -156,8 +169,10 @@ class Reading {
     this.#mistakes = mistakes;
   }
 
-  /** Reads one option; what nobody gave is `derived`, or the schema's default. */
+  /** Reads one option, once; what nobody gave is `derived`, or the schema's default. */
   read(name: OptionName, derived?: string): void {
+    if (this.#read.has(name)) return;
+    this.#read.add(name);
     const given = this.#find(name) ?? {
       value: derived ?? factsOf(shape[name]).default,
       source: { kind: 'default' },
@@ -183,7 +198,7 @@ class Reading {
 }
 
 /** Reads every option, those first that the defaults of others are derived from. */
-function readAll(reading: Reading, hostname: string): void {
+function readAll(reading: Reading, { hostname, memoryBytes }: ConfigurationInput): void {
   const { values } = reading;
   reading.read('node-id', hostname);
   reading.read('listen-clients');
@@ -205,23 +220,11 @@ function readAll(reading: Reading, hostname: string): void {
   reading.read('repair', String(hasOthers(values)));
   reading.read('segment-bytes');
   reading.read('preallocate-bytes', values['segment-bytes']?.toString());
-  const early = new Set<string>([
-    'node-id',
-    'listen-clients',
-    'listen-peers',
-    'cluster',
-    'join',
-    'wait-to-be-added',
-    'advertise-peers',
-    'tls-dir',
-    'tls-optional',
-    'advertise-clients',
-    'data-dir',
-    'repair',
-    'segment-bytes',
-    'preallocate-bytes',
-  ]);
-  for (const name of Object.keys(shape) as OptionName[]) if (!early.has(name)) reading.read(name);
+  reading.read('memory-bytes', memoryBytes?.toString());
+  const buffers = values['memory-bytes'] === undefined ? null : buffersFor(values['memory-bytes']);
+  reading.read('max-request-memory-bytes', buffers?.maxRequestMemoryBytes.toString());
+  reading.read('max-log-memory-bytes', buffers?.maxLogMemoryBytes.toString());
+  for (const name of Object.keys(shape) as OptionName[]) reading.read(name);
 }
 
 /** The members that `--cluster` names; undefined where it is a DNS name. */
@@ -399,6 +402,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
       inFlight: options['max-in-flight'],
     },
     maxQueueDelayMs: options['max-queue-delay-ms'],
+    memoryBytes: options['memory-bytes'],
     maxRequestMemoryBytes: options['max-request-memory-bytes'],
     maxConnections: options['max-connections'],
     rates: {

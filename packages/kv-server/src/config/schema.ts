@@ -1,6 +1,7 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
+import { DEFAULT_LOG_MEMORY_BYTES } from '../server/memory-budget.ts';
 import { DEFAULT_SCRUB_EVERY_MS } from '../server/server-options.ts';
 import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
@@ -167,7 +168,8 @@ export const configurationSchema = z.strictObject({
     description:
       'Approximate size of the log in memory; older entries are read from disk when a follower needs them',
     placeholder: 'bytes',
-    default: 32 * MIB,
+    default: DEFAULT_LOG_MEMORY_BYTES,
+    defaultText: '32 MiB, at most 1/32 of the memory',
   }),
   sync: described(oneOf('group', 'each', 'none'), {
     description:
@@ -215,10 +217,16 @@ export const configurationSchema = z.strictObject({
     placeholder: 'n',
     default: DEFAULT_LIMITS.inFlight,
   }),
+  'memory-bytes': described(wholeNumber(MIB, 2 ** 48), {
+    description: 'Memory that the server may use; the default quota follows from it',
+    placeholder: 'bytes',
+    defaultText: 'the limit of the container, or all of the machine',
+  }),
   'max-request-memory-bytes': described(wholeNumber(MIB, 65_536 * MIB), {
     description: 'Maximum memory for open requests of all clients',
     placeholder: 'bytes',
     default: DEFAULT_REQUEST_MEMORY_BYTES,
+    defaultText: '64 MiB, at most 1/16 of the memory',
   }),
   'max-queue-delay-ms': described(wholeNumber(0, 60_000), {
     description: 'Bulk work gives way while it delays light clients by more than this; 0 turns that off',
@@ -279,7 +287,7 @@ export const configurationSchema = z.strictObject({
   'max-store-bytes': described(wholeNumber(0, 65_536 * MIB), {
     description: 'Maximum size of all keys and values; 0 means no limit. Replicated',
     placeholder: 'bytes',
-    defaultText: `\`${INITIAL_HISTORY.quotaBytes}\``,
+    defaultText: 'follows from the memory of the smallest member',
   }),
   'audit-log': described(path(), {
     description:

@@ -11,6 +11,7 @@ import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { Warning } from '../server/server-options.ts';
 import { VERSION } from '../version.ts';
 import { AuditFile } from './audit-file.ts';
+import { availableMemory } from './available-memory.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
 import { giveMemoryBack, tuneHeap } from './heap.ts';
 import { findNodes } from './find-nodes.ts';
@@ -33,6 +34,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     argv: argv.filter((word) => word !== print),
     env: process.env,
     hostname: hostname(),
+    memoryBytes: availableMemory(),
     readFile: (path) => readFileSync(path, 'utf8'),
   });
   if (!result.ok) {

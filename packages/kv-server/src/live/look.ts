@@ -30,6 +30,8 @@ export interface Look {
   readonly connections: number;
   /** Bytes of keys and values, and how many there may be; 0: no limit. */
   readonly liveBytes: number;
+  /** Absent in a look of an earlier release, whose quota counts `liveBytes`. */
+  readonly quotaUsedBytes?: number;
   readonly quotaBytes: number;
   /** What somebody should see to. */
   readonly conditions: readonly Condition[];
@@ -41,7 +43,7 @@ export interface Look {
 export interface LookOptions {
   readonly observer: Observer;
   readonly service: KvService;
-  readonly machine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes'>;
+  readonly machine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes' | 'store'>;
 }
 
 /** This node, and what happened after the event `since`. Throws while it recovers. */
@@ -62,6 +64,7 @@ export function lookAround({ observer, service, machine }: LookOptions, since: n
     writes: { ...service.writesDone },
     connections: observer.connections(),
     liveBytes: machine.liveBytes,
+    quotaUsedBytes: machine.store.quotaUsedBytes,
     quotaBytes: machine.quotaBytes,
     conditions: observer.conditions?.all.filter(({ ok }) => !ok) ?? [],
     events: observer.events.after(since),

@@ -9,7 +9,11 @@ function setUp() {
   const clock = new VirtualClock();
   let wallMs = Date.parse('2026-01-01');
   clock.wallNow = () => wallMs + clock.monotonicNow();
-  const stateMachine = { liveBytes: 0, quotaBytes: 0 };
+  const stateMachine = {
+    liveBytes: 0,
+    quotaBytes: 100,
+    store: { quotaUsedBytes: 0, quotaCountsOverhead: false },
+  };
   const disk = { isFull: false, syncMs: 1 };
   const space = { free: 50 * GIB, total: 100 * GIB };
   const certificate = {
@@ -46,10 +50,11 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   ['disk-space', ({ stateMachine }) => (stateMachine.liveBytes = 50 * GIB), /51200 of 102400 MiB left/],
   ['disk-slow', ({ disk }) => (disk.syncMs = 150), /faster disk/],
   ['memory', ({ memory }) => (memory.used = 80), /80 % \(80 of 100 bytes\).*give it more/],
+  ['quota', ({ stateMachine }) => (stateMachine.store.quotaUsedBytes = 85), /85 %.*delete keys/],
   [
     'quota',
-    ({ stateMachine }) => Object.assign(stateMachine, { liveBytes: 85, quotaBytes: 100 }),
-    /85 %.*delete keys/,
+    ({ stateMachine }) => (stateMachine.store = { quotaUsedBytes: 85, quotaCountsOverhead: true }),
+    /85 %.*smallest member.*more memory/,
   ],
   ['clock', ({ setClock }) => setClock(-5_000), /jumped by -5000 ms/],
   [
@@ -74,6 +79,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   Object.assign(disk, { isFull: false, syncMs: 1 });
   space.free = space.total;
   memory.used = 1;
+  stateMachine.store.quotaUsedBytes = 0;
   stateMachine.liveBytes = 0;
   Object.assign(certificate, { expiry: { endsAt: Infinity }, revocationsEndAt: Infinity, trouble: null });
   if (name === 'clock') clock.advance(600_000);
@@ -83,14 +89,13 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
 
 it('does not change its mind at every byte', async () => {
   const { stateMachine, told, wrong, conditions } = setUp();
-  stateMachine.quotaBytes = 100;
-  for (const liveBytes of [79, 80, 79, 76, 81]) {
-    stateMachine.liveBytes = liveBytes;
+  for (const used of [79, 80, 79, 76, 81]) {
+    stateMachine.store.quotaUsedBytes = used;
     await wrong();
   }
   expect(told).toHaveLength(1);
   conditions.stop();
-  stateMachine.liveBytes = 0;
+  stateMachine.store.quotaUsedBytes = 0;
   await wrong();
   expect(told).toHaveLength(1);
 });

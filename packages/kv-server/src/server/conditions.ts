@@ -4,6 +4,7 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import { every } from '../every.ts';
+import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Disk } from './disk-watch.ts';
@@ -25,7 +26,11 @@ export interface Share {
 
 export interface ConditionsOptions {
   readonly clock: Clock;
-  readonly stateMachine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes'>;
+  readonly stateMachine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes'> & {
+    readonly store: Pick<KeyValueStore, 'quotaUsedBytes' | 'quotaCountsOverhead'>;
+  };
+  /** What the process may use. Default: the limit of its container, if it has one. */
+  readonly memoryBytes?: number | undefined;
   /** Null while the storage is not open. */
   readonly disk: () => Disk | null;
   /** The room on the disk, in bytes; null where nobody knows. */
@@ -138,15 +143,18 @@ export class Conditions {
   }
 
   #lookAtMemory(wasWrong: boolean): string | null {
-    for (const share of (this.#options.memory ?? memoryOfProcess)())
+    for (const share of this.#options.memory?.() ?? memoryOfProcess(this.#options.memoryBytes))
       if (isNearlyAll(share, wasWrong))
-        return `the process uses ${inWords(share)} of memory. Beyond that it is ended: give it more, or lower --max-store-bytes or --history-bytes`;
+        return `the process uses ${inWords(share)} of memory. Beyond that it is ended: give it more, delete keys, or lower --history-bytes`;
     return null;
   }
 
   #lookAtQuota(wasWrong: boolean): string | null {
-    const { liveBytes: used, quotaBytes: limit } = this.#options.stateMachine;
+    const { store, quotaBytes: limit } = this.#options.stateMachine;
+    const used = store.quotaUsedBytes;
     if (!isNearlyAll({ used, limit }, wasWrong)) return null;
+    if (store.quotaCountsOverhead)
+      return `keys, values and leases use ${inWords({ used, limit })} of the quota, which follows from the memory of the smallest member. At 100 %, writes that add data are refused: delete keys, give every member more memory, or set --max-store-bytes`;
     return `keys and values use ${inWords({ used, limit })} of --max-store-bytes. At 100 %, writes that add data are refused: delete keys, or raise the limit`;
   }
 
@@ -186,9 +194,8 @@ function inWords({ used, limit }: Share): string {
 /** More than any machine has: there is no limit. */
 const NO_LIMIT = 2 ** 50;
 
-function memoryOfProcess(): readonly Share[] {
+function memoryOfProcess(limit = process.constrainedMemory()): readonly Share[] {
   const { used_heap_size: heap, heap_size_limit: heapLimit } = getHeapStatistics();
-  const limit = process.constrainedMemory();
   const all = { used: process.memoryUsage.rss(), limit: limit > 0 && limit < NO_LIMIT ? limit : 0 };
   return [all, { used: heap, limit: heapLimit }];
 }

@@ -6,6 +6,7 @@ export const RAFT_OPTIONS = [
   'heartbeatMs',
   'electionTimeoutMs',
   'snapshotEveryEntries',
+  'snapshotEveryBytes',
   'keepEntries',
   'maxLogMemoryBytes',
   'maxAppendBytes',

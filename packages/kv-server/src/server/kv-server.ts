@@ -33,6 +33,7 @@ import { Conditions } from './conditions.ts';
 import { within } from './deadline.ts';
 import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from './disk-watch.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
+import { factsOfOthers, fitToMembers, tellingOfMemory } from './member-memory.ts';
 import { membershipOptions } from './membership-options.ts';
 import { Metrics } from './metrics.ts';
 import { Observer } from './observer.ts';
@@ -86,6 +87,7 @@ export class KvServer {
   /** @internal */
   constructor(options: CompleteOptions) {
     const { clock, random, clusterId, id, limits, settings, authorise, maxRequestMemoryBytes } = options;
+    const { stateMemory } = options;
     this.#options = options;
     this.#peerAddress = () => options.listenPeers;
     const members = options.members ?? new Map([[id, options.listenPeers]]);
@@ -108,6 +110,15 @@ export class KvServer {
       audit: options.audit,
       tracer: this.#tracer ?? undefined,
       settings,
+      fitSettings:
+        stateMemory === null
+          ? undefined
+          : (given) =>
+              fitToMembers(given, {
+                stateMemory,
+                others: factsOfOthers(this.#node, this.#transport),
+                current: stateMachine.settings,
+              }),
       findUrl,
       passOn: options.forwardProposals,
       memberLevel: () => commonLevel(this.#node, this.#transport),
@@ -323,9 +334,10 @@ export class KvServer {
   }
 
   #startConditions(): Conditions {
-    const { clock, onWarning } = this.#options;
+    const { clock, onWarning, memoryBytes } = this.#options;
     return new Conditions({
       clock,
+      memoryBytes,
       stateMachine: this.#stateMachine,
       disk: () => this.#observer.disk(),
       space: async () => (await this.#storage?.space?.()) ?? null,
@@ -340,9 +352,9 @@ export class KvServer {
   }
 
   async #createTransport(membership: Membership | null): Promise<Transport> {
-    const { createTransport } = this.#options;
+    const { createTransport, stateMemory } = this.#options;
     const look = (): Disk => (this.#storage === null ? UNKNOWN_DISK : diskOf(this.#storage));
-    const hooks = membership === null ? null : tellingOfDisk(membership, look);
+    const hooks = membership === null ? null : tellingOfMemory(tellingOfDisk(membership, look), stateMemory);
     if (createTransport !== undefined) return createTransport(hooks);
     const certificates = this.#keep(await openPeerCertificates(this.#options));
     const transport = createPeerTransport(this.#options, hooks, membership, certificates);

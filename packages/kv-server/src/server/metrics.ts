@@ -169,7 +169,8 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
   gauge('keys', 'Keys in the store', () => stateMachine.keys);
   gauge('store_bytes', 'Memory of keys and values', () => stateMachine.heldBytes);
   gauge('live_bytes', 'Bytes of all keys and their values', () => stateMachine.liveBytes);
-  gauge('quota_bytes', 'Limit of live_bytes; 0 means no limit', () => stateMachine.quotaBytes);
+  gauge('quota_used_bytes', 'Bytes that count against the quota', () => stateMachine.store.quotaUsedBytes);
+  gauge('quota_bytes', 'Limit of quota_used_bytes; 0 means no limit', () => stateMachine.quotaBytes);
   gauge('history_bytes', 'Bytes kept of earlier revisions', () => stateMachine.store.historyBytes);
   gauge('compacted_revision', 'Oldest revision that can be read', () => stateMachine.store.since);
   gauge('sessions', 'Open sessions', () => stateMachine.sessions);
@@ -194,7 +195,11 @@ function observeAsEtcd(registry: AnyRegistry, { status, observer, stateMachine }
   addCounter(registry, 'etcd_server_leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => {
     return observer.leaderChanges;
   });
-  gauge('mvcc_db_total_size_in_bytes', 'As seaworthy_live_bytes', () => stateMachine.liveBytes);
+  gauge(
+    'mvcc_db_total_size_in_bytes',
+    'As seaworthy_quota_used_bytes',
+    () => stateMachine.store.quotaUsedBytes,
+  );
   // Alerts divide by it.
   gauge('server_quota_backend_bytes', 'As seaworthy_quota_bytes; absent without a limit', () => {
     return stateMachine.quotaBytes || undefined;

@@ -25,6 +25,7 @@ import type { RateLimits } from '../service/rate-limiter.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
 import type { EngineOptions } from './engine-options.ts';
+import { buffersFor, stateMemoryOf } from './memory-budget.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 
@@ -113,7 +114,12 @@ export interface KvServerOptions extends EngineOptions {
    */
   readonly waitToBeAdded?: boolean;
   readonly limits?: Limits;
-  /** Bytes of requests in memory, of all clients. Default 64 MiB. */
+  /**
+   * The memory that this server may use, in bytes. Unless {@link KvServerOptions.settings} name a quota, a leader derives it from the
+   * member that has the least. Default: unknown, as the program may need any part of its memory itself; the server derives no limits.
+   */
+  readonly memoryBytes?: number | undefined;
+  /** Bytes of requests in memory, of all clients. Default 64 MiB, or a sixteenth of `memoryBytes` if that is less. */
   readonly maxRequestMemoryBytes?: number;
   /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
   readonly maxQueueDelayMs?: number;
@@ -152,10 +158,15 @@ export interface KvServerOptions extends EngineOptions {
 
 /** Options with all defaults filled in. */
 export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
-  Pick<KvServerOptions, OptionalParts> & { readonly id: NodeId };
+  Pick<KvServerOptions, OptionalParts> & {
+    readonly id: NodeId;
+    /** The part of `memoryBytes` that is left for the replicated state; null where that is unknown. */
+    readonly stateMemory: number | null;
+  };
 
 type OptionalParts =
   | keyof EngineOptions
+  | 'memoryBytes'
   | 'members'
   | 'discover'
   | 'join'
@@ -183,6 +194,7 @@ export const DEFAULT_SCRUB_EVERY_MS: number = 6 * 3600 * 1000;
 
 export function completeOptions(options: KvServerOptions): CompleteOptions {
   const limits = options.limits ?? DEFAULT_LIMITS;
+  const { memoryBytes } = options;
   return {
     clusterId: 'seaworthy',
     listenClients: ANY_LOCAL,
@@ -203,8 +215,10 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     onEvent: () => undefined,
     onWarning: () => undefined,
     onFailure: () => undefined,
+    ...(memoryBytes === undefined ? {} : buffersFor(memoryBytes)),
     ...options,
     limits,
+    stateMemory: memoryBytes === undefined ? null : stateMemoryOf(memoryBytes, options),
     id: nodeId(options.nodeId),
   };
 }

@@ -35,6 +35,39 @@ it('a cluster uses what is new once all of its members know it, and with it the 
   expect(replies).toMatchObject([{ refusal: { code: 'upgrade_incomplete' } }, { ok: true }]);
 });
 
+it('a leader proposes limits again when the members change, and only what their feature level knows', () => {
+  const clock = new VirtualClock();
+  const machine = new KvStateMachine();
+  let [known, quotaBytes, looks] = [4, 100, 0];
+  const service = new KvService({
+    stateMachine: machine,
+    clock,
+    limits: DEFAULT_LIMITS,
+    settings: INITIAL_SETTINGS,
+    findUrl: () => null,
+    memberLevel: () => known,
+    fitSettings: (settings) => {
+      looks++;
+      return { ...settings, quotaBytes, quotaCountsOverhead: true };
+    },
+  });
+  service.attach(new FakeNode(machine, clock));
+  clock.advance(1_000);
+  expect(machine.settings).toEqual({ ...INITIAL_SETTINGS, quotaBytes: 100 });
+  known = 5;
+  clock.advance(1_000);
+  quotaBytes = 50;
+  clock.advance(1_100);
+  expect(machine.settings).toEqual({ ...INITIAL_SETTINGS, quotaBytes: 50, quotaCountsOverhead: true });
+  const { lastIndex } = machine;
+  clock.advance(10_000);
+  expect(machine.lastIndex).toBe(lastIndex);
+  service.refuseNew();
+  looks = 0;
+  clock.advance(10_000);
+  expect(looks).toBe(0);
+});
+
 it('a server that has no leader sends elsewhere who asks for what is new: it may only be waiting to be added', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();

@@ -7,6 +7,8 @@ import type { KvNode } from './kv-node.ts';
 
 /** Between two looks at what the members know. */
 const LOOK_MS = 200;
+/** Between two looks at whether the members have changed, or their memory. */
+const REFIT_MS = 1_000;
 /** After something else was in the way. */
 const RETRY_MS = 1_000;
 
@@ -15,6 +17,8 @@ export interface AgreementOptions {
   readonly clock: Clock;
   /** What this node proposes for all replicas whenever it leads. */
   readonly settings: Settings;
+  /** Fills in the limits that follow from the members as they are now. Default: `settings` hold as they are. */
+  readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
   /** The feature level that all members know. */
   readonly memberLevel: () => number;
 }
@@ -60,15 +64,15 @@ export class Agreement {
   }
 
   #look(node: KvNode): void {
-    const { stateMachine, settings, memberLevel } = this.#options;
+    const { stateMachine, settings, fitSettings, memberLevel } = this.#options;
     const { level } = stateMachine;
-    const wanted = settingsAt(level, settings);
+    const wanted = settingsAt(level, fitSettings?.(settings) ?? settings);
     if (!sameSettings(stateMachine.settings, wanted)) return this.#propose(node, encodeSettings(wanted));
     this.#isPending = false;
-    if (level >= NEWEST_LEVEL) return;
     const known = Math.min(NEWEST_LEVEL, memberLevel());
     if (known > level) this.#propose(node, encodeLevel(known));
-    else this.#later(LOOK_MS, () => this.#look(node));
+    else if (level < NEWEST_LEVEL) this.#later(LOOK_MS, () => this.#look(node));
+    else if (fitSettings !== undefined) this.#later(REFIT_MS, () => this.#look(node));
   }
 
   #propose(node: KvNode, entry: Uint8Array): void {

@@ -388,6 +388,7 @@ export class KvService {
   #stopTimers(): void {
     this.#timeKeeper.stop();
     this.#stalls.stop();
+    this.#agreement.stop();
   }
 
   /** Resolves when no request is in flight. */

@@ -21,6 +21,8 @@ export interface KvServiceOptions {
   readonly limits: Limits;
   /** What this node proposes for all replicas whenever it leads. */
   readonly settings: Settings;
+  /** Fills in the limits that follow from the members as they are now. Default: `settings` hold as they are. */
+  readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
   readonly findUrl: FindUrl;
   /** By default everything is allowed. */
   readonly authorise?: Authorise;

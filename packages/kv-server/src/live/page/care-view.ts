@@ -214,8 +214,11 @@ function addForm(): VNode {
 function space(frame: Frame): VNode {
   const look = [...frame.nodes.values()].find((sighting) => sighting.look !== null)?.look ?? null;
   if (look === null) return h('p', null, 'Not known yet.');
-  const { liveBytes, quotaBytes, status } = look;
-  const limit = quotaBytes === 0 ? 'no limit' : `of ${size(quotaBytes)}`;
+  const { liveBytes, quotaBytes, quotaUsedBytes = liveBytes, status } = look;
+  const limit =
+    quotaBytes === 0
+      ? 'no limit'
+      : `${Math.floor((quotaUsedBytes / quotaBytes) * 100)} % of a quota of ${size(quotaBytes)}`;
   return h(
     'div',
     null,
@@ -224,7 +227,7 @@ function space(frame: Frame): VNode {
       null,
       `${count(status.keys)} keys, ${size(liveBytes)}, ${limit}. Revision ${count(status.revision)}.`,
     ),
-    quotaBytes === 0 ? null : h('progress', { max: quotaBytes, value: liveBytes }),
+    quotaBytes === 0 ? null : h('progress', { max: quotaBytes, value: quotaUsedBytes }),
     h('p', null, 'A backup of everything, while the cluster is in use:'),
     h('pre', null, `seaworthy --endpoints ${location.host} backup my.backup`),
   );

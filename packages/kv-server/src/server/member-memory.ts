@@ -1,0 +1,54 @@
+import type { PeerFacts, RaftNode, Transport } from '@seaworthy/core';
+
+import type { Settings } from '../machine/entries/settings.ts';
+import { membersOf } from '../members/chores.ts';
+import { roleOfUnstarted } from '../members/member-id.ts';
+import type { PeerHooks } from '../members/peers.ts';
+import { settingsWithin } from './memory-budget.ts';
+
+/** The fact in which a node tells its peers how much memory it has for the replicated state, in bytes. */
+const FACT = 'stateMemory';
+
+/** Adds the memory of this node, where it is known, to what the node tells when it meets a peer. */
+export function tellingOfMemory(hooks: PeerHooks, stateMemory: number | null): PeerHooks {
+  if (stateMemory === null) return hooks;
+  return { ...hooks, facts: () => ({ ...hooks.facts(), [FACT]: String(stateMemory) }) };
+}
+
+/** What each of the other members has told; undefined for one that this process has not met. */
+export function factsOfOthers(
+  node: Pick<RaftNode<unknown>, 'id' | 'status'> | null,
+  transport: Pick<Transport, 'peerFacts'> | null,
+): readonly (PeerFacts | undefined)[] {
+  if (node === null || transport === null) return [undefined];
+  return membersOf(node.status().configuration)
+    .filter((id) => id !== node.id && roleOfUnstarted(id) === null)
+    .map((id) => transport.peerFacts(id));
+}
+
+/** What the leader knows when it chooses the limits of the cluster. */
+export interface MemoryView {
+  /** The leader's own memory for the replicated state. */
+  readonly stateMemory: number;
+  readonly others: readonly (PeerFacts | undefined)[];
+  /** The settings that hold now. */
+  readonly current: Settings;
+}
+
+/** `settings` with the limits that they leave open, chosen for the member with the least memory. */
+export function fitToMembers(settings: Settings, { stateMemory, others, current }: MemoryView): Settings {
+  // A member of an earlier release tells nothing, and is taken to be no smaller than the rest.
+  const told = others.flatMap((facts) =>
+    /^\d{1,15}$/.test(facts?.[FACT] ?? '') ? Number(facts?.[FACT]) : [],
+  );
+  const fitted = settingsWithin(Math.min(stateMemory, ...told), settings);
+  if (!others.includes(undefined)) return fitted;
+  // The member that is away may be the smallest, and must be able to come back: no limit rises meanwhile.
+  const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>
+    settings[name] ?? Math.min(fitted[name] ?? Infinity, current[name] || Infinity);
+  return {
+    ...fitted,
+    quotaBytes: noHigher('quotaBytes'),
+    maxAnswerMemoryBytes: noHigher('maxAnswerMemoryBytes'),
+  };
+}

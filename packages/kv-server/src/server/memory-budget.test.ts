@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest';
+
+import { INITIAL_SETTINGS, parseSettings, type Settings } from '../machine/entries/settings.ts';
+import { fitToMembers, type MemoryView } from './member-memory.ts';
+import { buffersFor, settingsWithin, stateMemoryOf, whyNotFitting } from './memory-budget.ts';
+
+const MIB = 1_048_576;
+const stateOf = (mebibytes: number): number => stateMemoryOf(mebibytes * MIB, {});
+const quotaOf = (stateMemory: number, settings: Partial<Settings> = {}): number =>
+  (settingsWithin(stateMemory, { ...INITIAL_SETTINGS, ...settings }).quotaBytes ?? NaN) / MIB;
+
+describe('the budget of a node', () => {
+  it('gives valid settings for any memory, and never a smaller quota for more', () => {
+    let before = 1;
+    for (let bytes = MIB; bytes <= 2 ** 48; bytes = Math.ceil(bytes * 1.07)) {
+      const { quotaBytes = 0 } = parseSettings(settingsWithin(stateMemoryOf(bytes, {}), INITIAL_SETTINGS));
+      expect(quotaBytes).toBeGreaterThanOrEqual(before);
+      before = quotaBytes;
+    }
+  });
+
+  it('leaves room for the history and the buffers that were asked for', () => {
+    const usual = quotaOf(stateOf(2048));
+    expect(quotaOf(stateOf(2048), { historyBytes: 116 * MIB })).toBe(usual - 100);
+    expect(stateMemoryOf(2048 * MIB, { maxRequestMemoryBytes: 164 * MIB })).toBe(stateOf(2048) - 100 * MIB);
+  });
+
+  it('shrinks the buffers only where memory is small', () => {
+    expect(buffersFor(512 * MIB)).toEqual({
+      maxRequestMemoryBytes: 32 * MIB,
+      maxLogMemoryBytes: 16 * MIB,
+      snapshotEveryBytes: 64 * MIB,
+    });
+    expect(buffersFor(2048 * MIB)).toEqual({ maxRequestMemoryBytes: 64 * MIB, maxLogMemoryBytes: 32 * MIB });
+  });
+
+  it.each([0, 5, 400 * MIB])('keeps an explicit quota of %i, which counts no overhead', (quotaBytes) => {
+    const settings = settingsWithin(stateOf(512), { ...INITIAL_SETTINGS, quotaBytes });
+    expect([settings.quotaBytes, settings.quotaCountsOverhead]).toEqual([quotaBytes, undefined]);
+  });
+
+  it('says what does not fit', () => {
+    const why = (mebibytes: number, settings: Partial<Settings>): string | null =>
+      whyNotFitting(stateOf(mebibytes), { ...INITIAL_SETTINGS, ...settings });
+    const fitting = quotaOf(stateOf(512)) * MIB;
+    expect([why(256, {}), why(512, { quotaBytes: fitting })]).toEqual([null, null]);
+    expect(why(512, { quotaBytes: fitting + 1 })).toContain(`has room for ${fitting} bytes`);
+    expect(why(512, { quotaBytes: 0 })).toContain('sets no limit');
+    expect(why(128, {})).toContain('too little memory');
+    expect(why(512, { historyBytes: 200 * MIB })).toContain('lower --history-bytes');
+  });
+});
+
+describe('the limits of a cluster', () => {
+  const [small, large] = [stateOf(512), stateOf(4096)];
+  const within = (stateMemory: number): Settings => settingsWithin(stateMemory, INITIAL_SETTINGS);
+  const fit = (others: MemoryView['others'], current: Settings, stateMemory = large): Settings =>
+    fitToMembers(INITIAL_SETTINGS, { stateMemory, others, current });
+
+  it('follow the smallest member, down and up', () => {
+    expect(fit([{ stateMemory: String(small) }], within(large))).toEqual(within(small));
+    expect(fit([{ stateMemory: String(large) }], within(large), small)).toEqual(within(small));
+    expect(fit([{ stateMemory: String(large) }], within(small))).toEqual(within(large));
+  });
+
+  it('may fall, but do not rise, while a member has not been met', () => {
+    expect(fit([undefined], within(small))).toEqual(within(small));
+    expect(fit([undefined], within(large), small)).toEqual(within(small));
+    expect(fit([undefined], { ...INITIAL_SETTINGS, quotaBytes: 0 })).toEqual(within(large));
+  });
+
+  it('ignore a member that tells no number', () => {
+    expect(fit([{}, { stateMemory: '' }, { stateMemory: '-1' }], within(small))).toEqual(within(large));
+  });
+
+  it('take an explicit quota while a member has not been met', () => {
+    const view = { stateMemory: small, others: [undefined], current: within(small) };
+    expect(fitToMembers({ ...INITIAL_SETTINGS, quotaBytes: 0 }, view).quotaBytes).toBe(0);
+  });
+});

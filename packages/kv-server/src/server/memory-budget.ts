@@ -1,0 +1,88 @@
+import { INITIAL_HISTORY, type Settings } from '../machine/entries/settings.ts';
+import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
+
+const MIB = 1_048_576;
+/** Node.js, the code, connections, and garbage that waits to be collected. */
+const RUNTIME_BYTES = 128 * MIB;
+export const DEFAULT_LOG_MEMORY_BYTES: number = 32 * MIB;
+/** How far the log of a small store grows between two snapshots unless the node is told otherwise. */
+const DEFAULT_REPLAY_BYTES = 160 * MIB;
+/** Pages may hold this much of replaced values, however small the store is. */
+const SPARE_BYTES = 16 * MIB;
+/** `historyBytes` leaves out the headers of records, which are most of the history of tiny keys. */
+const HISTORY_FACTOR = 3;
+/**
+ * Pages take up to 1.5 times what they hold, and there are two sets of them while a snapshot is restored beside the old state, or is
+ * written while keys are overwritten.
+ */
+const STORE_FACTOR = 3;
+/** One session may keep 8 MiB of answers; the limit for all must not end it. */
+const MIN_ANSWER_BYTES = 16 * MIB;
+const MAX_ANSWER_BYTES = 256 * MIB;
+/** A quota of 0 would mean no limit, and a tiny one a store that takes nothing. */
+const MIN_QUOTA_BYTES = 4 * MIB;
+
+/** What a node keeps in memory besides the replicated state. */
+export interface NodeBuffers {
+  readonly maxRequestMemoryBytes: number;
+  readonly maxLogMemoryBytes: number;
+  /** A node that starts reads the whole log since its newest snapshot into memory. */
+  readonly snapshotEveryBytes?: number;
+}
+
+/** The defaults of a node with `memoryBytes`: smaller than usual where there is little. */
+export function buffersFor(memoryBytes: number): NodeBuffers {
+  const part = (divisor: number): number => Math.max(MIB, Math.floor(memoryBytes / divisor));
+  return {
+    maxRequestMemoryBytes: Math.min(DEFAULT_REQUEST_MEMORY_BYTES, part(16)),
+    maxLogMemoryBytes: Math.min(DEFAULT_LOG_MEMORY_BYTES, part(32)),
+    ...(part(8) < DEFAULT_REPLAY_BYTES ? { snapshotEveryBytes: part(8) } : {}),
+  };
+}
+
+/** The memory that a node with `memoryBytes` has left for the replicated state. */
+export function stateMemoryOf(memoryBytes: number, buffers: Partial<NodeBuffers>): number {
+  const { maxRequestMemoryBytes, maxLogMemoryBytes } = { ...buffersFor(memoryBytes), ...buffers };
+  return Math.max(0, Math.floor(memoryBytes - RUNTIME_BYTES - maxRequestMemoryBytes - maxLogMemoryBytes));
+}
+
+/** `settings` with the limits that they leave open, for members that have `stateMemory` each. */
+export function settingsWithin(stateMemory: number, settings: Settings): Settings {
+  const { maxAnswerMemoryBytes = answerMemoryOf(stateMemory) } = settings;
+  if (settings.quotaBytes !== undefined) return { ...settings, maxAnswerMemoryBytes };
+  const quotaBytes = Math.max(minQuotaOf(stateMemory), quotaThatFits(stateMemory, settings));
+  return { ...settings, maxAnswerMemoryBytes, quotaBytes, quotaCountsOverhead: true };
+}
+
+/** Why a node with `stateMemory` may run out of memory under `settings` before its store is full; null if they fit. */
+export function whyNotFitting(stateMemory: number, settings: Settings): string | null {
+  const { quotaBytes } = settings;
+  const fitting = Math.max(0, quotaThatFits(stateMemory, settings));
+  const risk = 'The process may be killed for lack of memory before writes are refused';
+  if (quotaBytes === undefined) {
+    if (fitting >= minQuotaOf(stateMemory)) return null;
+    return `history, requests and the log leave too little memory for keys and values. ${risk}: give it more memory, or lower --history-bytes, --max-request-memory-bytes or --max-log-memory-bytes`;
+  }
+  if (quotaBytes > 0 && quotaBytes <= fitting) return null;
+  const allowed = quotaBytes === 0 ? 'sets no limit' : `allows ${quotaBytes} bytes`;
+  return `--max-store-bytes ${allowed}, but the memory of this node has room for ${fitting} bytes. ${risk}: remove the option, lower it, or give the node more memory`;
+}
+
+function quotaThatFits(stateMemory: number, settings: Settings): number {
+  const { historyBytes = INITIAL_HISTORY.historyBytes, maxAnswerMemoryBytes = answerMemoryOf(stateMemory) } =
+    settings;
+  const left = stateMemory - HISTORY_FACTOR * historyBytes - SPARE_BYTES - maxAnswerMemoryBytes;
+  return wholeMebibytes(left / STORE_FACTOR);
+}
+
+function minQuotaOf(stateMemory: number): number {
+  return Math.max(MIN_QUOTA_BYTES, wholeMebibytes(stateMemory / 16));
+}
+
+function answerMemoryOf(stateMemory: number): number {
+  return Math.min(MAX_ANSWER_BYTES, Math.max(MIN_ANSWER_BYTES, wholeMebibytes(stateMemory / 16)));
+}
+
+function wholeMebibytes(bytes: number): number {
+  return Math.floor(bytes / MIB) * MIB;
+}
