@@ -36,9 +36,14 @@ export function issue(name: string, extensions: string, signer: Issued | null, d
 
 /** An authority's list of revoked certificates, valid for 30 days. */
 export function revoke({ certificate, key }: Issued, ...revoked: readonly Issued[]): string {
-  const config = '[ca]\ndefault_ca=it\n[it]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=30\n';
+  const config =
+    '[ca]\ndefault_ca=it\n[it]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=30\ncrlnumber=number\n';
   const as = 'ca -config config -cert certificate -keyfile key';
   const files = Object.fromEntries(revoked.map((it, at) => [`revoked-${at}`, it.certificate]));
   const commands = Object.keys(files).map((name) => `${as} -revoke ${name}`);
-  return openssl({ ...files, config, certificate, key, index: '' }, ...commands, `${as} -gencrl -out out`);
+  return openssl(
+    { ...files, config, certificate, key, index: '', number: '01' },
+    ...commands,
+    `${as} -gencrl -out out`,
+  );
 }

@@ -7,7 +7,7 @@
 import type { DetailedPeerCertificate } from 'node:tls';
 
 import { AsnConvert } from '@peculiar/asn1-schema';
-import { Certificate, CertificateList, type Name } from '@peculiar/asn1-x509';
+import { Certificate, TBSCertList, type Name } from '@peculiar/asn1-x509';
 
 interface List {
   readonly serials: ReadonlySet<string>;
@@ -16,8 +16,7 @@ interface List {
 }
 
 const PEM_LIST = /-----BEGIN X509 CRL-----([^-]*)/g;
-/** The library's own limit ends at some 2,000 revoked certificates. */
-const UNLIMITED = { berOptions: { maxNodes: Number.MAX_SAFE_INTEGER } };
+const SEQUENCE = 0x30;
 
 /** The lists of a file, by their issuers. */
 export class Revocations {
@@ -26,9 +25,9 @@ export class Revocations {
   /** Throws if the text holds no list, or a damaged one. */
   constructor(pem: string) {
     for (const [, text = ''] of pem.matchAll(PEM_LIST)) {
-      const { issuer, nextUpdate, revokedCertificates = [] } = parse(text).tbsCertList;
+      const { header, serials } = parse(text);
+      const { issuer, nextUpdate } = header;
       const other = this.#lists.get(textOf(issuer));
-      const serials = revokedCertificates.map(({ userCertificate }) => hexOf(userCertificate));
       this.#lists.set(textOf(issuer), {
         serials: new Set([...(other?.serials ?? []), ...serials]),
         endsAt: Math.max(other?.endsAt ?? 0, nextUpdate?.getTime().getTime() ?? Infinity),
@@ -65,7 +64,7 @@ export class Revocations {
       const { issuer, serialNumber } = AsnConvert.parse(der, Certificate).tbsCertificate;
       const list = this.#lists.get(textOf(issuer));
       if (list === undefined) return null;
-      if (list.serials.has(hexOf(serialNumber))) return 'is revoked in ca.crl';
+      if (list.serials.has(Buffer.from(serialNumber).toString('hex'))) return 'is revoked in ca.crl';
       return list.endsAt < now ? 'is of an authority whose list in ca.crl has expired' : null;
     } catch {
       return 'cannot be read, and so not be looked up in ca.crl';
@@ -73,12 +72,48 @@ export class Revocations {
   }
 }
 
-function parse(base64: string): CertificateList {
+/**
+ * The library reads all of a list but its entries. It takes 0.2 ms and 12 KB for each, which for the tens of thousands of a large
+ * authority would cost the node its place as leader, or its memory; and only their first field, the serial number, is needed.
+ */
+function parse(base64: string): { readonly header: TBSCertList; readonly serials: readonly string[] } {
   try {
-    return AsnConvert.parse(Buffer.from(base64, 'base64'), CertificateList, UNLIMITED);
+    const fields = elementsIn(firstIn(firstIn(Buffer.from(base64, 'base64')).content).content);
+    // The signature's algorithm and the issuer are the sequences before the entries.
+    const entries = fields.filter(({ whole }) => whole[0] === SEQUENCE)[2];
+    const others = fields.filter((field) => field !== entries).map(({ whole }) => whole);
+    const withoutEntries = Buffer.concat([Buffer.of(SEQUENCE, 0x80), ...others, Buffer.of(0, 0)]);
+    const serials = elementsIn(entries?.content ?? Buffer.alloc(0)).map(({ content }) =>
+      firstIn(content).content.toString('hex'),
+    );
+    return { header: AsnConvert.parse(withoutEntries, TBSCertList), serials };
   } catch (cause) {
     throw new Error('a list in ca.crl is damaged or incomplete', { cause });
   }
+}
+
+interface Element {
+  readonly whole: Buffer;
+  readonly content: Buffer;
+}
+
+function elementsIn(der: Buffer): readonly Element[] {
+  const elements: Element[] = [];
+  for (let rest = der; rest.length > 0;) {
+    const element = firstIn(rest);
+    elements.push(element);
+    rest = rest.subarray(element.whole.length);
+  }
+  return elements;
+}
+
+/** A tag, a length and the content (X.690 §8.1). A length of 128 or more has bytes of its own; the first one says how many. */
+function firstIn(der: Buffer): Element {
+  const first = der.readUInt8(1);
+  const start = first < 0x80 ? 2 : 2 + first - 0x80;
+  const end = start + (first < 0x80 ? first : der.readUIntBE(2, start - 2));
+  if (end > der.length) throw new RangeError('an element is cut short');
+  return { whole: der.subarray(0, end), content: der.subarray(start, end) };
 }
 
 /** Names are equal whatever their case and their kinds of strings (RFC 5280 §7.1). */
@@ -87,8 +122,4 @@ function textOf(name: Name): string {
     [...part].map(({ type, value }) => `${type}=${value.toString()}`),
   );
   return parts.join('\n').toLowerCase();
-}
-
-function hexOf(serial: ArrayBuffer): string {
-  return Buffer.from(serial).toString('hex');
 }
