@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { createClient, type Client } from '../client.ts';
 import { toRange } from '../wire/index.ts';
+import { checkPlan } from './check-plan.ts';
 import { PLAIN } from './scripted-caller.test.support.ts';
 
 /** What plain JavaScript may pass. */
@@ -49,3 +50,10 @@ describe('the client', () => {
     expect(toRange(untyped({ prefix: undefined, from: 'a' }), PLAIN)).toEqual(toRange({ from: 'a' }, PLAIN));
   });
 });
+
+it.each([{ to: '' }, { from: 'a', to: new Uint8Array(0) }])(
+  'refuses a deletion up to an empty key',
+  (range) => {
+    expect(() => checkPlan({ then: [{ delete: range }] })).toThrow(/`to` of a deletion is empty/);
+  },
+);

@@ -162,6 +162,9 @@ export function checkLock(name: unknown, options: unknown = {}): void {
 export function checkDeletion(range: unknown): void {
   if (!checkRange(range))
     throw invalidArgument("a deletion needs a prefix, from or to; all keys have the prefix ''");
+  // On the wire an empty end means no end, so an empty variable would delete all keys.
+  if ((range as { readonly to?: string | Uint8Array }).to?.length === 0)
+    throw invalidArgument('the `to` of a deletion is empty; leave it out to delete up to the last key');
 }
 
 /** Throws `invalid_argument` unless it is a `TransactionPlan`. */

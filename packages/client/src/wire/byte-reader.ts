@@ -2,15 +2,20 @@ import { WireError } from './errors.ts';
 import { readFloat64 } from './numbers.ts';
 
 const CONTINUES = 0x80;
+/** The weight of the eighth byte of a number. No safe integer needs a ninth. */
+const LAST_FACTOR = 2 ** 49;
 
 /** Reads what {@link ByteWriter} wrote. Throws {@link WireError} where there is something else. Byte strings are views. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #buffer: ArrayBufferLike | null = null;
+  readonly #lastFactor: number;
   #at = 0;
 
-  constructor(bytes: Uint8Array) {
+  /** `takesOverlong` is for `decodeLoggedTransaction` alone: a number of about 150 bytes or more is then read as NaN. */
+  constructor(bytes: Uint8Array, takesOverlong = false) {
     this.#bytes = bytes;
+    this.#lastFactor = takesOverlong ? Infinity : LAST_FACTOR;
   }
 
   get isAtEnd(): boolean {
@@ -31,7 +36,8 @@ export class ByteReader {
     for (let factor = CONTINUES; ; factor *= CONTINUES) {
       const byte = this.byte();
       value += (byte % CONTINUES) * factor;
-      if (value > Number.MAX_SAFE_INTEGER) throw new WireError('invalid_request', 'a number is too large');
+      if (value > Number.MAX_SAFE_INTEGER || factor > this.#lastFactor)
+        throw new WireError('invalid_request', 'a number is too large');
       if (byte < CONTINUES) {
         // Every number has one form only.
         if (byte === 0) throw new WireError('invalid_request', 'a number ends with a zero');

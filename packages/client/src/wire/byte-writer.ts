@@ -1,4 +1,5 @@
 import { Slab } from '../slab.ts';
+import { WireError } from './errors.ts';
 import { writeFloat64 } from './numbers.ts';
 
 const SHARED_BYTES = 4_096;
@@ -52,8 +53,10 @@ export class ByteWriter {
     this.#bytes[this.#length++] = value;
   }
 
-  /** A whole number from 0 to 2^53 - 1, seven bits in a byte, the lowest first. */
+  /** A whole number from 0 to 2^53 - 1, seven bits in a byte, the lowest first. Throws {@link WireError} for any other. */
   uint(value: number): void {
+    if (!Number.isSafeInteger(value) || value < 0)
+      throw new WireError('invalid_request', `expected a whole number from 0 to 2^53 - 1, got ${value}`);
     this.#reserve(8);
     const bytes = this.#bytes;
     let at = this.#length;

@@ -43,6 +43,7 @@ export {
   type Welcome,
 } from './frame.ts';
 export { DEFAULT_LIMITS, FIRST_LONG_LEASE, type Limits } from './limits.ts';
+export { decodeLoggedTransaction, loggedLeaseId, loggedLeaseTime } from './logged-transaction.ts';
 export { MEMBER_ERROR_CODES, type MemberErrorCode } from './member-errors.ts';
 export {
   decodeReply,

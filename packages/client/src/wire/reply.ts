@@ -42,12 +42,13 @@ export type Reply =
   { readonly ok: true; readonly answer: Answer } | { readonly ok: false; readonly refusal: Refusal };
 
 /**
- * An answer on the wire: status 0 (1 byte), flags (1: bit 0 succeeded, bit 1 current present, bit 2 result present), zero (2), version (4),
+ * An answer on the wire: status 0 (1 byte), flags (1: bit 0 succeeded, bit 1 current present, bit 2 result present), version (its high 2 bytes, then its low 4),
  * revision, createRevision, modRevision, session (8 each, float64), value or result to the end. A refusal: status 1, zero (3),
  * JSON to the end. Integers are little-endian.
  */
 const ANSWER_HEADER_BYTES = 40;
 const REFUSAL_HEADER_BYTES = 4;
+const VERSION_HIGH = 2 ** 32;
 const FLAG_SUCCEEDED = 1;
 const FLAG_CURRENT = 2;
 const FLAG_RESULT = 4;
@@ -81,6 +82,9 @@ export function writeAnswer(
     return;
   }
   if (current === null) return;
+  const high = Math.floor(current.version / VERSION_HIGH);
+  bytes[at + 2] = high;
+  bytes[at + 3] = high >>> 8;
   writeUint32(bytes, at + 4, current.version);
   writeFloat64(bytes, at + 16, current.createRevision);
   writeFloat64(bytes, at + 24, current.modRevision);
@@ -134,7 +138,7 @@ function decodeKeyState(bytes: Uint8Array, start: number, end: number): KeyState
     value: bytes.subarray(start + ANSWER_HEADER_BYTES, end),
     createRevision: wholeAt(bytes, start + 16),
     modRevision: wholeAt(bytes, start + 24),
-    version: readUint32(bytes, start + 4),
+    version: (readUint32(bytes, start) >>> 16) * VERSION_HIGH + readUint32(bytes, start + 4),
   };
 }
 

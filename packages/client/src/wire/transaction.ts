@@ -223,8 +223,12 @@ function writeAction(writer: ByteWriter, action: Action): void {
 
 /** Reads a transaction; byte fields are views. Throws {@link WireError} if it is malformed or beyond `limits`. */
 export function decodeTransaction(bytes: Uint8Array, limits?: Limits): Transaction {
-  const reader = new TransactionReader(new ByteReader(bytes), limits);
-  return reader.read();
+  return readTransaction(new ByteReader(bytes), limits);
+}
+
+/** @internal */
+export function readTransaction(reader: ByteReader, limits?: Limits): Transaction {
+  return new TransactionReader(reader, limits).read();
 }
 
 class TransactionReader {

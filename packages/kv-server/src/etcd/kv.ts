@@ -19,6 +19,7 @@ import {
   putResponse,
   TxnPlan,
 } from './txn.ts';
+import { nearestWhole } from './whole-number.ts';
 
 /** What one piece of a deletion may have that is larger than a transaction may be. */
 const PIECE_KEYS = 2_000;
@@ -175,7 +176,7 @@ function isSerializable({ success, failure }: messages.TxnRequest): boolean {
 }
 
 async function compact(store: EtcdStore, revision: Int, caller: Caller): Promise<void> {
-  const wanted = Number(revision) - 1;
+  const wanted = nearestWhole(revision) - 1;
   if (wanted < 1) throw etcdError('outOfRange', 'mvcc: required revision has been compacted');
   await store.transact(only({ do: 'compact', revision: wanted }), caller);
 }

@@ -31,6 +31,11 @@ describe('ids of leases', () => {
   it('can be read again', () => {
     const id = 2n ** 63n - 1n;
     expect(isLeaseId(id)).toBe(true);
-    expect(decodeLeaseId(encodeLeaseId(id))).toBe(id);
+    expect(decodeLeaseId(numberOfLease(id), encodeLeaseId(id))).toBe(id);
   });
+
+  it.each([null, Uint8Array.of(1), new Uint8Array(64), encodeLeaseId(5n), encodeLeaseId(2n ** 60n)])(
+    'are the number of the lease where the alias does not lead to it',
+    (alias) => expect(decodeLeaseId(2 ** 52, alias)).toBe(2 ** 52),
+  );
 });

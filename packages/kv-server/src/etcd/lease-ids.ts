@@ -3,6 +3,7 @@ import { FIRST_LONG_LEASE } from '@seaworthy/client/wire';
 import type { Int } from '../grpc/proto-writer.ts';
 
 const LEAST_ALIAS = BigInt(Number.MAX_SAFE_INTEGER) + 1n;
+const ALIAS_BYTES = 8;
 const END_OF_ALIASES = 2n ** 63n;
 
 /** Whether etcd's clients may give a lease this number: it has 63 bits. */
@@ -31,11 +32,17 @@ export function mayBeLong(lease: number): boolean {
 
 /** A long id as the store keeps it with its lease. */
 export function encodeLeaseId(id: bigint): Uint8Array {
-  const bytes = Buffer.alloc(8);
+  const bytes = Buffer.alloc(ALIAS_BYTES);
   bytes.writeBigUInt64BE(id);
   return bytes;
 }
 
-export function decodeLeaseId({ buffer, byteOffset, byteLength }: Uint8Array): bigint {
-  return Buffer.from(buffer, byteOffset, byteLength).readBigUInt64BE();
+/**
+ * The id that etcd's clients know a lease by. Native clients can give a lease any alias, so the alias counts only if it is a long id
+ * that leads back to this lease.
+ */
+export function decodeLeaseId(lease: number, alias: Uint8Array | null): Int {
+  if (alias?.length !== ALIAS_BYTES) return lease;
+  const id = Buffer.from(alias.buffer, alias.byteOffset, ALIAS_BYTES).readBigUInt64BE();
+  return isLeaseId(id) && numberOfLease(id) === lease ? id : lease;
 }

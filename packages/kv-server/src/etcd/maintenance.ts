@@ -12,6 +12,7 @@ import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
 import { beginSnapshot, snapshotOf } from './snapshot.ts';
 import { only, type EtcdStore } from './store.ts';
+import { nearestWhole } from './whole-number.ts';
 
 /** The release of etcd that this one behaves as: clients turn features on by it. */
 export const ETCD_VERSION = '3.4.31';
@@ -70,7 +71,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
     }),
     HashKV: unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }, caller) => {
       await members.requireRoot(caller, 'hash');
-      const wanted = Number(revision) === 0 ? machine.revision : Number(revision) - 1;
+      const wanted = revision <= 0 ? machine.revision : nearestWhole(revision) - 1;
       const hash = await hashAt(store, wanted, caller);
       return { header: store.header(), hash, compact_revision: machine.store.since + 1 };
     }),

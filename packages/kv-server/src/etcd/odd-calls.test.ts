@@ -1,5 +1,6 @@
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 
+import { systemClock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { expect, it, onTestFinished } from 'vitest';
 
@@ -39,7 +40,9 @@ it('answers odd messages to every method without an internal error, and keeps no
   const client: ClientHttp2Session = connect(server.clientUrl);
   onTestFinished(server.end);
   const internal: string[] = [];
-  const methods = [...etcdMethods({} as EtcdOptions)].filter(([path]) => !LEFT_OUT.test(path));
+  const methods = [...etcdMethods({ clock: systemClock } as EtcdOptions)].filter(
+    ([path]) => !LEFT_OUT.test(path),
+  );
   for (let round = 0; round < 20; round++)
     for (const [path, method] of methods) {
       const call = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });

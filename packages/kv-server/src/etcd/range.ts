@@ -7,6 +7,7 @@ import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } f
 import { sortInPieces } from '../machine/keys/sort-in-pieces.ts';
 import { atOnce } from '../service/in-turn.ts';
 import { isReversed, only, rangeOf, type EtcdStore } from './store.ts';
+import { nearestWhole } from './whole-number.ts';
 
 type Get = Extract<Action, { do: 'get' }>;
 type Got = Extract<Outcome, { did: 'get' }>;
@@ -38,9 +39,9 @@ export class RangePlan {
     const { key, range_end, sort_order, sort_target, count_only, keys_only } = request;
     this.#isSorted = sort_target !== 0 && sort_target < TARGETS.length;
     this.#isWhole = mayChange || isFiltered(request) || (this.#isSorted && sort_order !== SORT.none);
-    this.#limit = count_only ? 0 : Math.max(0, Number(request.limit));
+    this.#limit = count_only ? 0 : nearestWhole(request.limit);
     const asked = rangeOf(key, range_end);
-    const revision = Math.max(0, Number(request.revision));
+    const revision = nearestWhole(request.revision);
     // At its first revision, an etcd is empty.
     const isFirst = revision === 1;
     const range = isReversed(asked) || isFirst ? { key, end: key } : asked;

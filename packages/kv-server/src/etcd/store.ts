@@ -103,8 +103,7 @@ export class EtcdStore {
 
   /** The number that etcd's clients know a lease by. */
   leaseId(lease: number): Int {
-    const alias = mayBeLong(lease) ? this.machine.leasedKeys.aliasOf(lease) : null;
-    return alias === null ? lease : decodeLeaseId(alias);
+    return mayBeLong(lease) ? decodeLeaseId(lease, this.machine.leasedKeys.aliasOf(lease)) : lease;
   }
 
   /** A key as etcd's clients know it. */

@@ -63,7 +63,12 @@ const ACTIONS = {
   put: z.strictObject({ put: text, value: text, lease: positive.optional(), previous }),
   append: z.strictObject({ append: text, value: text, previous }),
   increment: z.strictObject({ increment: text, by: z.int().optional() }),
-  delete: z.strictObject({ delete: keys, previous }),
+  delete: z
+    .strictObject({ delete: keys, previous })
+    .refine(
+      (given) => typeof given.delete === 'string' || !('to' in given.delete) || given.delete.to !== '',
+      '`to` is empty; leave it out to delete up to the last key',
+    ),
   grant: z.strictObject({
     grant: positive.openapi({ description: 'Time to live in milliseconds.' }),
     lease: positive.optional(),

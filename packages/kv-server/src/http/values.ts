@@ -24,7 +24,9 @@ export function toBytes(name: string, value: string, encoding: Encoding): Uint8A
 function fromBase64(name: string, text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64');
   const isWhole = text.length % 4 === 0 && bytes.length === (text.length / 4) * 3 - paddingOf(text);
-  if (!isWhole || text.includes('-') || text.includes('_')) throw noBase64(name);
+  // Of a character beyond Latin-1, Node reads the low byte.
+  const isAscii = Buffer.byteLength(text) === text.length;
+  if (!isWhole || !isAscii || text.includes('-') || text.includes('_')) throw noBase64(name);
   return bytes;
 }
 

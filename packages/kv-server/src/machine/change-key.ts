@@ -3,7 +3,7 @@ import type { CommandReader, KeyState, Reply } from '@seaworthy/client/wire';
 import type { ChangeOutcome } from './keys/change-outcome.ts';
 import type { KeyValueStore } from './keys/key-value-store.ts';
 import { refusalOf, tooLarge } from './replies.ts';
-import { quotaExceeded } from './transactions/transactions.ts';
+import { lastVersion, quotaExceeded } from './transactions/transactions.ts';
 
 /** Applies a command that changes a single key, where a value may have `valueBytes`. */
 export function changeKey(store: KeyValueStore, command: CommandReader, valueBytes: number): Reply {
@@ -19,6 +19,8 @@ export function changeKey(store: KeyValueStore, command: CommandReader, valueByt
       return tooLarge(outcome.bytes, valueBytes);
     case 'full':
       return refusalOf(quotaExceeded(store));
+    case 'last_version':
+      return refusalOf(lastVersion());
     case 'twice':
       throw new RangeError('a single change came twice');
   }

@@ -1,6 +1,7 @@
 import type { Entry, StateMachine } from '@seaworthy/core';
 import {
   CommandReader,
+  decodeLoggedTransaction,
   decodeTransaction,
   encodeOutcomes,
   WireError,
@@ -38,6 +39,7 @@ import { Sessions } from './sessions/sessions.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
+import { isEmpty } from './transactions/breadth.ts';
 import { Transactions } from './transactions/transactions.ts';
 
 /** How the state lies in memory and in snapshots. Nothing of it shows in the state itself. */
@@ -468,7 +470,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       return refusal('upgrade_incomplete', 'transactions wait until all members know them');
     let transaction: Transaction;
     try {
-      transaction = decodeTransaction(body);
+      transaction = decodeLoggedTransaction(body);
     } catch (error) {
       return this.#refuseUnreadable(index, error);
     }
@@ -497,8 +499,4 @@ export class KvStateMachine implements StateMachine<Replies> {
     const result = encodeOutcomes(outcomes);
     return { ok: true, answer: { succeeded, revision: this.revision, current: null, session: 0, result } };
   }
-}
-
-function isEmpty({ if: comparisons, then, else: otherwise }: Transaction): boolean {
-  return comparisons.length + then.length + otherwise.length === 0;
 }

@@ -12,7 +12,7 @@ const ENTRY_COST = 24;
 
 interface Piece {
   readonly revisions: Float64Array;
-  readonly words: Uint32Array;
+  readonly words: Float64Array;
 }
 
 /**
@@ -50,7 +50,7 @@ export class Journal {
   }
 
   get heldBytes(): number {
-    return this.#pieces.length * PIECE * (8 + WORDS * 4);
+    return this.#pieces.length * PIECE * (8 + WORDS * 8);
   }
 
   add(
@@ -62,7 +62,7 @@ export class Journal {
   ): void {
     const at = this.#end - this.#base;
     if (at === this.#pieces.length * PIECE)
-      this.#pieces.push({ revisions: new Float64Array(PIECE), words: new Uint32Array(PIECE * WORDS) });
+      this.#pieces.push({ revisions: new Float64Array(PIECE), words: new Float64Array(PIECE * WORDS) });
     const { revisions, words } = this.#pieceAt(this.#end);
     const place = this.#placeOf(this.#end);
     revisions[place] = revision;

@@ -102,12 +102,12 @@ describe('KeyIndex', () => {
     expect(() => index.remove(hash, 1)).toThrow(RangeError);
   });
 
-  it('keeps the largest location that it takes, and no larger one', () => {
+  it('keeps locations of more than 32 bits', () => {
     const key = Buffer.from('k');
     const index = new KeyIndex(SECRET, () => true);
-    const number = index.add(hashOf(key), 2 ** 32 - 2);
-    expect(locationIn(index, key)).toBe(2 ** 32 - 2);
-    expect(() => index.add(hashOf(key), 2 ** 32 - 1)).toThrow(RangeError);
-    expect(() => index.move(number, 2 ** 32 - 1)).toThrow(RangeError);
+    const number = index.add(hashOf(key), 2 ** 32);
+    expect(locationIn(index, key)).toBe(2 ** 32);
+    index.move(number, 2 ** 45 + 1);
+    expect(locationIn(index, key)).toBe(2 ** 45 + 1);
   });
 });

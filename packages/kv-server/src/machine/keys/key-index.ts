@@ -8,9 +8,8 @@ const MIN_SLOTS = 4;
 const MAX_LOAD = 2 / 3;
 /** A slot is a hash, and the number of a key plus one; a slot is free where that is 0. */
 const SLOT_WORDS = 2;
-const MAX_LOCATIONS = 2 ** 32 - 1;
 /** Locations are kept in pieces of so many, so that none takes long to grow. */
-const PIECE_SHIFT = 11;
+const PIECE_SHIFT = 10;
 const PIECE = 2 ** PIECE_SHIFT;
 
 interface Table {
@@ -35,7 +34,7 @@ export class KeyIndex {
     slots: new Uint32Array(MIN_SLOTS * SLOT_WORDS),
     count: 0,
   }));
-  readonly #locations: Uint32Array[] = [];
+  readonly #locations: Float64Array[] = [];
   /** Numbers of keys that are gone. */
   readonly #unused: KeyNumber[] = [];
   #numbers = 0;
@@ -53,14 +52,16 @@ export class KeyIndex {
 
   /** Bytes of memory that the tables take. */
   get heldBytes(): number {
-    const locations = this.#locations.length * PIECE * Uint32Array.BYTES_PER_ELEMENT;
+    const locations = this.#locations.length * PIECE * Float64Array.BYTES_PER_ELEMENT;
     return this.#tables.reduce((sum, { slots }) => sum + slots.byteLength, locations);
   }
 
   /** The numbers of the keys that are there when the first is asked for. None of them may go before the last. */
   *all(): Generator<KeyNumber, void, undefined> {
-    const unused = new Set(this.#unused);
-    for (let number = 0, end = this.#numbers; number < end; number++) if (!unused.has(number)) yield number;
+    // A `Set` holds no more than 2^24 items.
+    const isUnused = new Uint8Array(this.#numbers);
+    for (const number of this.#unused) isUnused[number] = 1;
+    for (let number = 0; number < isUnused.length; number++) if (isUnused[number] === 0) yield number;
   }
 
   /** What all else wants to be told about a key: the first `length` bytes of `key`. */
@@ -80,14 +81,14 @@ export class KeyIndex {
 
   /** Where the key of this number is. */
   locationOf(number: KeyNumber): number {
-    return (this.#locations[number >>> PIECE_SHIFT] as Uint32Array)[number % PIECE] as number;
+    return (this.#locations[number >>> PIECE_SHIFT] as Float64Array)[number % PIECE] as number;
   }
 
-  /** Adds a key that is not there. Throws `RangeError` where `location` is 2^32 - 1 or more. */
+  /** Adds a key that is not there. */
   add(hash: number, location: number): KeyNumber {
     const table = this.#tableOf(hash);
     const number = this.#unused.pop() ?? this.#numbers++;
-    if (number >>> PIECE_SHIFT === this.#locations.length) this.#locations.push(new Uint32Array(PIECE));
+    if (number >>> PIECE_SHIFT === this.#locations.length) this.#locations.push(new Float64Array(PIECE));
     this.move(number, location);
     const slot = slotOf(table.slots, hash, 0);
     table.slots[slot] = hash;
@@ -98,10 +99,9 @@ export class KeyIndex {
     return number;
   }
 
-  /** The key of this number is at `to` from now on. Throws `RangeError` where that is 2^32 - 1 or more. */
+  /** The key of this number is at `to` from now on. */
   move(number: KeyNumber, to: number): void {
-    if (to >= MAX_LOCATIONS) throw new RangeError('the store is full');
-    (this.#locations[number >>> PIECE_SHIFT] as Uint32Array)[number % PIECE] = to;
+    (this.#locations[number >>> PIECE_SHIFT] as Float64Array)[number % PIECE] = to;
   }
 
   /** Removes a key. Another one may have its number then. */

@@ -9,7 +9,15 @@ import type { KeyNumber } from './key-index.ts';
 import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
 import { KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
 import { followMove, releaseOldest } from './reclaim.ts';
-import { bornAt, deletedAt, keyOf, recordBytes, type KeyHistory, type KeyRecord } from './record-page.ts';
+import {
+  bornAt,
+  deletedAt,
+  keyOf,
+  MAX_VERSION,
+  recordBytes,
+  type KeyHistory,
+  type KeyRecord,
+} from './record-page.ts';
 import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 
 /** Changes that are forgotten with each new one, so that a long history is never forgotten in one go. */
@@ -378,6 +386,7 @@ export class KeyValueStore {
       const place = placeOf(location);
       if (page.modRevisionAt(place) === revision) return { changed: false, reason: 'twice' };
       const version = page.versionAt(place);
+      if (version >= MAX_VERSION) return { changed: false, reason: 'last_version' };
       const history =
         version === 0
           ? bornAt(revision, lease)

@@ -4,7 +4,7 @@
  */
 
 /** The header of a record, and the key's slots in the index and in the order. */
-export const KEY_OVERHEAD_BYTES = 80;
+export const KEY_OVERHEAD_BYTES = 92;
 
 /** A lease, its set of keys, its deadline, and the copy that a snapshot makes. */
 export const LEASE_OVERHEAD_BYTES = 768;

@@ -10,6 +10,9 @@ export interface KeyHistory {
   readonly lease: number;
 }
 
+/** The answer to a `get` has 48 bits for the version. */
+export const MAX_VERSION: number = 2 ** 48 - 1;
+
 export function bornAt(revision: number, lease: number | null): KeyHistory {
   return { createRevision: revision, modRevision: revision, version: 1, lease: lease ?? 0 };
 }
@@ -34,19 +37,19 @@ export function keyOf({ keyLength, keyAndValue }: KeyRecord): Uint8Array {
 export const ALIGNMENT = 8;
 
 /*
- * A record in memory: the revision that ended it, or 0; createRevision; modRevision; lease (8 bytes each); version; the
- * location of the record that it took the place of, plus one, or 0; the lengths of key and value (4 each); key; value. Numbers
+ * A record in memory: the revision that ended it, or 0; createRevision; modRevision; lease; version; the
+ * location of the record that it took the place of, plus one, or 0 (8 bytes each); the lengths of key and value (4 each); key; value. Numbers
  * are as the processor has them, for a page never leaves its process.
  */
-const HEADER_BYTES = 48;
+const HEADER_BYTES = 56;
 const ENDED = 0;
 const CREATED = 1;
 const MODIFIED = 2;
 const LEASE = 3;
-const VERSION = 8;
-const PREVIOUS = 9;
-const KEY_LENGTH = 10;
-const VALUE_LENGTH = 11;
+const VERSION = 4;
+const PREVIOUS = 5;
+const KEY_LENGTH = 12;
+const VALUE_LENGTH = 13;
 /** In the place of the revision that ended a record: it never counted. */
 const NEVER = -1;
 
@@ -128,10 +131,10 @@ export class RecordPage {
     this.#numbers[numbers + CREATED] = history.createRevision;
     this.#numbers[numbers + MODIFIED] = history.modRevision;
     this.#numbers[numbers + LEASE] = history.lease;
+    this.#numbers[numbers + VERSION] = history.version;
+    this.#numbers[numbers + PREVIOUS] = previous;
     const valueLength = end - place - HEADER_BYTES - keyLength;
     const words = place >> 2;
-    this.#words[words + VERSION] = history.version;
-    this.#words[words + PREVIOUS] = previous;
     this.#words[words + KEY_LENGTH] = keyLength;
     this.#words[words + VALUE_LENGTH] = valueLength;
     const bytes = recordBytes(keyLength, valueLength);
@@ -181,7 +184,7 @@ export class RecordPage {
   }
 
   versionAt(place: number): number {
-    return this.#words[(place >> 2) + VERSION] as number;
+    return this.#numbers[(place >> 3) + VERSION] as number;
   }
 
   leaseAt(place: number): number {
@@ -190,11 +193,11 @@ export class RecordPage {
 
   /** The location, plus one, of what the record at `place` took the place of; 0 for none. */
   previousAt(place: number): number {
-    return this.#words[(place >> 2) + PREVIOUS] as number;
+    return this.#numbers[(place >> 3) + PREVIOUS] as number;
   }
 
   setPrevious(place: number, previous: number): void {
-    this.#words[(place >> 2) + PREVIOUS] = previous;
+    this.#numbers[(place >> 3) + PREVIOUS] = previous;
   }
 
   historyAt(place: number): KeyHistory {

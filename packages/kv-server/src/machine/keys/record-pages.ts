@@ -1,7 +1,7 @@
 import { lengthOf } from '../bytes.ts';
 import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-page.ts';
 
-/** Where a record is: the number of its page, and its place there, in one number. */
+/** Where a record is: the number of its page, and its place there, in one number. It may have more than 32 bits. */
 export type RecordLocation = number;
 
 /** Where changes are, in their order. */
@@ -254,7 +254,7 @@ function locationOf(number: number, place: number): RecordLocation {
 }
 
 function numberOf(location: RecordLocation): number {
-  return location >>> PLACE_BITS;
+  return Math.floor(location / (PLACE_MASK + 1));
 }
 
 /** The place of a record on its page. */

@@ -1,9 +1,9 @@
-import { decodeReply } from '@seaworthy/client/wire';
+import { decodeReply, loggedLeaseId, loggedLeaseTime } from '@seaworthy/client/wire';
 
 import type { HashSecret } from '../keys/key-hash.ts';
 import type { HistoryMark } from '../keys/history-marks.ts';
 import { KeyValueStore } from '../keys/key-value-store.ts';
-import type { KeyRecord } from '../keys/record-page.ts';
+import { deletedAt, keyOf, type KeyRecord } from '../keys/record-page.ts';
 import { Access } from '../access/access.ts';
 import { Leases } from '../leases/leases.ts';
 import { Session } from '../sessions/session.ts';
@@ -40,7 +40,7 @@ export interface RestoredState {
 interface Restoring extends RestoredState {
   readonly expectedKeys: number;
   readonly expectedSessions: number;
-  readonly expectedLeases: number;
+  missingLeases: number;
   readonly since: number;
   readonly compacted: number;
   missingChanges: number;
@@ -128,7 +128,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
     sessionBase: ofLevel5('sessionBase'),
     expectedKeys: whole('keys', fields['keys']),
     expectedSessions: whole('sessions', fields['sessions']),
-    expectedLeases: more('leases', 0),
+    missingLeases: more('leases', 0),
     missingChanges: more('changes', 0),
     sessions: new Map(),
     session: null,
@@ -186,7 +186,7 @@ function recordIn(body: Buffer, hasLease: boolean): KeyRecord {
   const [createRevision, modRevision, version, keyLength] = [0, 1, 2, 3].map((position) =>
     wholeAt(body, position),
   ) as [number, number, number, number];
-  const lease = hasLease ? wholeAt(body, 4) : 0;
+  const lease = hasLease ? leaseAt(body, 4) : 0;
   const keyAndValue = body.subarray((hasLease ? 5 : 4) * NUMBER_BYTES);
   if (keyLength > keyAndValue.length) throw new SnapshotError('a key reaches beyond its record');
   return { createRevision, modRevision, version, lease, keyLength, keyAndValue };
@@ -203,7 +203,10 @@ function readKey(state: Restoring, body: Buffer, hasLease: boolean): void {
 }
 
 function readChange(state: Restoring, body: Buffer): void {
-  const record = recordIn(body, true);
+  const found = recordIn(body, true);
+  // Where the version wrapped, the record has a value and a lease, but every reader saw the key deleted.
+  const record =
+    found.version === 0 ? { ...found, ...deletedAt(found.modRevision), keyAndValue: keyOf(found) } : found;
   beginHistory(state);
   if (
     state.missingChanges-- === 0 ||
@@ -221,8 +224,15 @@ function beginHistory({ level, since, compacted, store }: Restoring): void {
   if (compacted > since) store.compact(compacted);
 }
 
-function readLease({ leases }: Restoring, body: Buffer, isInherited: boolean): void {
-  const [id, ttlMs, endsAt] = [wholeAt(body, 0), wholeAt(body, 1), numberAt(body, 2)];
+function readLease(state: Restoring, body: Buffer, isInherited: boolean): void {
+  const { leases } = state;
+  const id = leaseAt(body, 0);
+  const isEndless = loggedLeaseTime(numberAt(body, 1)) === Infinity;
+  const ttlMs = isEndless ? Infinity : wholeAt(body, 1);
+  const endsAt = isEndless ? loggedLeaseTime(numberAt(body, 2)) : numberAt(body, 2);
+  state.missingLeases--;
+  // A client may have chosen the id that stands for NaN. Both leases are one then.
+  if (id === loggedLeaseId(NaN) && leases.get(id) !== undefined) return;
   if (leases.get(id) !== undefined) throw new SnapshotError(`lease ${id} is there twice`);
   if (Number.isNaN(endsAt)) throw new SnapshotError(`lease ${id} ends at no time`);
   const alias = new Uint8Array(body.subarray(3 * NUMBER_BYTES));
@@ -259,11 +269,17 @@ function readEnd(state: Restoring, body: Buffer, checksumBefore: number): void {
   if (body.length !== 4 || body.readUInt32LE(0) !== checksumBefore)
     throw new SnapshotError('the checksum does not fit the content');
   beginHistory(state);
-  if (state.missingChanges > 0 || state.leases.size !== state.expectedLeases)
+  if (state.missingChanges > 0 || state.missingLeases !== 0)
     throw new SnapshotError('changes or leases are missing');
-  if (state.store.size !== state.expectedKeys || state.sessions.size !== state.expectedSessions)
+  if (!hasAllKeys(state) || state.sessions.size !== state.expectedSessions)
     throw new SnapshotError('keys or sessions are missing');
   state.complete = true;
+}
+
+/** In release 0.1.0 the version of a key wraps at its 2^32nd change: the key vanishes, and the header still counts it. */
+function hasAllKeys({ store, expectedKeys, level }: Restoring): boolean {
+  const mayHaveWrapped = level < SUCCESSION_LEVEL ? Math.floor(store.revision / 2 ** 32) : 0;
+  return store.size <= expectedKeys && store.size + mayHaveWrapped >= expectedKeys;
 }
 
 function finishSession(state: Restoring): void {
@@ -281,6 +297,10 @@ function wholeAt(body: Buffer, position: number): number {
   const value = numberAt(body, position);
   if (!isWhole(value)) throw new SnapshotError(`number ${position} of a record is not a whole number`);
   return value;
+}
+
+function leaseAt(body: Buffer, position: number): number {
+  return whole('the id of a lease', loggedLeaseId(numberAt(body, position)));
 }
 
 function whole(name: string, value: unknown): number {

@@ -90,6 +90,7 @@ export function* writeState(
   for (const session of sessions) {
     const { id, lastUsed, floor, size, owner } = session;
     writer.add(RECORD.session, [id, lastUsed, floor, size], owner === null ? NOTHING : Buffer.from(owner));
+    if (writer.isFull) yield writer.take();
     for (const [sequence, reply] of session.answers()) {
       writer.add(RECORD.answer, [sequence], encodeReply(reply));
       if (writer.isFull) yield writer.take();

@@ -19,3 +19,7 @@ export function breadthOf(transaction: Transaction, store: KeyValueStore): numbe
 function keysIn({ key, end }: KeyRange, { keys }: KeyValueStore, most: number): number {
   return end === null ? 0 : keys.order.count(key, end.length === 0 ? null : end, most);
 }
+
+export function isEmpty({ if: comparisons, then, else: otherwise }: Transaction): boolean {
+  return comparisons.length + then.length + otherwise.length === 0;
+}

@@ -254,6 +254,8 @@ export class Transactions {
         throw new Refused('changed_twice', `the transaction changes the key ${nameOf(key)} twice`);
       case 'full':
         throw quotaExceeded(this.#store);
+      case 'last_version':
+        throw lastVersion();
       case 'too_large':
         return this.#checkValue(outcome.bytes);
       case 'absent':
@@ -301,7 +303,8 @@ export class Transactions {
 
   #describe(lease: Lease | undefined, id: number, withKeys: boolean): WrittenOutcome {
     if (lease === undefined) return { did: 'lease', lease: id, ttlMs: 0, leftMs: 0, keys: [] };
-    const { ttlMs, endsAt } = lease;
+    const { endsAt } = lease;
+    const ttlMs = Math.min(lease.ttlMs, Number.MAX_SAFE_INTEGER);
     const left = endsAt === null || this.#now === null ? ttlMs : Math.max(1, Math.floor(endsAt - this.#now));
     // The longest lease may be rounded up, beyond what clients can read.
     const leftMs = Math.min(left, Number.MAX_SAFE_INTEGER);
@@ -351,6 +354,13 @@ function tooLarge(message: string): Refused {
 
 function noLease(id: number): Refused {
   return new Refused('lease_not_found', `lease ${id} does not exist, or has ended`);
+}
+
+export function lastVersion(): Refused {
+  return new Refused(
+    'number_too_large',
+    'the key has the highest version, 2^48 - 1; delete it to begin at 1',
+  );
 }
 
 export function compacted(revision: number, since: number): Refused {

@@ -1,0 +1,46 @@
+import { ByteReader } from './byte-reader.ts';
+import { WireError } from './errors.ts';
+import { decodeTransaction, readTransaction, type Action, type Transaction } from './transaction.ts';
+
+/*
+ * Servers of release 0.1.0 accept overlong numbers and read them as NaN, so logs and snapshots may hold them. Those servers carry out
+ * and acknowledge the other parts of such a transaction. Every replica must do the same, or its revisions would differ from theirs.
+ */
+
+/** The id of a lease that was granted with NaN as its id. */
+export function loggedLeaseId(id: number): number {
+  return Number.isNaN(id) ? Number.MAX_SAFE_INTEGER : id;
+}
+
+/** A lease that was granted with NaN as its time lasts until it is revoked. */
+export function loggedLeaseTime(ms: number): number {
+  return Number.isNaN(ms) ? Infinity : ms;
+}
+
+/** Reads a transaction that is already in the log. Throws {@link WireError} if no release can read it. */
+export function decodeLoggedTransaction(bytes: Uint8Array): Transaction {
+  try {
+    return decodeTransaction(bytes);
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return repaired(readTransaction(new ByteReader(bytes, true)));
+  }
+}
+
+/** The operand of a comparison stays NaN: it is unequal to every number, and is not stored. */
+function repaired<Part extends Transaction>(part: Part): Part {
+  return { ...part, then: part.then.map(repairedAction), else: part.else.map(repairedAction) };
+}
+
+const NO_KEYS = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
+
+function repairedAction(action: Action): Action {
+  if (action.do === 'choose') return repaired(action);
+  if (action.do === 'grant')
+    return { ...action, lease: loggedLeaseId(action.lease), ttlMs: loggedLeaseTime(action.ttlMs) };
+  if ('lease' in action) return { ...action, lease: loggedLeaseId(action.lease) };
+  if ('revision' in action && Number.isNaN(action.revision))
+    // Such a read finds nothing, and such a compaction changes nothing.
+    return { do: 'get', range: NO_KEYS, limit: 0, revision: 0, reverse: false, want: 'values' };
+  return action.do === 'get' && Number.isNaN(action.limit) ? { ...action, limit: 0 } : action;
+}

@@ -1,0 +1,127 @@
+import {
+  decodeReply,
+  decodeTransaction,
+  encodeAnswer,
+  encodeCommand,
+  WireError,
+} from '@seaworthy/client/wire';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { encodeLevel } from './entries/level.ts';
+import { KeyValueStore } from './keys/key-value-store.ts';
+import { bornAt, MAX_VERSION } from './keys/record-page.ts';
+import { RecordPages } from './keys/record-pages.ts';
+import { KvStateMachine } from './kv-state-machine.ts';
+import { bodyOf, bytes, editedSnapshot, put, Replica } from './replica.test.support.ts';
+import { RECORD } from './snapshot/snapshot-records.ts';
+
+const KEY = bytes('k');
+
+async function restored(chunks: AsyncIterable<Uint8Array>): Promise<KvStateMachine> {
+  const machine = new KvStateMachine();
+  await machine.restore(chunks);
+  return machine;
+}
+
+describe('an overlong number', () => {
+  /** A number that takes one byte, and that no other byte of these transactions equals. */
+  const MARK = 77;
+  const overlong = (body: Uint8Array): Uint8Array =>
+    Uint8Array.from(
+      [...body].flatMap((byte) => (byte === MARK ? [...Array<number>(150).fill(128), 1] : byte)),
+    );
+  const get = { do: 'get', range: { key: KEY, end: null }, reverse: false, want: 'values' } as const;
+
+  it.each([
+    ['the time of a lease', [{ do: 'grant', lease: 5, ttlMs: MARK }, put('b', '', 5)]],
+    ['the id of a lease', [{ do: 'grant', lease: MARK, ttlMs: 9 }, put('b', '', MARK)]],
+    ['a revision', [{ ...get, limit: 0, revision: MARK }]],
+    ['a limit', [{ ...get, limit: MARK, revision: 0 }]],
+    ['a compaction', [{ do: 'compact', revision: MARK }]],
+    ['a renewal', [{ do: 'renew', lease: MARK }]],
+  ] as const)('as %s is refused, and does no harm in a log', async (_, actions) => {
+    const body = overlong(bodyOf(put('a'), ...actions));
+    expect(() => decodeTransaction(body)).toThrow(WireError);
+    const replica = new Replica(4);
+    replica.do(put('k', 'x'.repeat(20_000)));
+    replica.do(put('k'));
+    replica.do({ do: 'compact', revision: 2 }, put('other'));
+    const reply = replica.transact(body);
+    expect(reply.ok && decodeReply(encodeAnswer(reply.answer))).toMatchObject({ answer: { revision: 4 } });
+    expect((await restored(replica.machine.snapshot())).hash()).toBe(replica.machine.hash());
+  });
+
+  it('in a snapshot gives the same state as in the log', async () => {
+    const replica = new Replica(4);
+    replica.transact(overlong(bodyOf({ do: 'grant', lease: MARK, ttlMs: MARK }, put('k', '', MARK))));
+    const snapshot = editedSnapshot(replica.machine, (records) => {
+      for (const { type, body } of records) {
+        if (type === RECORD.lease) for (const at of [0, 8, 16]) body.writeDoubleLE(NaN, at);
+        if (type === RECORD.change) body.writeDoubleLE(NaN, 32);
+      }
+    });
+    expect((await restored(snapshot)).hash()).toBe(replica.machine.hash());
+  });
+});
+
+describe('the version of a key', () => {
+  function replicaAt(version: number): Replica {
+    const replica = new Replica(1);
+    replica.machine.store.skipTo(version);
+    replica.machine.store.restore({
+      ...bornAt(1, 0),
+      modRevision: version,
+      version,
+      keyLength: 1,
+      keyAndValue: KEY,
+    });
+    replica.apply(encodeLevel(4));
+    return replica;
+  }
+
+  it('goes on beyond 32 bits, in answers and snapshots too', async () => {
+    const replica = replicaAt(2 ** 32 - 1);
+    replica.do(put('k'));
+    replica.do(put('k'));
+    const answer = encodeAnswer((await restored(replica.machine.snapshot())).get(KEY));
+    expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: 2 ** 32 + 1 } } });
+  });
+
+  it('ends with a refusal, after which the key can be deleted', () => {
+    const replica = replicaAt(MAX_VERSION);
+    const answer = encodeAnswer(replica.machine.get(KEY));
+    expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: MAX_VERSION } } });
+    expect(replica.do(put('k'))).toBe('number_too_large');
+    const single = replica.apply(encodeCommand({ op: 'put', key: KEY, value: KEY }));
+    expect(single).toMatchObject([{ refusal: { code: 'number_too_large' } }]);
+    expect(replica.do({ do: 'delete', range: { key: KEY, end: null }, previous: false })).toMatchObject([
+      { deleted: 1 },
+    ]);
+  });
+
+  it('that wrapped in a snapshot reads as a deletion', async () => {
+    const replica = replicaAt(2 ** 32 - 1);
+    replica.do(put('k', 'v'));
+    const snapshot = editedSnapshot(replica.machine, (records) => records.at(-1)?.body.writeDoubleLE(0, 16));
+    expect((await restored(snapshot)).keys).toBe(0);
+  });
+});
+
+it('keeps records on more than 2^19 pages', () => {
+  // Each large record has a page to itself. The pages that only take up numbers share their memory.
+  const value = new Uint8Array(16_400);
+  const shared = Buffer.allocUnsafeSlow(16_464);
+  const records = new RecordPages(Infinity);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  vi.stubGlobal('Buffer', { allocUnsafeSlow: () => shared });
+  for (let page = 0; page < 2 ** 19; page++) records.add(bornAt(1, 0), 1, [value]);
+  vi.unstubAllGlobals();
+  const store = new KeyValueStore([1, 2], 0, records);
+  store.keepHistory();
+  for (const fill of [1, 2]) store.write(KEY, value.fill(fill), 0);
+  const number = store.keys.find(store.keys.hashOf(KEY), KEY) as number;
+  expect(store.keys.locationOf(number)).toBeGreaterThan(2 ** 32);
+  expect(store.get(KEY)?.value[0]).toBe(2);
+  expect(store.itemAt(store.locationAt(number, 1) as number).value[0]).toBe(1);
+  expect(store.itemAt(store.journal.previousAt(1) - 1).value[0]).toBe(1);
+});
