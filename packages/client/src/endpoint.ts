@@ -58,3 +58,9 @@ export function socketUrl(endpoint: Endpoint): string {
 export function statusUrl(endpoint: Endpoint): string {
   return `${endpoint}/v1/status`;
 }
+
+/** Whether an address that a server named lacks TLS although all of `endpoints` have it. The client sends its credentials nowhere in clear. */
+export function isDowngrade(url: string, endpoints: readonly Endpoint[]): boolean {
+  const isTls = (text: string): boolean => text.startsWith('https:');
+  return !isTls(url) && endpoints.every(isTls);
+}

@@ -1,4 +1,5 @@
 import type { Client } from '../client.ts';
+import { isDowngrade } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { Member } from '../members/member.ts';
 import type { CallOptions } from '../options.ts';
@@ -78,6 +79,8 @@ async function statusOf(
 ): Promise<EndpointStatus> {
   try {
     if (clientUrl === null) throw new SeaworthyError('unavailable', 'no server knows its client address');
+    if (isDowngrade(clientUrl, client.endpoints))
+      throw new SeaworthyError('unavailable', 'its advertised address has no TLS');
     const told = await client.status(clientUrl, options);
     // Members may all advertise one address, such as that of a balancer.
     if (told.node !== id) throw new SeaworthyError('unavailable', `${told.node} answers at this address`);

@@ -1,4 +1,4 @@
-import { parseEndpoint, type Endpoint } from '../endpoint.ts';
+import { isDowngrade, parseEndpoint, type Endpoint } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { Cancel, ClientPorts } from '../ports.ts';
 import type { Welcome } from '../wire/index.ts';
@@ -47,16 +47,10 @@ export function namedEndpoint(
   try {
     const endpoint = parseEndpoint(url);
     if (endpoints.includes(endpoint)) return endpoint;
-    // A client that was given TLS alone sends its credentials nowhere in clear.
-    const isDowngrade = !isTls(endpoint) && endpoints.every(isTls);
-    return discover && !isDowngrade ? endpoint : undefined;
+    return discover && !isDowngrade(endpoint, endpoints) ? endpoint : undefined;
   } catch {
     return undefined; // A server's mistake about another server's address is no reason to fail.
   }
-}
-
-function isTls(endpoint: Endpoint): boolean {
-  return endpoint.startsWith('https:');
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Endpoint } from '../endpoint.ts';
+import { isDowngrade } from '../endpoint.ts';
 import { isSeaworthyError, messageOf } from '../errors.ts';
 import { KeptConnection } from '../kept-connection.ts';
 import type { Member } from '../members/member.ts';
@@ -97,13 +98,14 @@ async function look(settings: Settings, member: Member, signals: readonly AbortS
 }
 
 async function lookDirectly(
-  { ports, attemptTimeoutMs }: Settings,
+  { ports, attemptTimeoutMs, endpoints }: Settings,
   member: Member,
   signals: readonly AbortSignal[],
 ): Promise<Seen> {
   const nothing = { member, status: null, runs: false, isRelayed: false, conditions: [], clockLeadMs: null };
   const url = member.clientUrl;
   if (url === null) return { ...nothing, failure: 'nobody knows where its clients go' };
+  if (isDowngrade(url, endpoints)) return { ...nothing, failure: `its advertised address ${url} has no TLS` };
   const { clock, requestJson } = ports;
   const connection = new KeptConnection();
   const get = async (path: string): Promise<unknown> => {

@@ -1,11 +1,16 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { request, type RequestOptions } from 'node:https';
 import { request as requestPlain } from 'node:http';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
+import { fileURLToPath } from 'node:url';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Address } from '../address.ts';
 
 import { createAuthority, createCertificate, type Issued } from '../certs/certificate.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
@@ -13,6 +18,7 @@ import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
 import type { CertificateFiles } from './files.ts';
 
+const CLI = fileURLToPath(new URL('../../../client/bin/seaworthy.js', import.meta.url));
 const DAY_MS = 86_400_000;
 const validity = { from: Date.now(), to: Date.now() + DAY_MS };
 const authority = createAuthority('test', validity);
@@ -102,6 +108,34 @@ describe('a server with TLS', () => {
     const advertiseClients = 'http://db.example.com:7400';
     const server = await start('n1', { tls, advertiseClients, onWarning: ({ code }) => codes.push(code) });
     expect([server.clientUrl, codes]).toEqual(['https://db.example.com:7400', ['advertised_url']]);
+  });
+
+  it('gets no connection in clear from a client with TLS, whatever the members advertise', async () => {
+    let plain = 0;
+    const spy = createServer((socket) => void (plain++, socket.destroy()));
+    await once(spy.listen(0, '127.0.0.1'), 'listening');
+    const advertiseClients = `http://127.0.0.1:${(spy.address() as AddressInfo).port}`;
+    const [port, ...peers] = (await freePorts(3)) as [number, number, number];
+    const members = new Map(peers.map((it, at) => [`n${at + 1}`, { host: '127.0.0.1', port: it }]));
+    const tls = { read: () => forServer('n1'), isOptional: true };
+    const boot = (id: string, clients: number): Promise<KvServer> =>
+      start(id, {
+        members,
+        tls,
+        advertiseClients,
+        listenPeers: members.get(id) as Address,
+        listenClients: { host: '127.0.0.1', port: clients },
+      });
+    for (const server of await Promise.all([boot('n1', port), boot('n2', 0)])) await server.ready();
+    await writeFile(join(directory, 'ca.crt'), authority.certificate);
+    for (const command of ['status', 'doctor']) {
+      const flags = [CLI, '--tls-dir', directory, '--endpoints', `127.0.0.1:${port}`, command];
+      const output = await new Promise((resolve) =>
+        execFile(process.execPath, flags, (_, out) => resolve(out)),
+      );
+      expect([command, output, plain]).toEqual([command, expect.stringContaining('n2'), 0]);
+    }
+    spy.close();
   });
 
   it('uses no other cipher suites than it is told', async () => {
