@@ -16,7 +16,7 @@ import type { Expected, PutOptions, PutResult } from './keys/single.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
 import { Membership } from './members/membership.ts';
-import type { BackupHeader } from './backup/backup-file.ts';
+import type { BackupHeader } from './backup/backup-header.ts';
 import { takeBackup, type BackupOptions } from './backup/take-backup.ts';
 import { examine, type Finding } from './doctor/examine.ts';
 import { JsonApi } from './json-api.ts';

@@ -17,7 +17,7 @@ export type {
   User,
   UserOptions,
 } from './access/access-control.ts';
-export type { BackupHeader } from './backup/backup-file.ts';
+export type { BackupHeader } from './backup/backup-header.ts';
 export type { BackupOptions, BackupProgress } from './backup/take-backup.ts';
 export type { Bytes } from './bytes.ts';
 export { connect, createClient, type Client } from './client.ts';

@@ -2,7 +2,7 @@ import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { Fields } from '../fields.ts';
 import type { AskOptions, JsonApi, JsonCall } from '../json-api.ts';
 import type { KeptConnection } from '../kept-connection.ts';
-import type { BackupHeader } from './backup-file.ts';
+import type { BackupHeader } from './backup-header.ts';
 
 type Source = NonNullable<BackupHeader['source']>;
 

@@ -1,10 +1,19 @@
+import { createHash } from 'node:crypto';
 import { copyFile, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { BackupError, BackupWriter, openBackup } from './backup-file.ts';
+import {
+  backupEnd,
+  BackupError,
+  backupFrame,
+  backupStart,
+  BackupWriter,
+  openBackup,
+  type BackupKey,
+} from './index.ts';
 
 const ABOUT = { cluster: 'c', createdAt: 0, revision: 7, keys: 2, release: '0.1.0' };
 const PIECES = ['first', '', 'the third one'].map((text) => Buffer.from(text));
@@ -20,13 +29,13 @@ beforeEach(async () => {
 
 afterEach(() => rm(directory, { recursive: true }));
 
-async function write(key: string | null, path: string = file): Promise<void> {
+async function write(key: BackupKey | null, path: string = file): Promise<void> {
   const writer = await BackupWriter.create(path, ABOUT, key);
   for (const piece of PIECES) await writer.add(piece);
   await writer.finish();
 }
 
-async function read(key: string | null): Promise<string> {
+async function read(key: BackupKey | null): Promise<string> {
   const { header, chunks } = await openBackup(file, key);
   expect(header).toMatchObject(ABOUT);
   let text = '';
@@ -47,10 +56,9 @@ describe.each([
   it('is refused wherever a byte differs, or the end is missing', async () => {
     await write(key);
     const whole = await readFile(file);
-    const frames = whole.indexOf('\n', whole.indexOf('\n') + 1) + 1;
     // To make a key of a secret takes long, on purpose.
-    const step = key === null ? 1 : 37;
-    for (let at = frames; at < whole.length; at += step) {
+    const step = key === null ? 1 : 67;
+    for (let at = 0; at < whole.length; at += step) {
       const damaged = Buffer.from(whole);
       damaged[at] = (damaged[at] as number) ^ 4;
       await writeFile(file, damaged);
@@ -89,4 +97,34 @@ it('asks for the right key, and for one that is worth it', async () => {
   await writeFile(file, 'hello');
   await expect(read(null)).rejects.toThrow(/not a backup/);
   expect(await BackupWriter.resume(join(directory, 'none'), null)).toBeNull();
+});
+
+const BINARY_KEY = new Uint8Array(32).fill(0xff);
+
+it('uses every byte of a binary key, and text from a file as that text', async () => {
+  await write(BINARY_KEY);
+  await expect(read(new Uint8Array(32).fill(0xfe))).rejects.toThrow(/key is wrong/);
+  expect(await read(BINARY_KEY)).toContain('first');
+  await write(Buffer.from(`${KEY}\n`));
+  expect(await read(KEY)).toContain('first');
+});
+
+it('opens a backup that release 0.1.0 encrypted with a binary key, and does not go on with it', async () => {
+  const released =
+    'c2Vhd29ydGh5LWJhY2t1cCAxCnsiY2x1c3RlciI6ImMiLCJjcmVhdGVkQXQiOjAsInJldmlzaW9uIjo3LCJrZXlzIjoyLCJyZWxlYXNlIjoiMC4xLjAiLCJzYWx0IjoiSDJLazFubnhmL2I2Z0RVcWtOMHo2Zz09In0KFQAAAJUBmjE09Wmsf1GJXcrr2NO7Sg2PgDAAAID78CzFY5K364V97FzXKCC3jyI/srloAZGUcoeUXiyPAxHzLioL4uq/3On/qTkxowg=';
+  await writeFile(file, Buffer.from(released, 'base64'));
+  const { chunks, hasWeakKey } = await openBackup(file, BINARY_KEY);
+  for await (const chunk of chunks) expect(chunk).toEqual(PIECES[0]);
+  expect(hasWeakKey).toBe(true);
+  expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
+});
+
+it('checks what a client of etcd has saved behind the end', async () => {
+  const digestOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
+  const state = Buffer.from('state');
+  const filled = Buffer.concat([backupStart(ABOUT), backupFrame(state), backupEnd(digestOf(state))], 512);
+  await writeFile(file, Buffer.concat([filled, digestOf(filled)]));
+  expect(await read(null)).toBe('state|');
+  await writeFile(file, Buffer.concat([filled, digestOf(state)]));
+  await expect(read(null)).rejects.toThrow(/behind its end/);
 });

@@ -1,15 +1,12 @@
-import {
-  createCipheriv,
-  createDecipheriv,
-  createHash,
-  randomBytes,
-  scryptSync,
-  type Hash,
-} from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, randomBytes, type Hash } from 'node:crypto';
 import { open, type FileHandle } from 'node:fs/promises';
 
+import { BackupError } from './backup-error.ts';
+import { headerIn, headerLine, type BackupHeader } from './backup-header.ts';
+import { checkKey, cipherKeyOf, isBinary, type BackupKey } from './backup-key.ts';
+
 /*
- * A backup: a line that names the format, a line of JSON, then frames. A frame is its length (4 bytes, little-endian) and its bytes,
+ * A backup: a line that names the format, a line of JSON with its own checksum, then frames. A frame is its length (4 bytes, little-endian) and its bytes,
  * which are those of the server's state. The last one, whose length has the highest bit set, is the SHA-256 of all others' bytes.
  * With a key, each frame is encrypted and followed by its tag (AES-256-GCM). Its number is the nonce, as no key is used for two files,
  * and the JSON line is authenticated with it.
@@ -22,32 +19,13 @@ const NONCE_BYTES = 12;
 const SALT_BYTES = 16;
 const MAX_HEADER_BYTES = 65_536;
 const MAX_FRAME_BYTES = 64 * 1_048_576;
-const KEY_COST = { N: 32_768, r: 8, p: 1, maxmem: 128 * 1_048_576 } as const;
-const MIN_KEY_CHARACTERS = 16;
 /** Behind its end a backup may be filled up to a multiple of the first, and have a digest of all that: clients of etcd want it so. */
 const BLOCK_BYTES = 512;
 const DIGEST_BYTES = 32;
 
-/** What a backup says of itself. */
-export interface BackupHeader {
-  readonly cluster: string;
-  /** Milliseconds since 1970. */
-  readonly createdAt: number;
-  readonly revision: number;
-  readonly keys: number;
-  /** Of the server that wrote the state. */
-  readonly release: string;
-  /** True where it may lack writes that were acknowledged before it began. Older releases do not tell. */
-  readonly possiblyStale?: boolean;
-  /** Where it came from, and as what: an interrupted backup goes on there. */
-  readonly source?: { readonly endpoint: string; readonly id: string };
-  /** Base64; null where the backup is not encrypted. */
-  readonly salt: string | null;
-}
-
 /** What a backup that is not encrypted begins with. */
 export function backupStart(about: Omit<BackupHeader, 'salt'>): Buffer {
-  return Buffer.from(`${MAGIC}${JSON.stringify({ ...about, salt: null })}\n`);
+  return Buffer.concat([Buffer.from(MAGIC), headerLine({ ...about, salt: null })]);
 }
 
 /** A piece of the state in such a backup. */
@@ -66,28 +44,23 @@ function frameOf(bytes: Uint8Array, flag: number): Buffer {
   return Buffer.concat([length, bytes]);
 }
 
-/** A file that is no backup, or not a whole one, or is encrypted with another key. */
-export class BackupError extends Error {
-  override readonly name = 'BackupError';
-  readonly code = 'invalid_backup';
-}
-
 /** Encrypts and numbers frames. */
 class Frames {
   readonly #key: Buffer | null;
   readonly #header: Buffer;
   #number = 0;
 
-  constructor(header: Buffer, salt: string | null, passphrase: string | null) {
-    this.#header = header;
+  constructor(line: Buffer, passphrase: BackupKey | null) {
+    const {
+      header: { salt },
+      hasChecksum,
+    } = headerIn(line);
+    this.#header = line;
     if (salt !== null && passphrase === null)
       throw new BackupError('the backup is encrypted, and no key was given');
     if (salt === null && passphrase !== null)
       throw new BackupError('the backup is not encrypted, but a key was given');
-    this.#key =
-      salt === null || passphrase === null
-        ? null
-        : scryptSync(passphrase.trim(), Buffer.from(salt, 'base64'), 32, KEY_COST);
+    this.#key = salt === null || passphrase === null ? null : cipherKeyOf(passphrase, salt, hasChecksum);
   }
 
   close(bytes: Uint8Array): Buffer {
@@ -100,8 +73,10 @@ class Frames {
     if (this.#key === null) return frame;
     const end = frame.length - TAG_BYTES;
     try {
-      const decipher = createDecipheriv('aes-256-gcm', this.#key, this.#nonce()).setAAD(this.#header);
-      decipher.setAuthTag(frame.subarray(end));
+      const decipher = createDecipheriv('aes-256-gcm', this.#key, this.#nonce(), {
+        authTagLength: TAG_BYTES,
+      });
+      decipher.setAAD(this.#header).setAuthTag(frame.subarray(end));
       return Buffer.concat([decipher.update(frame.subarray(0, end)), decipher.final()]);
     } catch (cause) {
       throw new BackupError('the key is wrong, or the backup is damaged', { cause });
@@ -141,21 +116,20 @@ export class BackupWriter {
   static async create(
     path: string,
     about: Omit<BackupHeader, 'salt'>,
-    passphrase: string | null,
+    passphrase: BackupKey | null,
   ): Promise<BackupWriter> {
-    if (passphrase !== null && passphrase.trim().length < MIN_KEY_CHARACTERS)
-      throw new BackupError(`expected a key of at least ${MIN_KEY_CHARACTERS} characters`);
+    if (passphrase !== null) checkKey(passphrase);
     const salt = passphrase === null ? null : randomBytes(SALT_BYTES).toString('base64');
     const header: BackupHeader = { ...about, salt };
-    const line = Buffer.from(`${JSON.stringify(header)}\n`);
-    const frames = new Frames(line, salt, passphrase);
+    const line = headerLine(header);
+    const frames = new Frames(line, passphrase);
     const file = await open(path, 'w', 0o600);
     await file.writeFile(Buffer.concat([Buffer.from(MAGIC), line]));
     return new BackupWriter(file, header, frames, createHash('sha256'), 0);
   }
 
   /** Goes on with a file; null where there is none, or nothing in it that could be gone on with. */
-  static async resume(path: string, passphrase: string | null): Promise<BackupWriter | null> {
+  static async resume(path: string, passphrase: BackupKey | null): Promise<BackupWriter | null> {
     const file = await open(path, 'r+').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return null;
       throw error;
@@ -163,6 +137,7 @@ export class BackupWriter {
     if (file === null) return null;
     try {
       const reader = await BackupReader.begin(file, passphrase);
+      if (reader.hasWeakKey) throw new BackupError('the backup was begun with a part of the key only');
       const hash = createHash('sha256');
       let count = 0;
       let end = reader.position;
@@ -217,22 +192,25 @@ interface Frame {
 
 class BackupReader {
   readonly header: BackupHeader;
+  readonly hasWeakKey: boolean;
   position: number;
   readonly #file: FileHandle;
   readonly #line: Buffer;
-  readonly #passphrase: string | null;
+  readonly #passphrase: BackupKey | null;
   readonly #frames: Frames;
 
-  private constructor(file: FileHandle, line: Buffer, position: number, passphrase: string | null) {
+  private constructor(file: FileHandle, line: Buffer, position: number, passphrase: BackupKey | null) {
     this.#file = file;
     this.#line = line;
     this.#passphrase = passphrase;
     this.position = position;
-    this.header = headerIn(line);
-    this.#frames = new Frames(line, this.header.salt, passphrase);
+    const { header, hasChecksum } = headerIn(line);
+    this.header = header;
+    this.hasWeakKey = !hasChecksum && isBinary(passphrase);
+    this.#frames = new Frames(line, passphrase);
   }
 
-  static async begin(file: FileHandle, passphrase: string | null): Promise<BackupReader> {
+  static async begin(file: FileHandle, passphrase: BackupKey | null): Promise<BackupReader> {
     const start = Buffer.alloc(MAX_HEADER_BYTES);
     const { bytesRead } = await file.read(start, 0, start.length, 0);
     const head = start.subarray(0, bytesRead);
@@ -244,7 +222,7 @@ class BackupReader {
 
   /** Those that go on behind the first `count`. */
   frames(count: number): Frames {
-    const frames = new Frames(this.#line, this.header.salt, this.#passphrase);
+    const frames = new Frames(this.#line, this.#passphrase);
     for (let number = 0; number < count; number++) frames.skip();
     return frames;
   }
@@ -270,34 +248,21 @@ class BackupReader {
   }
 }
 
-function headerIn(line: Buffer): BackupHeader {
-  try {
-    const header = JSON.parse(line.toString('utf8')) as Partial<BackupHeader>;
-    if (
-      typeof header.cluster === 'string' &&
-      Number.isSafeInteger(header.revision) &&
-      header.salt !== undefined
-    )
-      return header as BackupHeader;
-  } catch {
-    // It is as good as one without its fields.
-  }
-  throw new BackupError('the header of the backup is damaged');
-}
-
 /** A backup that is read from the beginning to the end. */
 export interface OpenBackup {
   readonly header: BackupHeader;
+  /** True where release 0.1.0 encrypted it with a binary key, which it read as text: other keys may open it too. */
+  readonly hasWeakKey: boolean;
   /** The state of the cluster. Fails with {@link BackupError} where it is damaged, or not whole: what came before is of no use then. */
   readonly chunks: AsyncGenerator<Uint8Array, void, undefined>;
 }
 
 /** Opens a backup. `passphrase`: null for one that is not encrypted. Fails with {@link BackupError}, or as `fs.open` does. */
-export async function openBackup(path: string, passphrase: string | null): Promise<OpenBackup> {
+export async function openBackup(path: string, passphrase: BackupKey | null): Promise<OpenBackup> {
   const file = await open(path, 'r');
   try {
     const reader = await BackupReader.begin(file, passphrase);
-    return { header: reader.header, chunks: chunksOf(reader, file) };
+    return { header: reader.header, hasWeakKey: reader.hasWeakKey, chunks: chunksOf(reader, file) };
   } catch (error) {
     await file.close();
     throw error;
@@ -321,10 +286,22 @@ async function* chunksOf(
       const { size } = await file.stat();
       const isFilled = size === Math.ceil(reader.position / BLOCK_BYTES) * BLOCK_BYTES + DIGEST_BYTES;
       if (size !== reader.position && !isFilled) throw new BackupError('the backup goes on after its end');
+      if (isFilled) await checkFilled(file, size);
       return;
     }
     throw new BackupError('the backup is not whole: its end is missing');
   } finally {
     await file.close();
   }
+}
+
+/** Checks the digest behind a backup that a client of etcd saved. */
+async function checkFilled(file: FileHandle, size: number): Promise<void> {
+  const hash = createHash('sha256');
+  const end = size - DIGEST_BYTES;
+  for await (const piece of file.createReadStream({ start: 0, end: end - 1, autoClose: false }))
+    hash.update(piece as Buffer);
+  const { buffer } = await file.read(Buffer.alloc(DIGEST_BYTES), 0, DIGEST_BYTES, end);
+  if (!hash.digest().equals(buffer))
+    throw new BackupError('the backup is damaged: the checksum behind its end differs');
 }

@@ -3,13 +3,15 @@
  *
  * @packageDocumentation
  */
+export { BackupError } from './backup-error.ts';
 export {
   backupEnd,
-  BackupError,
   backupFrame,
   backupStart,
   BackupWriter,
   openBackup,
-  type BackupHeader,
   type OpenBackup,
 } from './backup-file.ts';
+export type { BackupHeader } from './backup-header.ts';
+export type { BackupKey } from './backup-key.ts';
+export { verifyBackup, type VerifiedBackup } from './verify-backup.ts';

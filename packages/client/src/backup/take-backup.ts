@@ -5,7 +5,10 @@ import { invalidArgument, SeaworthyError } from '../errors.ts';
 import type { JsonApi } from '../json-api.ts';
 import { withConnection } from '../kept-connection.ts';
 import { BackupCalls } from './backup-calls.ts';
-import { BackupError, BackupWriter, type BackupHeader } from './backup-file.ts';
+import { BackupError } from './backup-error.ts';
+import { BackupWriter } from './backup-file.ts';
+import type { BackupHeader } from './backup-header.ts';
+import type { BackupKey } from './backup-key.ts';
 
 export interface BackupProgress {
   readonly bytes: number;
@@ -14,8 +17,8 @@ export interface BackupProgress {
 
 export interface BackupOptions {
   readonly signal?: AbortSignal | undefined;
-  /** A secret of at least 16 characters with which the file is encrypted. Default: it is not. */
-  readonly key?: string | undefined;
+  /** A secret of at least 16 characters or bytes with which the file is encrypted. Default: it is not. */
+  readonly key?: BackupKey | undefined;
   /**
    * `serializable`: what one server has applied, also without a majority; the backup is marked as `possiblyStale`. Default
    * `linearizable`: with every write that was acknowledged before.
@@ -89,7 +92,7 @@ async function syncName(file: string): Promise<void> {
 async function goOn(
   calls: BackupCalls,
   part: string,
-  key: string | null,
+  key: BackupKey | null,
   serializable: boolean,
 ): Promise<BackupWriter | null> {
   const writer = await BackupWriter.resume(part, key);

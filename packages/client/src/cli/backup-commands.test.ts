@@ -7,6 +7,7 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { openBackup } from '../backup/index.ts';
 import { runProgram } from './run-program.test.support.ts';
 
 async function serve(listener: RequestListener): Promise<string> {
@@ -68,11 +69,15 @@ it.each([
   'finds the holder among earlier servers behind one address, and tells of a backup that %s',
   async (_, revisions, flags, possiblyStale) => {
     const [endpoints, file] = [await earlierRelease(revisions), await newFile()];
-    expect(await runProgram({ args: ['backup', file, ...flags], endpoints })).toMatchObject({ code: 0 });
-    const json = await runProgram({ args: ['backup', 'verify', file, '--json'], endpoints });
-    expect(JSON.parse(json.stdout)).toMatchObject({ cluster: 'c', bytes: 12, possiblyStale });
-    const { stdout } = await runProgram({ args: ['backup', 'verify', file], endpoints });
-    expect(stdout.includes('possibly stale')).toBe(possiblyStale);
+    const { code, stdout } = await runProgram({ args: ['backup', file, ...flags], endpoints });
+    expect([code, stdout.includes('possibly stale')]).toEqual([0, possiblyStale]);
+    const { header, chunks } = await openBackup(file, null);
+    let bytes = 0;
+    for await (const chunk of chunks) bytes += chunk.length;
+    expect({ ...header, bytes }).toMatchObject({ cluster: 'c', bytes: 12, possiblyStale });
+    // The file is whole, but these servers sent no state.
+    const verified = await runProgram({ args: ['backup', 'verify', file], endpoints });
+    expect([verified.code, verified.stdout]).toEqual([1, expect.stringContaining('cannot be restored')]);
   },
 );
 

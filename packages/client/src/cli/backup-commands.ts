@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 
 import type { Command } from 'commander';
-import { BackupError, openBackup, type BackupHeader } from '../backup/backup-file.ts';
+import { BackupError, verifyBackup, type BackupHeader } from '../backup/index.ts';
 import type { BackupOptions } from '../backup/take-backup.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CommandContext } from './commands.ts';
@@ -14,7 +14,9 @@ import { parsePositive } from './numbers.ts';
 import { TerminalLine } from './terminal-line.ts';
 import { timeParser } from './times.ts';
 
-const KEY_FILE = 'file with a secret of at least 16 characters that encrypts the backup';
+const KEY_FILE = 'file with a secret of at least 16 characters or bytes that encrypts the backup';
+const WEAK_KEY =
+  'release 0.1.0 read this binary key as text, so other keys may open this backup too; take a new one';
 const MIB = 1_048_576;
 
 interface BackupFlags {
@@ -55,7 +57,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     );
   backup
     .command('verify')
-    .description('read a backup and check that it is whole')
+    .description('read a backup and check that it can be restored')
     .argument('<file>')
     .option('--key-file <file>', KEY_FILE)
     .action((file: string, flags: BackupFlags) =>
@@ -138,9 +140,8 @@ async function removeUnfinished(directory: string): Promise<void> {
 async function verify(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
   const printer = context.printer();
   try {
-    const { header, chunks } = await openBackup(file, keyIn(flags) ?? null);
-    let bytes = 0;
-    for await (const chunk of chunks) bytes += chunk.length;
+    const { header, bytes, hasWeakKey } = await verifyBackup(file, keyIn(flags) ?? null);
+    if (hasWeakKey) context.stderr.write(`${file}: ${WEAK_KEY}\n`);
     printer.result(`${file} is whole: ${inWords(header)}`, { ...describe(file, header), bytes });
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
@@ -154,10 +155,10 @@ function optionsIn(flags: BackupFlags): BackupOptions {
   return { key: keyIn(flags), consistency: flags.serializable === true ? 'serializable' : 'linearizable' };
 }
 
-function keyIn({ keyFile }: BackupFlags): string | undefined {
+function keyIn({ keyFile }: BackupFlags): Uint8Array | undefined {
   if (keyFile === undefined) return undefined;
   try {
-    return readFileSync(keyFile, 'utf8').trim();
+    return readFileSync(keyFile);
   } catch (error) {
     throw new UsageError(`cannot read the key: ${(error as Error).message}`);
   }

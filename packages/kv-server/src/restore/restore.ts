@@ -42,6 +42,9 @@ const AHEAD_OF_CLOCK =
   'revisions go on above the time of day in microseconds, for the clock is behind the backup or --skip-revisions is large. ' +
   'Until the clock has caught up, another restore of these data may repeat revisions and fencing tokens';
 
+/** Leaves 10^15 revisions before numbers stop being exact: 35 years at a million a second. */
+const MAX_FLOOR = 2 ** 53 - 2 ** 50;
+
 const UNFINISHED = 'restoring';
 const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
 
@@ -49,7 +52,7 @@ class Mistake extends Error {}
 
 interface Wishes {
   readonly file: string;
-  readonly key: string | null;
+  readonly key: Uint8Array | null;
   readonly skip: number;
   readonly keepsAccess: boolean;
   /** Null: the backup is only verified. */
@@ -117,7 +120,7 @@ function readArguments(argv: readonly string[]): Wishes {
     file,
     skip,
     keepsAccess: !values['drop-access'],
-    key: keyFile === undefined ? null : readFileSync(keyFile, 'utf8'),
+    key: keyFile === undefined ? null : readFileSync(keyFile),
   };
   if (values.verify) return { ...wishes, node: null };
   const name = values['node-id'];
@@ -128,10 +131,17 @@ function readArguments(argv: readonly string[]): Wishes {
 }
 
 /** Reads all of it, so that nothing is written of a backup that is damaged at its end. */
-async function load({ file, key }: Wishes): Promise<{ header: BackupHeader; machine: KvStateMachine }> {
+async function load({ file, key, skip }: Wishes): Promise<{ header: BackupHeader; machine: KvStateMachine }> {
   const { header, chunks } = await openBackup(file, key);
   const machine = new KvStateMachine([systemRandom.uint32(), systemRandom.uint32()]);
   await machine.restore(chunks);
+  // The header of a backup of release 0.1.0 has no checksum.
+  if (header.revision !== machine.revision)
+    throw new BackupError(
+      `the header of the backup is damaged: its state is at revision ${machine.revision}`,
+    );
+  if (machine.highestNumber + skip > MAX_FLOOR)
+    throw new Mistake(`revisions cannot go on above ${MAX_FLOOR}; give fewer --skip-revisions`);
   return { header, machine };
 }
 

@@ -1,0 +1,84 @@
+import { createHash } from 'node:crypto';
+
+import { BackupError } from './backup-error.ts';
+
+/** What a backup says of itself. */
+export interface BackupHeader {
+  readonly cluster: string;
+  /** Milliseconds since 1970. */
+  readonly createdAt: number;
+  readonly revision: number;
+  readonly keys: number;
+  /** Of the server that wrote the state. */
+  readonly release: string;
+  /** True where it may lack writes that were acknowledged before it began. Older releases do not tell. */
+  readonly possiblyStale?: boolean;
+  /** Where it came from, and as what: an interrupted backup goes on there. */
+  readonly source?: { readonly endpoint: string; readonly id: string };
+  /** Base64; null where the backup is not encrypted. */
+  readonly salt: string | null;
+}
+
+/** A header as it was read. */
+export interface ReadHeader {
+  readonly header: BackupHeader;
+  /** False for a backup of release 0.1.0, whose header has no checksum and whose key was read as UTF-8 even if it was binary. */
+  readonly hasChecksum: boolean;
+}
+
+/** The checksum is the last field of the JSON line, so that release 0.1.0 reads the line too. It is the SHA-256 of what precedes it. */
+const CHECKSUM = /,"checksum":"([0-9a-f]{64})"\}\n$/;
+const FIELDS: ReadonlySet<string> = new Set<keyof BackupHeader>([
+  'cluster',
+  'createdAt',
+  'revision',
+  'keys',
+  'release',
+  'possiblyStale',
+  'source',
+  'salt',
+]);
+
+export function headerLine(header: BackupHeader): Buffer {
+  const fields = JSON.stringify(header).slice(0, -1);
+  return Buffer.from(`${fields},"checksum":"${checksumOf(Buffer.from(fields))}"}\n`);
+}
+
+/** Throws {@link BackupError} if the line is damaged. */
+export function headerIn(line: Buffer): ReadHeader {
+  const found = CHECKSUM.exec(line.toString('latin1'));
+  const fields = fieldsIn(line);
+  // Without a checksum, an unknown field is what damage has left of one.
+  const isIntact =
+    found === null
+      ? Object.keys(fields).every((name) => FIELDS.has(name))
+      : found[1] === checksumOf(line.subarray(0, found.index));
+  const { checksum: _checksum, ...header } = fields;
+  if (!isIntact || !isHeader(header)) throw new BackupError('the header of the backup is damaged');
+  return { header, hasChecksum: found !== null };
+}
+
+function checksumOf(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex');
+}
+
+/** The fields of a line of JSON; none if it is anything else. */
+export function fieldsIn(json: Buffer): Readonly<Record<string, unknown>> {
+  try {
+    return { ...(JSON.parse(json.toString('utf8')) as object) };
+  } catch {
+    return {};
+  }
+}
+
+function isHeader(fields: object): fields is BackupHeader {
+  const { cluster, createdAt, revision, keys, salt } = fields as Record<string, unknown>;
+  return (
+    typeof cluster === 'string' &&
+    typeof createdAt === 'number' &&
+    !Number.isNaN(new Date(createdAt).getTime()) &&
+    Number.isSafeInteger(revision) &&
+    Number.isSafeInteger(keys) &&
+    (salt === null || typeof salt === 'string')
+  );
+}

@@ -1,0 +1,29 @@
+import { isUtf8 } from 'node:buffer';
+import { scryptSync } from 'node:crypto';
+
+import { BackupError } from './backup-error.ts';
+
+/** The secret that encrypts a backup: text, or the bytes of a key file. White space around text does not count. */
+export type BackupKey = string | Uint8Array;
+
+const KEY_COST = { N: 32_768, r: 8, p: 1, maxmem: 128 * 1_048_576 } as const;
+const MIN_KEY_LENGTH = 16;
+
+/** Whether a key is no text. Reading it as text would make many keys the same. */
+export function isBinary(key: BackupKey | null): key is Uint8Array {
+  return key !== null && typeof key !== 'string' && !isUtf8(key);
+}
+
+function secretOf(key: BackupKey, takesBytes: boolean): BackupKey {
+  return takesBytes && isBinary(key) ? key : Buffer.from(key).toString('utf8').trim();
+}
+
+export function checkKey(key: BackupKey): void {
+  if (secretOf(key, true).length < MIN_KEY_LENGTH)
+    throw new BackupError(`expected a key of at least ${MIN_KEY_LENGTH} characters or bytes`);
+}
+
+/** The key for AES-256. `takesBytes` is false for a backup of release 0.1.0, which read every key as text. */
+export function cipherKeyOf(key: BackupKey, salt: string, takesBytes: boolean): Buffer {
+  return scryptSync(secretOf(key, takesBytes), Buffer.from(salt, 'base64'), 32, KEY_COST);
+}

@@ -1,0 +1,235 @@
+import { crc32 } from 'node:zlib';
+
+import { decodeReply, loggedLeaseId, loggedLeaseTime, WireError } from '../wire/index.ts';
+import { BackupError } from './backup-error.ts';
+import { fieldsIn, type BackupHeader } from './backup-header.ts';
+
+/*
+ * The rules by which a server reads the state in a backup (`machine/snapshot/` of `@seaworthy/kv-server`), without building a store.
+ * A test of that package damages states field by field, and demands that both accept the same ones.
+ */
+
+const NEWEST_LEVEL = 5;
+const RECORD = {
+  header: 1,
+  key: 2,
+  session: 3,
+  answer: 4,
+  end: 5,
+  lease: 6,
+  leasedKey: 7,
+  change: 8,
+  inheritedLease: 9,
+} as const;
+const RECORD_HEADER_BYTES = 5;
+const NUMBER_BYTES = 8;
+/** A `Map` holds no more than 2^24 keys. */
+const MAPS = 16;
+
+/** The newest record of a key. */
+interface Newest {
+  readonly version: number;
+  readonly modRevision: number;
+}
+
+/** Reads the state in a backup, and returns its length in bytes. Throws {@link BackupError} if a server could not restore it. */
+export async function checkState(header: BackupHeader, chunks: AsyncIterable<Uint8Array>): Promise<number> {
+  let state: State | null = null;
+  let parts: Uint8Array[] = [];
+  let [bytes, unread, needed, checksum] = [0, 0, RECORD_HEADER_BYTES, 0];
+  for await (const chunk of chunks) {
+    parts.push(chunk);
+    bytes += chunk.length;
+    unread += chunk.length;
+    if (unread < needed) continue;
+    let rest = Buffer.concat(parts);
+    for (needed = lengthOf(rest); needed <= rest.length; needed = lengthOf(rest)) {
+      const [type, body] = [rest[4] as number, rest.subarray(RECORD_HEADER_BYTES, needed)];
+      if (state === null) state = new State(header, type === RECORD.header ? fieldsIn(body) : {});
+      else state.add(type, body, checksum);
+      checksum = crc32(rest.subarray(0, needed), checksum);
+      rest = rest.subarray(needed);
+    }
+    [parts, unread] = [[rest], rest.length];
+  }
+  demand(state?.hasEnded === true && unread === 0, 'its state does not end with its last record');
+  return bytes;
+}
+
+/** The bytes that must be there to read the next record, as far as they tell. */
+function lengthOf(bytes: Buffer): number {
+  return RECORD_HEADER_BYTES + (bytes.length < RECORD_HEADER_BYTES ? 0 : bytes.readUInt32LE());
+}
+
+class State {
+  hasEnded = false;
+  readonly #level: number;
+  readonly #revision: number;
+  readonly #since: number;
+  readonly #logTime: number;
+  /** What the header of the state announces, less what has come. */
+  readonly #missing: Record<'keys' | 'changes' | 'leases' | 'sessions' | 'answers', number>;
+  readonly #keys = Array.from({ length: MAPS }, () => new Map<string, Newest>());
+  readonly #leases = new Set<number>();
+  readonly #sessions = new Set<number>();
+  /** Of the latest session. */
+  #answered = new Set<number>();
+  #floor = 0;
+
+  constructor(header: BackupHeader, fields: Readonly<Record<string, unknown>>) {
+    const { format, version, logTime, settings, marks } = fields;
+    demand(
+      format === 'seaworthy-kv' && typeof settings === 'object' && settings !== null,
+      'it holds no state of a store',
+    );
+    const field = (name: string): number => whole(fields[name], name);
+    const later = (name: string, otherwise = 0): number => (version === 1 ? otherwise : field(name));
+    this.#level = later('level', 1);
+    if ((version !== 1 && version !== 2) || this.#level > NEWEST_LEVEL)
+      throw new BackupError('the backup is of a later release; verify it with the client of that release');
+    this.#revision = field('revision');
+    this.#since = later('since', this.#revision);
+    this.#logTime = time(logTime, 'logTime');
+    const [keys, sessions] = [field('keys'), field('sessions')];
+    this.#missing = { keys, sessions, changes: later('changes'), leases: later('leases'), answers: 0 };
+    field('lastIndex');
+    later('chosenLease');
+    if (version !== 1) checkMarks(marks);
+    if (this.#level >= 5) {
+      for (const name of ['floor', 'sessionBase']) field(name);
+      demand(field('compacted') <= this.#since + 1, 'its history begins before its oldest revision');
+    }
+    demand(
+      header.revision === this.#revision && header.keys === keys,
+      'its header does not describe its state',
+    );
+  }
+
+  add(type: number, body: Buffer, checksumBefore: number): void {
+    demand(!this.hasEnded, 'its state goes on after its last record');
+    if (type === RECORD.key || type === RECORD.leasedKey || type === RECORD.change) this.#addKey(type, body);
+    else if (type === RECORD.lease || type === RECORD.inheritedLease) this.#addLease(body);
+    else if (type === RECORD.session) this.#addSession(body);
+    else if (type === RECORD.answer) this.#addAnswer(body);
+    else {
+      demand(type === RECORD.end, `record type ${type} is unknown`);
+      demand(
+        body.length === 4 && body.readUInt32LE() === checksumBefore,
+        'the checksum of its state differs',
+      );
+      this.#end();
+    }
+  }
+
+  #addKey(type: number, body: Buffer): void {
+    const [createRevision, modRevision, version] = [wholeAt(body, 0), wholeAt(body, 1), wholeAt(body, 2)];
+    if (type !== RECORD.key) leaseAt(body, 4);
+    const start = (type === RECORD.key ? 4 : 5) * NUMBER_BYTES;
+    const end = start + wholeAt(body, 3);
+    demand(end <= body.length, 'a key reaches beyond its record');
+    const keys = this.#keys[crc32(body.subarray(start, end)) % MAPS] as Map<string, Newest>;
+    const key = body.toString('latin1', start, end);
+    const before = keys.get(key);
+    if (type === RECORD.change) this.#checkChange({ version, modRevision }, before);
+    else {
+      demand(before === undefined, 'a key is there twice');
+      const isPossible = createRevision >= 1 && createRevision <= modRevision && modRevision <= this.#since;
+      demand(isPossible && version >= 1, 'a key has revisions that it cannot have');
+    }
+    this.#missing.keys -= Math.sign(version) - Math.sign(before?.version ?? 0);
+    keys.set(key, { version, modRevision });
+  }
+
+  #checkChange({ version, modRevision }: Newest, before: Newest = { version: 0, modRevision: 0 }): void {
+    const follows = version === 0 ? before.version > 0 : version === before.version + 1;
+    const isInOrder =
+      modRevision > Math.max(this.#since, before.modRevision) && modRevision <= this.#revision;
+    demand(follows && isInOrder, `a change at revision ${modRevision} does not follow from those before`);
+    this.#missing.changes--;
+  }
+
+  #addLease(body: Buffer): void {
+    const id = leaseAt(body, 0);
+    const endsAt = numberAt(body, 2);
+    if (loggedLeaseTime(numberAt(body, 1)) !== Infinity) {
+      wholeAt(body, 1);
+      demand(!Number.isNaN(endsAt), `lease ${id} ends at no time`);
+    }
+    demand(!this.#leases.has(id) || id === loggedLeaseId(NaN), `lease ${id} is there twice`);
+    this.#leases.add(id);
+    this.#missing.leases--;
+  }
+
+  #addSession(body: Buffer): void {
+    const id = wholeAt(body, 0);
+    demand(this.#missing.answers === 0, 'a session lacks answers');
+    demand(!this.#sessions.has(id), `session ${id} is there twice`);
+    demand(
+      time(numberAt(body, 1), 'the last use of a session') <= this.#logTime,
+      `session ${id} was used after the end of the log`,
+    );
+    this.#sessions.add(id);
+    this.#missing.sessions--;
+    this.#floor = wholeAt(body, 2);
+    this.#missing.answers = wholeAt(body, 3);
+    this.#answered = new Set();
+  }
+
+  #addAnswer(body: Buffer): void {
+    const sequence = wholeAt(body, 0);
+    const isNew = sequence >= this.#floor && !this.#answered.has(sequence);
+    demand(this.#missing.answers-- > 0 && isNew, 'an answer belongs to no session');
+    this.#answered.add(sequence);
+    try {
+      decodeReply(body, NUMBER_BYTES);
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      demand(false, error.message);
+    }
+  }
+
+  #end(): void {
+    const { keys, ...others } = this.#missing;
+    // Release 0.1.0 still counts a key that vanished at its 2^32nd change.
+    const mayHaveWrapped = this.#level < 5 ? Math.floor(this.#revision / 2 ** 32) : 0;
+    demand(keys >= 0 && keys <= mayHaveWrapped, 'it does not have as many keys as it says');
+    for (const [name, count] of Object.entries(others))
+      demand(count === 0, `it does not have as many ${name} as it says`);
+    this.hasEnded = true;
+  }
+}
+
+function checkMarks(marks: unknown): void {
+  demand(Array.isArray(marks), 'marks is no list');
+  for (const mark of marks as readonly (Readonly<Record<string, unknown>> | null)[]) {
+    time(mark?.['time'], 'the time of a mark');
+    whole(mark?.['revision'], 'the revision of a mark');
+  }
+}
+
+function demand(holds: boolean, otherwise: string): void {
+  if (!holds) throw new BackupError(`the backup cannot be restored: ${otherwise}`);
+}
+
+function whole(value: unknown, name: string): number {
+  demand(Number.isSafeInteger(value) && (value as number) >= 0, `${name} is not a whole number`);
+  return value as number;
+}
+
+function time(value: unknown, name: string): number {
+  demand(typeof value === 'number' && value >= 0, `${name} is not a time`);
+  return value as number;
+}
+
+function numberAt(body: Buffer, position: number): number {
+  demand(body.length >= (position + 1) * NUMBER_BYTES, 'a record is too short');
+  return body.readDoubleLE(position * NUMBER_BYTES);
+}
+
+function wholeAt(body: Buffer, position: number): number {
+  return whole(numberAt(body, position), 'a number of a record');
+}
+
+function leaseAt(body: Buffer, position: number): number {
+  return whole(loggedLeaseId(numberAt(body, position)), 'the id of a lease');
+}
