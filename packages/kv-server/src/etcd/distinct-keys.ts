@@ -1,47 +1,64 @@
 import { etcdError } from './errors.ts';
-import type { DeleteRequest, RequestOp, TxnRequest } from './messages.ts';
+import type { RequestOp, TxnRequest } from './messages.ts';
 
-/** What operations would change, whatever is chosen. */
+/** What operations would change, whatever is chosen. A key is its rank among the keys of the transaction. */
 interface Touched {
-  readonly puts: ReadonlySet<string>;
-  readonly deletes: readonly DeleteRequest[];
+  readonly puts: ReadonlySet<number>;
+  readonly deletes: readonly { readonly from: number; readonly to: number }[];
 }
 
-/** Throws if a transaction may put a key twice, or put one that it deletes. */
+type Ranks = ReadonlyMap<Uint8Array, number>;
+
+/**
+ * Throws if a transaction may put a key twice, or put one that it deletes. The caller has limited the number of operations. Keys are
+ * sorted once, so that their length does not multiply the comparisons of puts with deletions.
+ */
 export function checkKeysDiffer({ success, failure }: TxnRequest): void {
-  touchedBy(success);
-  touchedBy(failure);
+  const ranks = ranksOf([...keysIn(success), ...keysIn(failure)]);
+  touchedBy(success, ranks);
+  touchedBy(failure, ranks);
 }
 
-function touchedBy(operations: readonly RequestOp[]): Touched {
-  const puts = new Set<string>();
-  const deletes = operations.flatMap(({ request_delete_range: asked }) =>
-    asked === undefined ? [] : [asked],
-  );
-  const put = (key: string, isOtherwise = false): void => {
-    if ((puts.has(key) && !isOtherwise) || deletes.some((range) => holds(range, key)))
+function* keysIn(operations: readonly RequestOp[]): Generator<Uint8Array, void, undefined> {
+  for (const { request_put, request_delete_range, request_txn } of operations) {
+    if (request_put !== undefined) yield request_put.key;
+    if (request_delete_range !== undefined) yield* [request_delete_range.key, request_delete_range.range_end];
+    if (request_txn !== undefined) yield* keysIn([...request_txn.success, ...request_txn.failure]);
+  }
+}
+
+/** Equal keys have the same rank. */
+function ranksOf(keys: Uint8Array[]): Ranks {
+  const ranks = new Map<Uint8Array, number>();
+  let rank = 0;
+  for (const [at, key] of keys.sort((a, b) => Buffer.compare(a, b)).entries()) {
+    if (at > 0 && Buffer.compare(keys[at - 1] as Uint8Array, key) !== 0) rank++;
+    ranks.set(key, rank);
+  }
+  return ranks;
+}
+
+function touchedBy(operations: readonly RequestOp[], ranks: Ranks): Touched {
+  const rankOf = (key: Uint8Array): number => ranks.get(key) as number;
+  const puts = new Set<number>();
+  const deletes = operations.flatMap(({ request_delete_range: asked }) => {
+    if (asked === undefined) return [];
+    const from = rankOf(asked.key);
+    // Here, etcd does not take a range without end for one.
+    return [{ from, to: asked.range_end.length === 0 ? from + 1 : rankOf(asked.range_end) }];
+  });
+  const put = (key: number): void => {
+    if (puts.has(key) || deletes.some(({ from, to }) => key >= from && key < to))
       throw etcdError('invalidArgument', 'duplicate key given in txn request');
     puts.add(key);
   };
   for (const { request_txn: inner } of operations) {
     if (inner === undefined) continue;
-    const [then, otherwise] = [touchedBy(inner.success), touchedBy(inner.failure)];
-    const before = new Set(puts);
-    for (const key of then.puts) put(key);
-    // Only one of the two is carried out.
-    for (const key of otherwise.puts) put(key, then.puts.has(key) && !before.has(key));
+    const [then, otherwise] = [touchedBy(inner.success, ranks), touchedBy(inner.failure, ranks)];
+    // Only one of the two is carried out, so both may put the same key.
+    for (const key of new Set([...then.puts, ...otherwise.puts])) put(key);
     deletes.push(...then.deletes, ...otherwise.deletes);
   }
-  for (const { request_put: asked } of operations)
-    if (asked !== undefined) put(Buffer.from(asked.key).toString('latin1'));
+  for (const { request_put: asked } of operations) if (asked !== undefined) put(rankOf(asked.key));
   return { puts, deletes };
-}
-
-/** Here, etcd does not take a range without end for one. */
-function holds({ key, range_end }: DeleteRequest, wanted: string): boolean {
-  const [from, end] = [key, range_end].map((bytes) => Buffer.from(bytes).toString('latin1')) as [
-    string,
-    string,
-  ];
-  return end === '' ? wanted === from : wanted >= from && wanted < end;
 }

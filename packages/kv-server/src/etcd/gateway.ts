@@ -1,11 +1,12 @@
 import type { Context, Hono } from 'hono';
 
-import { visitorIn } from '../http/asking.ts';
+import { turnsOf, visitorIn } from '../http/asking.ts';
 import { HttpError } from '../http/http-error.ts';
-import { parseJson, readBody } from '../http/read-body.ts';
+import { readExactJson } from '../http/json-document.ts';
+import { readBody, type Body } from '../http/read-body.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
-import { MAX_MESSAGE_BYTES } from '../grpc/message-reader.ts';
+import { MAX_MESSAGE_BYTES, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
 import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { QueryTurns } from '../native/query-turns.ts';
@@ -85,10 +86,6 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
   unauthenticated: 401,
 };
 
-/** Lists and objects in a body, and what they hold: a large transaction has no more. */
-const MAX_PARTS = 32_768;
-const SMALL_BYTES = 16_384;
-
 export interface GatewayOptions {
   readonly service: KvService;
   readonly methods: ReadonlyMap<string, Method>;
@@ -119,32 +116,49 @@ export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: 
 }
 
 async function answer(context: Context, method: Method, options: GatewayOptions): Promise<Response> {
+  // Base64 takes a third more.
+  const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, options.service.memory);
   try {
-    const request = fromJson(method.request, await bodyOf(context, options.service));
+    const request = fromJson(method.request, await jsonIn(body, options.service));
+    // A large request counts until it is answered. A small one may wait for a lock for hours.
+    if (body.bytes.length <= UNCOUNTED_BYTES) body.free();
     const { signal } = context.req.raw;
     // etcd's gateway passes headers with this prefix on as metadata.
     const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
-    const caller = { visitor: whoAsks(context), needsLeader, inTurn: atOnce };
+    const caller = {
+      visitor: whoAsks(context),
+      needsLeader,
+      inTurn: atOnce,
+      hasGivenUp: () => signal.aborted,
+    };
     if (method.kind === 'stream') return answerInLines(method, request, caller, options.onInternal);
     const onGone = (listener: () => void): void =>
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
     const response = await method.answer(request, caller, onGone);
     if (isLong(response))
-      return answerInTurns(longJson(method.response, response as Record<string, unknown>), options.service);
+      return answerInTurns(longJson(method.response, response as Record<string, unknown>), options);
     return Response.json(toJson(method.response, response as object));
   } catch (error) {
     if (error instanceof HttpError) throw error;
     return errorResponse(asGrpcError(error, options.onInternal));
+  } finally {
+    body.free();
   }
 }
 
-function answerInTurns(pieces: Iterator<string, void>, { memory }: KvService): Response {
+function answerInTurns(pieces: Iterator<string, void>, { service, onInternal }: GatewayOptions): Response {
   const body = new ReadableStream<Uint8Array>({
     pull: async (controller) => {
-      const step = pieces.next();
+      let step: IteratorResult<string, void>;
+      try {
+        step = pieces.next();
+      } catch (error) {
+        // The status has left already, so only a body that breaks off can tell the client.
+        return controller.error(asGrpcError(error, onInternal));
+      }
       if (step.done === true) return controller.close();
       controller.enqueue(Buffer.from(step.value));
-      await memory.turnFor(step.value.length);
+      await service.memory.turnFor(step.value.length);
     },
   });
   return new Response(body, { headers: { 'content-type': 'application/json' } });
@@ -161,56 +175,12 @@ function whoAsks(context: Context): Visitor {
   return authorization === undefined ? visitor : { ...visitor, authorization: withScheme(authorization) };
 }
 
-async function bodyOf(context: Context, { memory }: KvService): Promise<unknown> {
-  // Base64 takes a third more.
-  const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, memory);
+async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
   try {
-    if (body.bytes.length === 0) return {};
-    if (body.bytes.length > SMALL_BYTES) checkParts(body.bytes);
-    return parseJson(withExactNumbers(body.bytes));
+    return bytes.length === 0 ? {} : await readExactJson(bytes, turnsOf(service));
   } catch (error) {
-    if (!(error instanceof HttpError)) throw error;
-    throw new GrpcError('invalidArgument', error.message);
-  } finally {
-    body.free();
+    throw error instanceof HttpError ? new GrpcError('invalidArgument', error.message) : error;
   }
-}
-
-const LONG_NUMBER = /\d{16}/;
-/** Strings are matched too, so that digits in them stay as they are. */
-const STRING_OR_LONG = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d{16,}/g;
-
-/** Ids may have 64 bits, of which `JSON.parse` would drop some: as text they are exact. */
-function withExactNumbers(body: Uint8Array): Uint8Array {
-  const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
-  if (!LONG_NUMBER.test(text)) return body;
-  const exact = text.replaceAll(STRING_OR_LONG, (found) => (found.startsWith('"') ? found : `"${found}"`));
-  return Buffer.from(exact, 'latin1');
-}
-
-const [QUOTE, BACKSLASH, COMMA, BRACKET, BRACE] = Buffer.from('"\\,[{');
-
-/** To parse a body takes as long as it has parts, and hardly any longer for long strings. */
-function checkParts(body: Uint8Array): void {
-  let parts = 0;
-  for (let at = 0; at < body.length; at++) {
-    const byte = body[at];
-    if (byte === QUOTE) at = endOfString(body, at);
-    else if ((byte === COMMA || byte === BRACKET || byte === BRACE) && ++parts > MAX_PARTS)
-      throw new GrpcError('invalidArgument', `the body has more than ${MAX_PARTS} parts`);
-  }
-}
-
-function endOfString(body: Uint8Array, start: number): number {
-  let end = body.indexOf(QUOTE as number, start + 1);
-  while (end > 0 && isEscaped(body, end)) end = body.indexOf(QUOTE as number, end + 1);
-  return end < 0 ? body.length : end;
-}
-
-function isEscaped(body: Uint8Array, at: number): boolean {
-  let backslashes = 0;
-  while (body[at - 1 - backslashes] === BACKSLASH) backslashes++;
-  return backslashes % 2 === 1;
 }
 
 /** Answers with one line of JSON for each message, as they come. */
@@ -237,7 +207,11 @@ function answerInLines(
       };
       const outgoing: Outgoing = {
         send: (response) => {
-          if (!isOver) write({ result: toJson(method.response, response as object) });
+          try {
+            if (!isOver) write({ result: toJson(method.response, response as object) });
+          } catch (error) {
+            outgoing.fail(error);
+          }
         },
         sendShared: (shared, own) => outgoing.send({ ...shared.draft, ...own.draft }),
         end,

@@ -6,7 +6,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';
-import { isReversed, only, type Done, type EtcdStore } from './store.ts';
+import { isReversed, only, pastDeadline, type Done, type EtcdStore } from './store.ts';
 import {
   checkDelete,
   checkPut,
@@ -129,15 +129,18 @@ async function deleteInPieces(
   caller: Caller,
 ): Promise<messages.DeleteResponse> {
   let deleted = 0;
+  let asking = caller;
   for (let { key } = all; ;) {
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'count' } as const;
-    const found = await store.query(only({ ...page, range: { key, end: all.end } }), false, caller);
+    const found = await store.query(only({ ...page, range: { key, end: all.end } }), false, asking);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };
     const { outcomes, revision } = await store.transact(
       only({ do: 'delete', range: piece, previous: false }),
-      caller,
+      asking,
     );
+    // The client must not be left with half of a range.
+    asking = pastDeadline(caller);
     deleted += (outcomes[0] as Extract<Outcome, { did: 'delete' }>).deleted;
     if (next === null) return { header: store.header(revision), deleted };
     caller.onProgress?.();
@@ -155,7 +158,7 @@ export async function txn(
   const plan = new TxnPlan(store, request, mayChange);
   const finish = async ({ succeeded, outcomes, revision }: Done): Promise<messages.TxnResponse> => {
     const written = outcomes.some(isChange) ? [] : null;
-    const at = { written, store, caller, revision, isChanged: written === null };
+    const at = { written, store, caller, revision, isChanged: written === null, answered: { bytes: 0 } };
     return { header: store.header(revision), ...(await plan.finish(succeeded, outcomes, at)) };
   };
   if (mayChange)

@@ -68,8 +68,10 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
         outgoing.send({ header: store.header(), kv });
       };
       return {
-        onMessage: ({ name }) => {
+        onMessage: (request) => {
           if (changes !== null) throw new GrpcError('invalidArgument', 'Observe takes one request');
+          // A view would keep the whole message in memory for as long as the stream lasts.
+          const name = new Uint8Array(request.name);
           const look = (): void => void tell(name).catch((error: unknown) => outgoing.fail(error));
           // Any change in the line may be one of its first.
           const onChange = {

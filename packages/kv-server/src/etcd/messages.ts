@@ -155,11 +155,14 @@ export const txnRequest: MessageType<{
   compare: Field<readonly Compare[], readonly Draft<typeof compare.fields>[]>;
   success: Field<readonly RequestOp[], readonly RequestOpDraft[]>;
   failure: Field<readonly RequestOp[], readonly RequestOpDraft[]>;
-}> = new MessageType({
-  compare: list(message(1, compare)),
-  success: list(later<RequestOp, RequestOpDraft>(2, () => requestOp)),
-  failure: list(later<RequestOp, RequestOpDraft>(3, () => requestOp)),
-});
+}> = new MessageType(
+  {
+    compare: list(message(1, compare)),
+    success: list(later<RequestOp, RequestOpDraft>(2, () => requestOp)),
+    failure: list(later<RequestOp, RequestOpDraft>(3, () => requestOp)),
+  },
+  'etcdserver: too many operations in txn request',
+);
 
 const responseOp: MessageType = new MessageType({
   response_range: message(1, rangeResponse),

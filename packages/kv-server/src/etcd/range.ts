@@ -109,7 +109,8 @@ export class RangePlan {
         at,
         want === 'count' ? 'keys' : want,
       );
-      return items.filter(({ key }) => written.some((range) => isIn(key, range)) === isWritten);
+      const isInWritten = sweepOf(written);
+      return items.filter(({ key }) => isInWritten(key) === isWritten);
     };
     const untouched = revision === 1 ? [] : await restAt(revision - 1, false);
     const changed = written.length === 0 ? [] : await restAt(revision, true);
@@ -176,9 +177,20 @@ async function readPage(store: EtcdStore, page: Get, caller: Caller): Promise<Go
   }
 }
 
-function isIn(key: Uint8Array, { key: from, end }: KeyRange): boolean {
-  if (end === null) return Buffer.compare(key, from) === 0;
-  return Buffer.compare(key, from) >= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);
+/** Tells of keys, which must come in ascending order, whether one of the ranges holds them. It passes each range once. */
+function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
+  const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));
+  let at = 0;
+  return (key) => {
+    while (at < sorted.length && endsBefore(sorted[at] as KeyRange, key)) at++;
+    const range = sorted[at];
+    return range !== undefined && Buffer.compare(range.key, key) <= 0;
+  };
+}
+
+function endsBefore({ key: from, end }: KeyRange, key: Uint8Array): boolean {
+  if (end === null) return Buffer.compare(from, key) < 0;
+  return end.length > 0 && Buffer.compare(end, key) <= 0;
 }
 
 function isFiltered(request: RangeRequest): boolean {

@@ -50,6 +50,14 @@ it('tries again where a server is busy for a moment only', async () => {
   expect(await longer.until(longer.store.ask(put, caller))).toMatchObject({ code: 'resourceExhausted' });
 });
 
+it('does not try again when the client has given up', async () => {
+  const { clock, store, until } = setUp(
+    ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
+  );
+  const hasGivenUp = (): boolean => clock.monotonicNow() > 100;
+  expect(await until(store.ask(put, { ...caller, hasGivenUp }))).toMatchObject({ code: 'deadlineExceeded' });
+});
+
 it('waits where wide transactions have no room', async () => {
   const { store, until } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),

@@ -19,6 +19,7 @@ import {
 } from '@seaworthy/client/wire';
 
 import type { Caller } from '../grpc/method.ts';
+import { deadlineExceeded } from '../grpc/status.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
@@ -177,7 +178,9 @@ export class EtcdStore {
     /** Why nobody knows whether it was done. */
     let unknown: Refusal | null = null;
     for (let attempts = 1; ; attempts++) {
-      const { result, isFull } = await this.#attempt(operation, mark, caller, endsAt);
+      // A write that may have been done is followed to its end: a lock must know whether it has a key to take back.
+      const asking = unknown === null ? caller : pastDeadline(caller);
+      const { result, isFull } = await this.#attempt(operation, mark, asking, endsAt);
       if (!('code' in result)) return result;
       const { code } = result;
       const isLate = clock.monotonicNow() >= endsAt;
@@ -209,20 +212,27 @@ export class EtcdStore {
   async #attempt(
     operation: Request,
     mark: SessionMark,
-    { visitor, inTurn }: Caller,
+    { visitor, inTurn, hasGivenUp }: Caller,
     endsAt: number,
   ): Promise<{ readonly result: Answer | Refusal; readonly isFull: boolean }> {
     const { service } = this;
     const isWrite = operation.op !== 'query';
     const bytes = commandBytes(operation);
-    return await new Promise((resolve) => {
+    return await new Promise((resolve, reject) => {
       const settle = (reply: Reply): void => {
         if (reply.ok) return resolve({ result: reply.answer, isFull: false });
         const isFull = isWrite && reply.refusal.code === 'busy' && service.isFull(bytes);
         resolve({ result: reply.refusal, isFull });
       };
-      const run = (): void =>
-        service.handle(encodeCommand(operation, mark), settle, true, true, inTurn, visitor);
+      const run = (): void => {
+        // The line of writes calls this from a timer, where an exception would end the process.
+        try {
+          if (hasGivenUp?.() === true) throw deadlineExceeded();
+          service.handle(encodeCommand(operation, mark), settle, true, true, inTurn, visitor);
+        } catch (error) {
+          reject(error instanceof Error ? error : new Error(String(error)));
+        }
+      };
       const giveUp = (): void => {
         const result = service.refused(TOO_MANY_WRITES);
         resolve({ result, isFull: false });
@@ -269,6 +279,11 @@ export function isPassing(code: ErrorCode, { needsLeader }: Caller): boolean {
 /** The caller of something that began with a valid login, or that needs none with etcd: its rights are checked, its age is not. */
 export function pastLogin(caller: Caller): Caller {
   return { ...caller, visitor: { ...caller.visitor, outlivesLogin: true } };
+}
+
+/** The caller of work that has begun and must be finished, whether or not the client still waits. */
+export function pastDeadline(caller: Caller): Caller {
+  return { ...caller, hasGivenUp: () => false };
 }
 
 function doneOf({ succeeded, revision, result }: Answer): Done {

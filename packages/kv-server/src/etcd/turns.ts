@@ -4,7 +4,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import { grant, renew } from './lease.ts';
 import * as messages from './messages.ts';
-import { pastLogin, type EtcdStore } from './store.ts';
+import { pastDeadline, pastLogin, type EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -67,7 +67,7 @@ export async function takeTurn(
   const existing = taken.responses?.[0]?.response_range?.kvs?.[0]?.create_revision;
   const revision = Number(existing ?? taken.header?.revision);
   const turn = { key, revision, lease };
-  const waiter = pastLogin(caller);
+  const waiter = pastDeadline(pastLogin(caller));
   for (;;) {
     const older = rangeRequest.complete({
       key: prefix,

@@ -1,7 +1,16 @@
-import type { Action, Comparison, KeyRange, Outcome, Relation } from '@seaworthy/client/wire';
+import {
+  MAX_ACTIONS,
+  MAX_DEPTH,
+  type Action,
+  type Comparison,
+  type KeyRange,
+  type Outcome,
+  type Relation,
+} from '@seaworthy/client/wire';
 
 import type { Caller } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { checkKeysDiffer } from './distinct-keys.ts';
 import { etcdError } from './errors.ts';
 import { isLeaseId, numberOfLease } from './lease-ids.ts';
@@ -22,6 +31,10 @@ import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
 
 /** In each list of a transaction. */
 const MAX_OPERATIONS = 128;
+/** What the ranges of a transaction may return beyond twice the store. Only ranges that overlap many times get there. */
+const MAX_REPEATED_BYTES = 64 * 1_048_576;
+/** About what the numbers of a key take in an answer. */
+const KEY_OVERHEAD_BYTES = 64;
 
 export function checkPut({ key, value, lease, ignore_value, ignore_lease }: PutRequest): void {
   if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
@@ -61,19 +74,26 @@ export function deleteResponse(store: EtcdStore, outcome: Outcome | undefined): 
 
 /** Throws a `GrpcError` if etcd would refuse a transaction whatever the store holds. */
 export function checkTxn(request: TxnRequest): void {
-  checkParts(request);
+  checkParts(request, 1, { count: 0 });
   checkKeysDiffer(request);
 }
 
-function checkParts({ compare, success, failure }: TxnRequest): void {
-  if (Math.max(compare.length, success.length, failure.length) > MAX_OPERATIONS)
+/** Applies the limits of the store too, so that no work is spent on a transaction that the store would refuse. */
+function checkParts(
+  { compare, success, failure }: TxnRequest,
+  depth: number,
+  total: { count: number },
+): void {
+  total.count += compare.length + success.length + failure.length;
+  const longest = Math.max(compare.length, success.length, failure.length);
+  if (longest > MAX_OPERATIONS || total.count > MAX_ACTIONS || depth > MAX_DEPTH)
     throw etcdError('invalidArgument', 'too many operations in txn request');
   if (compare.some(({ key }) => key.length === 0)) throw etcdError('invalidArgument', 'key is not provided');
   for (const { request_range, request_put, request_delete_range, request_txn } of [...success, ...failure]) {
     if (request_range !== undefined) checkRange(request_range);
     else if (request_put !== undefined) checkPut(request_put);
     else if (request_delete_range !== undefined) checkDelete(request_delete_range);
-    else if (request_txn !== undefined) checkParts(request_txn);
+    else if (request_txn !== undefined) checkParts(request_txn, depth + 1, total);
     else throw etcdError('invalidArgument', 'key not found');
   }
 }
@@ -93,6 +113,8 @@ interface Finishing {
   readonly isChanged: boolean;
   /** Grows by what each operation has written; null where the transaction changed nothing. */
   readonly written: KeyRange[] | null;
+  /** Grows by what each range returns. */
+  readonly answered: { bytes: number };
 }
 
 /** Whether a transaction may change something. */
@@ -153,12 +175,13 @@ function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step 
     const plan = new RangePlan(store, request_range, isWriting);
     return {
       action: plan.action,
-      finish: async (outcome, at) => ({
-        response_range: {
-          header: headerAt(at),
-          ...(await plan.finish(at.store, at.caller, outcome, at.revision, at.written)),
-        },
-      }),
+      finish: async (outcome, at) => {
+        checkAnswered(at);
+        const found = await plan.finish(at.store, at.caller, outcome, at.revision, at.written);
+        for (const { key, value } of found.kvs ?? [])
+          at.answered.bytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+        return { response_range: { header: headerAt(at), ...found } };
+      },
     };
   }
   if (request_put !== undefined)
@@ -183,6 +206,17 @@ function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step 
       return { response_txn: { header: {}, ...(await plan.finish(succeeded, outcomes, at)) } };
     },
   };
+}
+
+/** Without this limit, a request of 10 KB could have the node hold a thousand copies of the store. */
+function checkAnswered({ answered, store }: Finishing): void {
+  if (answered.bytes <= MAX_REPEATED_BYTES) return;
+  const most = MAX_REPEATED_BYTES + 2 * store.machine.heldBytes;
+  if (answered.bytes > most)
+    throw new GrpcError(
+      'resourceExhausted',
+      `the transaction was carried out, but its ranges return more than ${most} bytes; set limits`,
+    );
 }
 
 /** Whether something is other than before. */

@@ -29,11 +29,20 @@ const NO_ID = -1;
 /** What was answered to watches that asked for the same, all of which get the same bytes. */
 const told = new WeakMap<Uint8Array, ToldChanges>();
 
+/** What a watch keeps of its request. The request itself is a view of a message that may have megabytes. */
+interface WatchOptions extends Pick<
+  WatchCreate,
+  'start_revision' | 'progress_notify' | 'prev_kv' | 'fragment'
+> {
+  readonly skipsPuts: boolean;
+  readonly skipsDeletes: boolean;
+}
+
 interface Watcher {
   readonly id: Int;
   /** That id, as all messages for this one have it. */
   readonly number: SharedFields;
-  readonly request: WatchCreate;
+  readonly request: WatchOptions;
   readonly range: KeyRange;
   /** The first revision whose changes are still to come, as this store counts. */
   since: number;
@@ -87,6 +96,8 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   #create(request: WatchCreate): void {
+    if (Math.max(request.key.length, request.range_end.length) > this.#store.service.limits.keyBytes)
+      return this.#refuse('etcdserver: request is too large');
     const key = request.key.length === 0 ? Buffer.alloc(1) : Buffer.from(request.key);
     const range = rangeOf(key, Buffer.from(request.range_end));
     if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');
@@ -95,10 +106,18 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (this.#watchers.size >= MAX_WATCHERS) return this.#refuse('etcdserver: too many requests');
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
     const number = new SharedFields(watchResponse, { watch_id: id });
-    const watcher: Watcher = { id, number, request, range, since: 0, open: null, retries: 0 };
+    const watcher: Watcher = {
+      id,
+      number,
+      request: optionsOf(request),
+      range,
+      since: 0,
+      open: null,
+      retries: 0,
+    };
     this.#watchers.set(id, watcher);
     this.#begin(watcher).catch((error: unknown) => {
-      if (!(error instanceof GrpcError)) throw error;
+      if (!(error instanceof GrpcError)) return this.#outgoing.fail(error);
       if (!this.#watchers.delete(id)) return;
       if (error.code === 'unavailable') this.#outgoing.fail(error);
       else this.#refuse(reasonOf(error));
@@ -139,7 +158,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (firstLeader !== null) await firstLeader;
     const { revision } = await this.#admit(range);
     if (this.#watchers.get(id) !== watcher) return;
-    const start = Number(request.start_revision);
+    const start = Math.min(Number(request.start_revision), Number.MAX_SAFE_INTEGER);
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
     const toldUpTo = Math.min(revision, watcher.since - 1);
     this.#outgoing.send({ header: this.#store.header(toldUpTo), watch_id: id, created: true });
@@ -149,8 +168,7 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   #open(watcher: Watcher): void {
     const { request, range, since } = watcher;
-    const skipsPuts = request.filters.includes(NO_PUTS);
-    const only = skipsPuts ? 'deletes' : request.filters.includes(NO_DELETES) ? 'puts' : 'all';
+    const only = request.skipsPuts ? 'deletes' : request.skipsDeletes ? 'puts' : 'all';
     const wanted = {
       range,
       since,
@@ -160,10 +178,19 @@ export class WatchStream implements Incoming<WatchRequest> {
       stays: true,
     } as const;
     const encoded = encodeCommand({ op: 'watch', body: encodeWatch(wanted) });
-    const onChanges = (reply: Reply, goesOn: boolean): void => this.#onChanges(watcher, reply, goesOn);
+    const onChanges = (reply: Reply, goesOn: boolean): void => {
+      // The store calls this for all its watchers in a row: an exception would end the process.
+      try {
+        this.#onChanges(watcher, reply, goesOn);
+      } catch (error) {
+        this.#outgoing.fail(error);
+      }
+    };
     const { inTurn, visitor } = this.#admitted;
     const { retries } = watcher;
     watcher.open = this.#store.service.watch(encoded, onChanges, inTurn, visitor);
+    // The stream may have failed at the first answer, before there was a watch to end.
+    if (this.#isOver) watcher.open?.end();
     if (watcher.retries === retries) watcher.retries = 0;
   }
 
@@ -173,11 +200,11 @@ export class WatchStream implements Incoming<WatchRequest> {
     const { revision, result } = reply.answer;
     watcher.since = Math.max(watcher.since, revision + 1);
     const { request, id } = watcher;
-    const isMute = request.filters.includes(NO_PUTS) && request.filters.includes(NO_DELETES);
+    const isMute = request.skipsPuts && request.skipsDeletes;
     if (result !== undefined && result.length > 0 && !isMute) this.#tell(watcher, result, revision);
     else if (request.progress_notify)
       this.#outgoing.send({ header: this.#store.header(revision), watch_id: id });
-    if (!goesOn) this.#open(watcher);
+    if (!goesOn && !this.#isOver) this.#open(watcher);
   }
 
   #tell({ number, request }: Watcher, result: Uint8Array, revision: number): void {
@@ -247,6 +274,17 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#progressWanted = false;
     this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });
   }
+}
+
+function optionsOf({
+  start_revision,
+  progress_notify,
+  prev_kv,
+  fragment,
+  filters,
+}: WatchCreate): WatchOptions {
+  const [skipsPuts, skipsDeletes] = [filters.includes(NO_PUTS), filters.includes(NO_DELETES)];
+  return { start_revision, progress_notify, prev_kv, fragment, skipsPuts, skipsDeletes };
 }
 
 function reasonOf({ code, message }: GrpcError): string {

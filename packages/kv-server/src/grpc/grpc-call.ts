@@ -3,10 +3,10 @@ import type { Http2Stream, StreamListener } from '../http2/stream.ts';
 import type { CallHeaders } from './grpc-connection.ts';
 import type { GrpcDoorOptions } from './grpc-door.ts';
 import { encodeLong, isLong } from './long-message.ts';
-import { MessageReader } from './message-reader.ts';
-import type { SharedFields } from './message-type.ts';
+import { MessageReader, noMemory, UNCOUNTED_BYTES } from './message-reader.ts';
+import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';
 import type { Caller, Incoming, Method, Outgoing, UnaryMethod } from './method.ts';
-import { asGrpcError, encodeMessage, GRPC, GrpcError } from './status.ts';
+import { asGrpcError, deadlineExceeded, encodeMessage, GRPC, GrpcError } from './status.ts';
 
 export interface GrpcCallOptions {
   readonly door: GrpcDoorOptions;
@@ -29,10 +29,14 @@ const DONE = encodeHeaders([
   { name: 'grpc-message', value: '' },
 ]);
 
+/** A client whose compression is refused must hear which one is supported. */
+const ENCODINGS = { name: 'grpc-accept-encoding', value: 'identity,gzip' } as const;
+
 function statusOf({ code, message }: GrpcError): { readonly name: string; readonly value: string }[] {
   return [
     { name: 'grpc-status', value: String(GRPC[code]) },
     { name: 'grpc-message', value: encodeMessage(message) },
+    ...(code === 'unimplemented' ? [ENCODINGS] : []),
   ];
 }
 
@@ -72,16 +76,23 @@ export class GrpcCall implements StreamListener, Outgoing {
     this.#endsAt = isPatient ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
     this.#reader = new MessageReader(
       service.memory,
-      headers.isGzip,
+      headers.encoding,
       (message) => this.#onMessage(message),
       (error) => this.fail(error),
     );
+  }
+
+  /** Whether the call is over, or its deadline has passed and {@link check} has not seen that yet. */
+  get hasGivenUp(): boolean {
+    if (this.#isOver) return true;
+    return this.#deadline < Infinity && this.#options.door.clock.monotonicNow() >= this.#deadline;
   }
 
   /** Lets the method of a stream begin, which may refuse. */
   open(): void {
     const { method, caller } = this.#options;
     try {
+      if (this.hasGivenUp) throw deadlineExceeded();
       if (method.kind === 'stream') this.#incoming = method.open(this, caller);
     } catch (error) {
       this.fail(error);
@@ -107,12 +118,19 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   send(response: unknown): void {
     const { stream, method } = this.#options;
-    if (this.#mayWrite()) stream.write(method.response.encodeFramed(response as object));
+    try {
+      if (this.#mayWrite()) stream.write(method.response.encodeFramed(response as object));
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
   sendShared(shared: SharedFields, own: SharedFields): void {
-    const { bytes } = own;
-    if (this.#mayWrite()) this.#options.stream.write(shared.framed(bytes.length), bytes);
+    try {
+      if (this.#mayWrite()) this.#options.stream.write(shared.framed(own.bytes.length), own.bytes);
+    } catch (error) {
+      this.fail(error);
+    }
   }
 
   #mayWrite(): boolean {
@@ -156,7 +174,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     if (now < this.#endsAt) return;
     this.fail(
       this.#endsAt === this.#deadline
-        ? new GrpcError('deadlineExceeded', 'context deadline exceeded')
+        ? deadlineExceeded()
         : new GrpcError('unavailable', 'etcdserver: request timed out'),
     );
   }
@@ -184,19 +202,22 @@ export class GrpcCall implements StreamListener, Outgoing {
     const { method } = this.#options;
     if (this.#isOver) return;
     try {
-      const request = method.request.decode(message);
-      if (this.#incoming !== null) this.#incoming.onMessage(request);
-      else if (method.kind === 'unary' && !this.#hasBegun) this.#answer(method, request);
+      if (this.hasGivenUp) throw deadlineExceeded();
+      if (this.#incoming !== null)
+        this.#incoming.onMessage(method.request.decode(message, MAX_REQUEST_FIELDS));
+      else if (method.kind === 'unary' && !this.#hasBegun) this.#answer(method, message);
     } catch (error) {
       this.fail(error);
     }
   }
 
-  #answer(method: UnaryMethod, request: unknown): void {
+  #answer(method: UnaryMethod, encoded: Buffer): void {
     const { caller, stream } = this.#options;
     this.#hasBegun = true;
-    method
-      .answer(request, caller, (listener) => (this.#onGone = listener))
+    const request = method.request.decode(encoded, MAX_REQUEST_FIELDS);
+    const answer = (): Promise<unknown> =>
+      method.answer(request, caller, (listener) => (this.#onGone = listener));
+    (encoded.length > UNCOUNTED_BYTES ? this.#withMemory(encoded.length, answer) : answer())
       .then((response) => {
         if (this.#isOver) return;
         if (isLong(response)) return this.#answerInTurns(response as Record<string, unknown>);
@@ -206,6 +227,22 @@ export class GrpcCall implements StreamListener, Outgoing {
         return this.#finish();
       })
       .catch((error: unknown) => this.fail(error));
+  }
+
+  /** A request is a view of its message, which so stays in memory until the method is done, even if the client has left. */
+  #withMemory(bytes: number, answer: () => Promise<unknown>): Promise<unknown> {
+    const { memory } = this.#options.door.service;
+    if (!memory.take(bytes)) throw noMemory();
+    const give = (): void => memory.give(bytes);
+    try {
+      const answered = answer();
+      // Beside the chain and not in it: the answer must be written before the next query has its turn.
+      answered.then(give, give);
+      return answered;
+    } catch (error) {
+      give();
+      throw error;
+    }
   }
 
   async #answerInTurns(response: Record<string, unknown>): Promise<void> {

@@ -19,13 +19,21 @@ const FULL_BYTES = 1_048_576;
 /** How exactly calls end that take too long. */
 const LOOK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
+const NO_POST = encodeHeaders([
+  { name: ':status', value: '405' },
+  { name: 'allow', value: 'POST' },
+]);
+/** Not `application/grpc-web`, which is another protocol. */
+const GRPC_TYPE = /^application\/grpc(?:$|[+;])/;
 
 /** What of the headers of a call matters. */
 export interface CallHeaders {
   readonly path: string;
+  /** NaN if `grpc-timeout` is malformed. */
   readonly timeoutMs: number;
   readonly needsLeader: boolean;
-  readonly isGzip: boolean;
+  /** How messages are compressed that say so. */
+  readonly encoding: string;
   readonly visitor: Visitor;
 }
 
@@ -77,10 +85,12 @@ export class GrpcConnection implements Guest {
     const { clock, methods, service } = this.#options;
     this.#lastAsked = clock.monotonicNow();
     const read = this.#read(headers);
-    if (read === null) {
-      stream.end(NO_GRPC);
+    if (Buffer.isBuffer(read)) {
+      stream.end(read);
       return DEAF;
     }
+    if (Number.isNaN(read.timeoutMs))
+      return refuse(stream, new GrpcError('internal', 'malformed grpc-timeout'));
     const method = methods.get(read.path);
     if (method === undefined) return refuse(stream, unknown(read.path));
     const waitMs = service.rates?.take(this.#socket.remoteAddress ?? '', 0) ?? 0;
@@ -90,7 +100,8 @@ export class GrpcConnection implements Guest {
     const onProgress = (): void => begun.goesOn();
     const inTurn =
       method.kind === 'stream' ? (run: RunQuery) => this.#inTurnOf(stream, run) : this.#turns.take;
-    const caller = { visitor, needsLeader, inTurn, hold: this.#hold, onProgress };
+    const hasGivenUp = (): boolean => begun.hasGivenUp;
+    const caller = { visitor, needsLeader, inTurn, hold: this.#hold, onProgress, hasGivenUp };
     const begun: GrpcCall = new GrpcCall({
       door: this.#options,
       stream,
@@ -162,10 +173,10 @@ export class GrpcConnection implements Guest {
     this.#cancelLook = this.#calls.size === 0 ? null : this.#options.clock.schedule(LOOK_MS, this.#look);
   };
 
-  /** Null where it is no call of gRPC. */
-  #read(headers: readonly Header[]): CallHeaders | null {
+  /** Returns the encoded HTTP answer where the request is no call of gRPC. */
+  #read(headers: readonly Header[]): CallHeaders | Buffer {
     let [path, method, type, token, trace] = ['', '', '', '', ''];
-    let [timeoutMs, needsLeader, isGzip] = [Infinity, false, false];
+    let [timeoutMs, needsLeader, encoding] = [Infinity, false, 'identity'];
     for (const { name, value } of headers)
       switch (name) {
         case ':path':
@@ -181,7 +192,7 @@ export class GrpcConnection implements Guest {
           timeoutMs = timeoutIn(value);
           break;
         case 'grpc-encoding':
-          isGzip = value === 'gzip';
+          encoding = value;
           break;
         case 'hasleader':
           needsLeader = value === 'true';
@@ -195,8 +206,9 @@ export class GrpcConnection implements Guest {
         case 'traceparent':
           trace = value;
       }
-    if (method !== 'POST' || !type.startsWith('application/grpc')) return null;
-    return { path, timeoutMs, needsLeader, isGzip, visitor: this.#whoIs(token, trace) };
+    if (!GRPC_TYPE.test(type)) return NO_GRPC;
+    if (method !== 'POST') return NO_POST;
+    return { path, timeoutMs, needsLeader, encoding, visitor: this.#whoIs(token, trace) };
   }
 
   #whoIs(authorization: string, trace: string): Visitor {
@@ -224,7 +236,7 @@ const UNITS: Readonly<Record<string, number>> = {
 
 function timeoutIn(text: string): number {
   const [, number, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? [];
-  return number === undefined ? Infinity : Number(number) * (UNITS[unit] ?? Infinity);
+  return Number(number) * (UNITS[unit] ?? NaN);
 }
 
 function unknown(path: string): GrpcError {

@@ -71,8 +71,16 @@ function readInt(value: unknown, name: string): Int {
   return Number.isSafeInteger(number) ? number : BigInt(value);
 }
 
+/** The names of all fields in camel case: a request may have thousands of messages. */
+const camelNames = new Map<string, string>();
+
 function camel(name: string): string {
-  return name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+  let known = camelNames.get(name);
+  if (known === undefined) {
+    known = name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
+    camelNames.set(name, known);
+  }
+  return known;
 }
 
 function invalid(message: string): GrpcError {

@@ -1,13 +1,83 @@
+import { gzipSync } from 'node:zlib';
+
 import { VirtualClock } from '@seaworthy/core/testing';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { RequestMemory } from '../service/request-memory.ts';
-import { MessageReader } from './message-reader.ts';
+import { MAX_MESSAGE_BYTES, MessageReader } from './message-reader.ts';
+
+function framed(message: Buffer, flag = 0): Buffer {
+  const prefix = Buffer.of(flag, 0, 0, 0, 0);
+  prefix.writeUInt32BE(message.length, 1);
+  return Buffer.concat([prefix, message]);
+}
+
+function setUp(memoryBytes = 1_048_576) {
+  const clock = new VirtualClock();
+  const memory = new RequestMemory(clock, memoryBytes);
+  const heard: (Buffer | string)[] = [];
+  const reader = new MessageReader(
+    memory,
+    'gzip',
+    (message) => heard.push(message),
+    ({ code }) => heard.push(code),
+  );
+  /** Lets all happen that does not wait for the next turn. */
+  const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const finish = async (): Promise<void> => {
+    for (await settle(); reader.pending !== null; await settle()) clock.runDeferred();
+  };
+  return { memory, reader, heard, settle, finish };
+}
 
 it('takes no memory for a message behind the one that ended its call', () => {
   const memory = new RequestMemory(new VirtualClock(), 1_048_576);
   const close = (): void => reader.close();
-  const reader: MessageReader = new MessageReader(memory, false, close, close);
+  const reader: MessageReader = new MessageReader(memory, 'identity', close, close);
   reader.add(Buffer.of(0, 0, 0, 0, 0, 0, 0, 1, 0, 0));
   expect(memory.taken).toBe(0);
+});
+
+it('gives the same messages in their order however they are cut, and all memory back', async () => {
+  const messages = fc.array(fc.tuple(fc.nat(3_000), fc.boolean()), { maxLength: 6 });
+  await fc.assert(
+    fc.asyncProperty(messages, fc.oneof(fc.nat(6), fc.nat(5_000)), async (drawn, step) => {
+      const { memory, reader, heard, finish } = setUp();
+      const sent = drawn.map(([length], at) => Buffer.alloc(length, at));
+      const bytes = Buffer.concat(
+        sent.map((each, at) => (drawn[at]?.[1] === true ? framed(gzipSync(each), 1) : framed(each))),
+      );
+      for (let at = 0; at < bytes.length; at += step + 1) reader.add(bytes.subarray(at, at + step + 1));
+      await finish();
+      expect(heard.map((each) => each.toString('hex'))).toEqual(sent.map((each) => each.toString('hex')));
+      expect([memory.taken, reader.isWithin]).toEqual([0, false]);
+    }),
+    { seed: 1, numRuns: 60 },
+  );
+});
+
+it('unzips one large message in a turn', async () => {
+  const { reader, heard, settle, finish } = setUp();
+  const message = framed(gzipSync(Buffer.alloc(MAX_MESSAGE_BYTES)), 1);
+  for (let count = 0; count < 3; count++) reader.add(message);
+  await settle();
+  expect(heard).toHaveLength(1);
+  await finish();
+  expect(heard.map(({ length }) => length)).toEqual([1, 2, 3].map(() => MAX_MESSAGE_BYTES));
+});
+
+it('unzips a message of several members, whose trailer tells only of the last', async () => {
+  const { reader, heard, finish } = setUp();
+  reader.add(framed(Buffer.concat([gzipSync('first, '), gzipSync('2')]), 1));
+  await finish();
+  expect(heard.map(String)).toEqual(['first, 2']);
+});
+
+it('counts the messages that wait to be unzipped, and refuses more than the memory holds', async () => {
+  const { memory, reader, heard, finish } = setUp(65_536);
+  const message = framed(gzipSync(''), 1);
+  for (let count = 0; count < 100; count++) reader.add(message);
+  await finish();
+  expect([heard, memory.taken]).toEqual([['resourceExhausted'], 0]);
 });

@@ -1,44 +1,49 @@
-import { gunzip } from 'node:zlib';
+import { gunzipSync } from 'node:zlib';
 
 import type { RequestMemory, Room } from '../service/request-memory.ts';
 import { GrpcError } from './status.ts';
 
 /** What a message may have, its length before it not counted. */
 export const MAX_MESSAGE_BYTES = 2_097_152;
+/** A message up to this size takes less than its call does, and the limit on calls bounds both. */
+export const UNCOUNTED_BYTES = 1_024;
 const PREFIX_BYTES = 5;
-/** What comes in pieces and is shorter is not worth counting. */
-const UNCOUNTED_BYTES = 16_384;
+/** To begin to unzip a message takes about as long as so many bytes do. */
+const UNZIP_COST_BYTES = 4_096;
+const NOTHING = Buffer.alloc(0);
 
-/** Puts together the messages of one call. */
+/** Puts together the messages of one call. It takes request memory for what it holds, before it allocates it. */
 export class MessageReader {
   readonly #memory: RequestMemory;
-  readonly #isGzip: boolean;
+  readonly #encoding: string;
   readonly #onMessage: (message: Buffer) => void;
   readonly #onError: (error: GrpcError) => void;
-  #pieces: Buffer[] = [];
-  #bytes = 0;
+  /** The first bytes of a prefix that is not whole yet. */
+  #prefix: Buffer = NOTHING;
+  /** The message that is arriving, with its prefix. Pieces are copied into it: a million tiny ones would take far more as views. */
+  #arriving: Buffer | null = null;
+  #filled = 0;
   #isClosed = false;
-  /** How many bytes the message has that is under way, with its length before it; 0 before that is known. */
-  #wanted = 0;
   #room: Room | null = null;
-  /** Compressed messages take a while, and all must keep their order. */
+  /** Compressed messages wait for their turn, and all must keep their order. */
   #unzipping: Promise<void> | null = null;
 
+  /** `encoding`: the value of `grpc-encoding`. */
   constructor(
     memory: RequestMemory,
-    isGzip: boolean,
+    encoding: string,
     onMessage: (message: Buffer) => void,
     onError: (error: GrpcError) => void,
   ) {
     this.#memory = memory;
-    this.#isGzip = isGzip;
+    this.#encoding = encoding;
     this.#onMessage = onMessage;
     this.#onError = onError;
   }
 
   /** Whether part of a message is missing. */
   get isWithin(): boolean {
-    return this.#bytes > 0;
+    return this.#prefix.length > 0 || this.#arriving !== null;
   }
 
   /** Resolves when all that was read has been handed on; null if it was already. */
@@ -47,51 +52,61 @@ export class MessageReader {
   }
 
   add(piece: Buffer): void {
-    if (this.#bytes === 0 && piece.length >= PREFIX_BYTES) {
-      const length = piece.readUInt32BE(1);
-      // Nearly all messages come whole, and alone.
-      if (length === piece.length - PREFIX_BYTES) return this.#take(piece);
-    }
-    this.#pieces.push(piece);
-    this.#bytes += piece.length;
-    if (this.#wanted > 0 && this.#bytes < this.#wanted) return;
-    this.#cut();
+    const bytes = this.#prefix.length === 0 ? piece : Buffer.concat([this.#prefix, piece]);
+    this.#prefix = NOTHING;
+    for (let at = 0; at < bytes.length && !this.#isClosed;)
+      at += this.#arriving === null ? this.#begin(bytes, at) : this.#fill(this.#arriving, bytes, at);
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#release();
+  }
+
+  /** Reads the message that begins at `at`. Returns how many bytes it has used. */
+  #begin(bytes: Buffer, at: number): number {
+    const available = bytes.length - at;
+    if (available < PREFIX_BYTES) {
+      this.#prefix = Buffer.from(bytes.subarray(at));
+      return available;
+    }
+    const length = bytes.readUInt32BE(at + 1);
+    const whole = PREFIX_BYTES + length;
+    if (length > MAX_MESSAGE_BYTES) this.#fail(tooLong(length));
+    else if (whole > available) this.#expect(whole);
+    else {
+      this.#take(bytes[at] as number, bytes.subarray(at + PREFIX_BYTES, at + whole));
+      return whole;
+    }
+    return 0;
+  }
+
+  #expect(bytes: number): void {
+    if (bytes > UNCOUNTED_BYTES) {
+      const onRevoked = (): void =>
+        this.#fail(new GrpcError('resourceExhausted', 'the message arrived too slowly while others waited'));
+      this.#room = this.#memory.receive(bytes, onRevoked);
+      if (this.#room === null) return this.#fail(noMemory());
+    }
+    this.#arriving = Buffer.allocUnsafe(bytes);
+    this.#filled = 0;
+  }
+
+  /** Returns how many bytes it has used. */
+  #fill(framed: Buffer, bytes: Buffer, at: number): number {
+    const copied = bytes.copy(framed, this.#filled, at);
+    this.#filled += copied;
+    if (this.#filled === framed.length) {
+      this.#release();
+      this.#take(framed[0] as number, framed.subarray(PREFIX_BYTES));
+    }
+    return copied;
+  }
+
+  #release(): void {
     this.#room?.free();
     this.#room = null;
-    this.#pieces = [];
-  }
-
-  #cut(): void {
-    let bytes = this.#pieces.length === 1 ? (this.#pieces[0] as Buffer) : Buffer.concat(this.#pieces);
-    this.#wanted = 0;
-    while (bytes.length >= PREFIX_BYTES) {
-      const length = bytes.readUInt32BE(1);
-      if (length > MAX_MESSAGE_BYTES) return this.#fail(tooLong(length));
-      this.#wanted = PREFIX_BYTES + length;
-      if (bytes.length < this.#wanted) break;
-      const message = bytes.subarray(0, this.#wanted);
-      bytes = bytes.subarray(this.#wanted);
-      this.#wanted = 0;
-      this.#room?.free();
-      this.#room = null;
-      this.#take(message);
-      // Nobody would give back the room of the next one.
-      if (this.#isClosed) return;
-    }
-    this.#pieces = bytes.length === 0 ? [] : [bytes];
-    this.#bytes = bytes.length;
-    if (this.#wanted > UNCOUNTED_BYTES && this.#room === null) this.#takeRoom();
-  }
-
-  #takeRoom(): void {
-    const onRevoked = (): void =>
-      this.#fail(new GrpcError('resourceExhausted', 'the message arrived too slowly while others waited'));
-    this.#room = this.#memory.receive(this.#wanted, onRevoked);
-    if (this.#room === null) this.#fail(new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
+    this.#arriving = null;
   }
 
   #fail(error: GrpcError): void {
@@ -99,31 +114,54 @@ export class MessageReader {
     this.#onError(error);
   }
 
-  /** With its length before it. */
-  #take(framed: Buffer): void {
-    const message = framed.subarray(PREFIX_BYTES);
-    if (message.length > MAX_MESSAGE_BYTES) return this.#fail(tooLong(message.length));
-    if (framed[0] === 0) {
-      if (this.#unzipping === null) this.#onMessage(message);
-      else this.#inOrder(() => Promise.resolve(message));
-    } else if (framed[0] === 1 && this.#isGzip) this.#inOrder(() => unzip(message));
-    else this.#fail(new GrpcError('internal', 'grpc: compressed flag set with identity or empty encoding'));
+  #take(flag: number, message: Buffer): void {
+    if (flag === 0 && this.#unzipping === null) return this.#onMessage(message);
+    const refusal = flag === 0 ? null : whyNotUnzipped(flag, this.#encoding);
+    if (refusal === null) this.#inOrder(message, flag === 1);
+    else this.#fail(refusal);
   }
 
-  #inOrder(read: () => Promise<Buffer>): void {
-    const before = this.#unzipping ?? Promise.resolve();
-    const done = before
-      .then(read)
-      .then(this.#onMessage, (error: unknown) =>
-        this.#fail(
-          error instanceof GrpcError ? error : new GrpcError('internal', 'grpc: the message is no gzip'),
-        ),
-      )
+  #inOrder(view: Buffer, isZipped: boolean): void {
+    // A client can send them faster than they are unzipped, so even an empty one counts.
+    const bytes = UNCOUNTED_BYTES + view.length;
+    if (!this.#memory.take(bytes)) return this.#fail(noMemory());
+    const message = Buffer.from(view);
+    const done = (this.#unzipping ?? Promise.resolve())
+      .then(() => (isZipped ? this.#unzip(message) : this.#onMessage(message)))
       .finally(() => {
+        this.#memory.give(bytes);
         if (this.#unzipping === done) this.#unzipping = null;
       });
     this.#unzipping = done;
   }
+
+  /**
+   * Unzips a message in its turn and hands it on at once, so that the node holds one at a time that is not counted yet. The turn is
+   * as long as the gzip trailer says (RFC 1952, section 2.3.1). A message that has more waits for a second turn, of the full size.
+   */
+  async #unzip(zipped: Buffer): Promise<void> {
+    const stated = zipped.length < 4 ? 0 : zipped.readUInt32LE(zipped.length - 4);
+    for (const most of new Set([Math.min(stated + 1, MAX_MESSAGE_BYTES), MAX_MESSAGE_BYTES])) {
+      if (!this.#isClosed) await this.#memory.turnFor(UNZIP_COST_BYTES + zipped.length + most);
+      if (this.#isClosed) return;
+      const message = unzipped(zipped, most);
+      if (message instanceof GrpcError) return this.#fail(message);
+      if (message !== null) return this.#onMessage(message);
+    }
+    this.#fail(tooLong(MAX_MESSAGE_BYTES + 1));
+  }
+}
+
+export function noMemory(): GrpcError {
+  return new GrpcError('resourceExhausted', 'etcdserver: too many requests');
+}
+
+function whyNotUnzipped(flag: number, encoding: string): GrpcError | null {
+  if (flag !== 1) return new GrpcError('internal', `grpc: received unexpected payload format ${flag}`);
+  if (encoding === 'gzip') return null;
+  if (encoding === 'identity' || encoding === '')
+    return new GrpcError('internal', 'grpc: compressed flag set with identity or empty encoding');
+  return new GrpcError('unimplemented', `grpc: the encoding ${encoding} is not supported; use gzip`);
 }
 
 function tooLong(length: number): GrpcError {
@@ -133,13 +171,14 @@ function tooLong(length: number): GrpcError {
   );
 }
 
-function unzip(message: Buffer): Promise<Buffer> {
-  return new Promise((resolve, reject) =>
-    gunzip(message, { maxOutputLength: MAX_MESSAGE_BYTES }, (error, bytes) => {
-      if (error === null) resolve(bytes);
-      else if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE')
-        reject(tooLong(MAX_MESSAGE_BYTES + 1));
-      else reject(error);
-    }),
-  );
+/** Null if it has more than `most` bytes. */
+function unzipped(zipped: Buffer, most: number): Buffer | GrpcError | null {
+  try {
+    // The result is a view of a chunk, which must not be much larger than what is counted.
+    const chunkSize = Math.min(Math.max(most, 64), 65_536);
+    return gunzipSync(zipped, { maxOutputLength: most, chunkSize });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return null;
+    return new GrpcError('internal', 'grpc: the message is no gzip');
+  }
 }

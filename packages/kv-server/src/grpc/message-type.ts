@@ -1,5 +1,6 @@
 import { malformed, ProtoReader } from './proto-reader.ts';
 import { ProtoWriter, type Int } from './proto-writer.ts';
+import { GrpcError } from './status.ts';
 
 type Kind = 'bytes' | 'string' | 'int64' | 'uint64' | 'uint32' | 'bool' | 'enum' | 'message';
 
@@ -91,7 +92,18 @@ const DEFAULTS: Readonly<Record<Kind, unknown>> = {
   message: undefined,
 };
 const MAX_DEPTH = 32;
+/**
+ * Fields and list items of one request, nested and unknown ones included. The largest transaction has fewer. Two bytes can decode to
+ * an object of a hundred, so the limit on bytes bounds neither time nor memory.
+ */
+export const MAX_REQUEST_FIELDS = 16_384;
 const writer = new ProtoWriter();
+
+/** How many more fields the decoder may read, and what the client hears after that. */
+interface FieldBudget {
+  left: number;
+  readonly refusal: string;
+}
 
 /** The fields of a message, by the names that they have in JSON. */
 export class MessageType<All extends Fields = Fields> {
@@ -100,9 +112,12 @@ export class MessageType<All extends Fields = Fields> {
   /** From the last field to the first, as messages are written. */
   readonly #backwards: readonly (readonly [name: string, field: Field])[];
   readonly #defaults: Readonly<Record<string, unknown>>;
+  readonly #tooManyFields: string;
 
-  constructor(fields: All) {
+  /** `tooManyFields`: the error for a request beyond {@link MAX_REQUEST_FIELDS}, where clients expect a certain text. */
+  constructor(fields: All, tooManyFields = `the message has more than ${MAX_REQUEST_FIELDS} fields`) {
     this.fields = fields;
+    this.#tooManyFields = tooManyFields;
     const entries = Object.entries(fields).sort(([, a], [, b]) => a.number - b.number);
     for (const [name, field] of entries) this.#byNumber.set(field.number, [name, field]);
     this.#backwards = entries.reverse();
@@ -111,9 +126,10 @@ export class MessageType<All extends Fields = Fields> {
     );
   }
 
-  /** Byte fields are views. Throws a `GrpcError` if it is malformed. */
-  decode(encoded: Buffer): Message<All> {
-    return this.read(new ProtoReader(encoded), 0) as Message<All>;
+  /** Byte fields are views. Throws a `GrpcError` if it is malformed, or as soon as it has more than `maxFields`. */
+  decode(encoded: Buffer, maxFields = Infinity): Message<All> {
+    const budget = { left: maxFields, refusal: this.#tooManyFields };
+    return this.read(new ProtoReader(encoded), 0, budget) as Message<All>;
   }
 
   encode(draft: Draft<All>): Buffer {
@@ -137,10 +153,11 @@ export class MessageType<All extends Fields = Fields> {
   }
 
   /** @internal */
-  read(reader: ProtoReader, depth: number): unknown {
+  read(reader: ProtoReader, depth: number, budget: FieldBudget): unknown {
     if (depth > MAX_DEPTH) throw malformed('messages that are nested too deep');
     const read: Record<string, unknown> = { ...this.#defaults };
     while (!reader.isAtEnd) {
+      countField(budget);
       const tag = Number(reader.varint());
       const known = this.#byNumber.get(Math.floor(tag / 8));
       if (known === undefined) {
@@ -152,11 +169,14 @@ export class MessageType<All extends Fields = Fields> {
       if (field.isList && !isBytes && tag % 8 === 2) {
         // Numbers of a list may come in one piece.
         const packed = new ProtoReader(reader.bytes());
-        while (!packed.isAtEnd) addTo(read, name, readValue(packed, field, depth));
+        while (!packed.isAtEnd) {
+          countField(budget);
+          addTo(read, name, readValue(packed, field, depth, budget));
+        }
         continue;
       }
       if (tag % 8 !== (isBytes ? 2 : 0)) throw malformed(`a wrong type for ${name}`);
-      const value = readValue(reader, field, depth);
+      const value = readValue(reader, field, depth, budget);
       if (field.isList) addTo(read, name, value);
       else read[name] = value;
     }
@@ -223,7 +243,11 @@ function addTo(read: Record<string, unknown>, name: string, value: unknown): voi
   else items.push(value);
 }
 
-function readValue(reader: ProtoReader, field: Field, depth: number): unknown {
+function countField(budget: FieldBudget): void {
+  if (--budget.left < 0) throw new GrpcError('invalidArgument', budget.refusal);
+}
+
+function readValue(reader: ProtoReader, field: Field, depth: number, budget: FieldBudget): unknown {
   switch (field.kind) {
     case 'bytes':
       return reader.bytes();
@@ -239,7 +263,7 @@ function readValue(reader: ProtoReader, field: Field, depth: number): unknown {
     case 'bool':
       return reader.varint() !== 0;
     case 'message':
-      return field.type?.().read(new ProtoReader(reader.bytes()), depth + 1);
+      return field.type?.().read(new ProtoReader(reader.bytes()), depth + 1, budget);
   }
 }
 

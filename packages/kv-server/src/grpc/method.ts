@@ -13,6 +13,8 @@ export interface Caller {
   readonly hold?: () => () => void;
   /** Says that a part of a long call is done, so that it is not taken for one that hangs. */
   readonly onProgress?: () => void;
+  /** Whether the deadline has passed or the client has cancelled the call. What has not begun by then is not carried out. */
+  readonly hasGivenUp?: () => boolean;
 }
 
 /** One question, one answer. */
@@ -32,6 +34,7 @@ export interface UnaryMethod {
 
 /** Where the messages of a stream go. */
 export interface Outgoing<Response = unknown> {
+  /** Never throws: a message that cannot be encoded fails the stream. */
   send(response: Response): void;
   /** Sends a message with the fields of both: `shared` is the same for many, `own` for the next ones as well. */
   sendShared(shared: SharedFields, own: SharedFields): void;

@@ -39,6 +39,10 @@ export class GrpcError extends Error {
   }
 }
 
+export function deadlineExceeded(): GrpcError {
+  return new GrpcError('deadlineExceeded', 'context deadline exceeded');
+}
+
 /** What a client hears of any error. `onInternal` is called with one that no client caused. */
 export function asGrpcError(error: unknown, onInternal: (error: unknown) => void): GrpcError {
   if (error instanceof GrpcError) return error;
@@ -46,13 +50,18 @@ export function asGrpcError(error: unknown, onInternal: (error: unknown) => void
   return new GrpcError('internal', 'internal server error; see the log of the server');
 }
 
+/** Clients refuse trailers of more than 8 KiB, and a message may quote the request. */
+const MAX_MESSAGE_CHARACTERS = 512;
+
 /** A message as it stands in a header: whatever is not plain ASCII as the UTF-8 that it is. */
 export function encodeMessage(message: string): string {
+  const isLong = message.length > MAX_MESSAGE_CHARACTERS;
   let text = '';
-  for (const byte of Buffer.from(message))
+  for (const byte of Buffer.from(isLong ? `${message.slice(0, MAX_MESSAGE_CHARACTERS)}...` : message))
     text +=
       byte >= 0x20 && byte < 0x7f && byte !== 0x25
         ? String.fromCharCode(byte)
         : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
-  return text;
+  // A field value neither begins nor ends with a space (RFC 9113, section 8.2.1).
+  return text.replaceAll(/^ | $/g, '%20');
 }

@@ -13,6 +13,7 @@ const MAX_DEPTH = 32;
 const VALUES_PER_TURN = 1_024;
 /** Begins what stands for a long string in {@link JsonDocument.root}: half a character, which no text has. */
 const ASIDE = '\ud800';
+const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf] as const;
 
 interface LongString {
   readonly utf8: Uint8Array;
@@ -47,7 +48,7 @@ export class JsonDocument {
  */
 export async function readDocument(body: Uint8Array, turn: TakeTurn): Promise<JsonDocument> {
   if (body.length <= SMALL_BYTES) return new JsonDocument(parseJson(body));
-  const reader = new DocumentReader(body);
+  const reader = new DocumentReader(body, false);
   const root = await inTurns(reader.read(), turn);
   const { encoding, keyEncoding } = (root ?? {}) as Record<string, unknown>;
   const isBase64 = encoding === 'base64' || keyEncoding === 'base64';
@@ -60,14 +61,26 @@ export async function readDocument(body: Uint8Array, turn: TakeTurn): Promise<Js
   return new JsonDocument(root, long);
 }
 
+/**
+ * Reads JSON with the same limits, for protobuf's JSON mapping: strings stay whole, and whole numbers of 16 digits or more become
+ * strings, so that ids of 64 bits are exact. `body` is of no use afterwards. Throws {@link HttpError}.
+ */
+export async function readExactJson(body: Uint8Array, turn: TakeTurn): Promise<unknown> {
+  const hasMark = BYTE_ORDER_MARK.every((byte, at) => body[at] === byte);
+  const json = hasMark ? body.subarray(BYTE_ORDER_MARK.length) : body;
+  return await inTurns(new DocumentReader(json, true).read(), turn);
+}
+
 class DocumentReader {
   readonly long: Uint8Array[] = [];
   readonly #reader: JsonReader;
+  readonly #isExact: boolean;
   #count = 0;
   /** How far it was at the last turn. */
   #turnAt = 0;
 
-  constructor(body: Uint8Array) {
+  constructor(body: Uint8Array, isExact: boolean) {
+    this.#isExact = isExact;
     this.#reader = new JsonReader(body);
   }
 
@@ -92,11 +105,11 @@ class DocumentReader {
         return yield* this.#array(depth);
       case '"': {
         const text = yield* this.#reader.string();
-        if (text.length <= SHORT_BYTES) return Buffer.from(text).toString();
+        if (text.length <= SHORT_BYTES || this.#isExact) return Buffer.from(text).toString();
         return `${ASIDE}${this.long.push(text) - 1}`;
       }
       default:
-        return this.#reader.scalar();
+        return this.#reader.scalar(this.#isExact);
     }
   }
 

@@ -8,6 +8,7 @@ export const PIECE_BYTES = 65_536;
 const MAX_SPACE_BYTES = 1_024;
 /** No number is longer, nor is `true`, `false` or `null`. */
 const MAX_SCALAR_BYTES = 32;
+const LONG_INTEGER = /^-?\d{16,}$/;
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
@@ -57,14 +58,14 @@ export class JsonReader {
     this.#at++;
   }
 
-  /** A number, a truth value, or null. */
-  scalar(): unknown {
+  /** A number, a truth value, or null. With `keepsDigits`, a whole number that a double may round is returned as a string. */
+  scalar(keepsDigits = false): unknown {
     const [text = ''] =
       /^[-+.\w]*/.exec(this.#bytes.toString('latin1', this.#at, this.#at + MAX_SCALAR_BYTES)) ?? [];
     try {
       const value: unknown = JSON.parse(text);
       this.#at += text.length;
-      return value;
+      return keepsDigits && LONG_INTEGER.test(text) ? text : value;
     } catch {
       throw invalid(`expected a value at byte ${this.#at}`);
     }

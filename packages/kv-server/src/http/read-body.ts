@@ -8,6 +8,7 @@ import { HttpError } from './http-error.ts';
 /** Of a body that does not tell its length, so much is expected at first. */
 const FIRST_BYTES = 65_536;
 const GROWTH = 4;
+const JOINED_BYTES = 1_024;
 /** A body of this length does not wait behind long ones. */
 const SHORT_BYTES = 16_384;
 /** Why a body is refused before it is read. */
@@ -35,16 +36,20 @@ export async function readBody(
   const declared = context.req.header('content-length');
   const length = declared === undefined ? null : Number(declared);
   if (length !== null && length > maxBytes) throw tooLarge(maxBytes);
-  let revoke: (error: HttpError) => void = () => undefined;
-  const revoked = new Promise<never>((_, reject) => (revoke = reject));
-  revoked.catch(() => undefined);
+  let revoked: HttpError | null = null;
+  let interrupt: (error: HttpError) => void = () => undefined;
   const room = memory.receive(length ?? Math.min(FIRST_BYTES, maxBytes), () =>
-    revoke(noMemory('the body arrived too slowly while other requests waited for memory')),
+    interrupt((revoked = noMemory('the body arrived too slowly while other requests waited for memory'))),
   );
   if (room === null) throw noMemory(NO_MEMORY);
   const next = bodyOf(context);
   const pieces = async (): Promise<Uint8Array | null> => {
-    const piece = await Promise.race([next(), revoked]);
+    if (revoked !== null) throw revoked;
+    // A race with one promise for the whole body would keep every piece in memory until its end.
+    const piece = await new Promise<Uint8Array | null>((resolve, reject) => {
+      interrupt = reject;
+      next().then(resolve, reject);
+    });
     // One long body does not keep everybody waiting.
     if (piece !== null && (length ?? Infinity) > SHORT_BYTES) await memory.turnFor(piece.length);
     return piece;
@@ -94,7 +99,7 @@ async function readToEnd(
       if (!room.grow(wanted - granted)) throw noMemory(NO_MEMORY);
       granted = wanted;
     }
-    pieces.push(piece);
+    addPiece(pieces, piece);
   }
   const bytes = allocate(length);
   let at = 0;
@@ -103,6 +108,16 @@ async function readToEnd(
     at += piece.length;
   }
   return bytes;
+}
+
+/** Adds a piece to those that arrived before. Small ones are joined: each takes a hundred bytes that no limit counts. */
+export function addPiece(pieces: Uint8Array[], piece: Uint8Array): void {
+  const last = pieces.at(-1);
+  if (last === undefined || last.length + piece.length > JOINED_BYTES) return void pieces.push(piece);
+  const joined = new Uint8Array(last.length + piece.length);
+  joined.set(last);
+  joined.set(piece, last.length);
+  pieces[pieces.length - 1] = joined;
 }
 
 function noMemory(message: string): HttpError {

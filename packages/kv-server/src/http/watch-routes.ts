@@ -133,7 +133,11 @@ function streamOf(
     {
       pull: async (controller) => {
         cancelWait();
-        const { done, value } = await texts.next();
+        const { done, value } = await texts.next().catch((error: unknown) => {
+          // A stream that fails is not cancelled, and would keep its place among the watchers.
+          end();
+          throw error;
+        });
         if (isOver) return;
         if (done === true) {
           end();

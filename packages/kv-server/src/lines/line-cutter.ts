@@ -1,5 +1,5 @@
 import { HttpError } from '../http/http-error.ts';
-import { NO_MEMORY } from '../http/read-body.ts';
+import { addPiece, NO_MEMORY } from '../http/read-body.ts';
 import type { RequestMemory, Room } from '../service/request-memory.ts';
 
 const LINE_FEED = 0x0a;
@@ -51,7 +51,7 @@ export class LineCutter {
     this.#length += piece.length;
     if (this.#length > this.#maxBytes)
       throw new HttpError('frame_too_large', `a line has at most ${this.#maxBytes} bytes`);
-    this.#pieces.push(piece);
+    addPiece(this.#pieces, piece);
     if (this.#length <= UNCOUNTED_BYTES) return;
     const hasRoom = this.#room?.grow(piece.length) ?? this.#receive();
     if (!hasRoom) throw new HttpError('busy', NO_MEMORY);
