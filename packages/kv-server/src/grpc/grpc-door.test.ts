@@ -221,6 +221,52 @@ describe('calls', () => {
     expect((await call(client, path, body)).status).toBe(expected);
   });
 
+  it.each([
+    ['a compressed message without an encoding', {}, 1, '13'],
+    ['a flag that is neither 0 nor 1', { 'grpc-encoding': 'gzip' }, 2, '13'],
+    ['an unknown encoding', { 'grpc-encoding': 'snappy' }, 1, '12'],
+    ['an unknown encoding that no message uses', { 'grpc-encoding': 'snappy' }, 0, '0'],
+    ['a timeout without a unit', { 'grpc-timeout': '5' }, 0, '13'],
+    ['a timeout of nine digits', { 'grpc-timeout': '100000000S' }, 0, '13'],
+    ['the longest timeout', { 'grpc-timeout': '99999999H' }, 0, '0'],
+    ['a timeout that has passed', { 'grpc-timeout': '1n' }, 0, '4'],
+    ['a subtype', { 'content-type': 'application/grpc+proto' }, 0, '0'],
+    ['binary metadata', { 'x-bin': 'AAE,AAE=' }, 0, '0'],
+  ])('with %s have the status that gRPC prescribes', async (_, headers, flag, expected) => {
+    expect((await call(client, '/test/Echo', framed(Buffer.alloc(0), flag), headers)).status).toBe(expected);
+  });
+
+  it.each([
+    [{ 'content-type': 'application/grpc-web' }, { ':status': 415 }],
+    [{ ':method': 'PUT' }, { ':status': 405, allow: 'POST' }],
+    [{ 'grpc-encoding': 'snappy' }, { ':status': 200, 'grpc-accept-encoding': 'identity,gzip' }],
+    [
+      { ':path': '/' },
+      { 'content-type': 'application/grpc', 'grpc-message': 'unknown method  for service%20' },
+    ],
+  ])('with the headers %j are answered with %j', async (sent, expected) => {
+    const usual = { ':method': 'POST', ':path': '/test/Echo', 'content-type': 'application/grpc' };
+    const asked = client.request({ ...usual, ...sent }).end(framed(Buffer.alloc(0), 1));
+    expect(await once(asked.resume(), 'response')).toMatchObject({ 0: expected });
+  });
+
+  it('have trailers that every client takes, however long the path is that they quote', async () => {
+    const { status, message } = await call(client, `/test/${'%'.repeat(20_000)}`, framed(Buffer.alloc(0)));
+    expect([status, message.length]).toEqual(['12', 515]);
+  });
+
+  it.each([0, 1_024, 65_536])(
+    'are answered to a client with a header table of %i bytes',
+    async (headerTableSize) => {
+      const other = connectHttp2(`http://127.0.0.1:${port}`, { settings: { headerTableSize } });
+      for (const size of [4_096, 100, 0]) {
+        expect((await call(other, '/test/Echo', framed(Buffer.alloc(0)))).status).toBe('0');
+        other.settings({ headerTableSize: size });
+      }
+      other.destroy();
+    },
+  );
+
   it('tell why they failed in any letters', async () => {
     expect((await call(client, '/test/Refuse', framed(Buffer.alloc(0)))).message).toBe('nö, 100 %');
   });
@@ -284,6 +330,7 @@ class Rude {
 
 const request = encodeHeaders([
   { name: ':method', value: 'POST' },
+  { name: ':scheme', value: 'http' },
   { name: ':path', value: '/test/Wait' },
   { name: 'content-type', value: 'application/grpc' },
 ]);

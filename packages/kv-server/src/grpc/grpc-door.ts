@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
 
@@ -38,11 +39,13 @@ export class GrpcDoor {
    * Clients of gRPC then use another server; where only their calls are refused, most of them give up.
    */
   take(socket: Socket): Guest | null {
-    const { clock, service, onOffence } = this.#options;
+    const { clock, service, onOffence, onInternal } = this.#options;
     if (!service.hasRecovered) {
       socket.destroy();
       return null;
     }
+    // RFC 9113, section 9.2.1.
+    if (socket instanceof TLSSocket) socket.disableRenegotiation();
     const remote = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? ''}`;
     const connection = new GrpcConnection(this.#options, socket);
     this.#connections.add(connection);
@@ -52,6 +55,7 @@ export class GrpcDoor {
       maxStreams: service.limits.inFlight,
       onRequest: (stream, headers) => connection.begin(stream, headers),
       onRoom: () => connection.onRoom(),
+      onInternal,
       onEnd: (offence) => {
         this.#connections.delete(connection);
         connection.close();

@@ -19,6 +19,7 @@ export const FRAME = {
 export const FLAG = { endStream: 1, ack: 1, endHeaders: 4, padded: 8, priority: 32 } as const;
 
 export const SETTING = {
+  headerTable: 1,
   enablePush: 2,
   maxStreams: 3,
   initialWindow: 4,

@@ -50,6 +50,7 @@ export class HeaderDecoder {
     let bytes = 0;
     while (this.#at < block.length) {
       const header = this.#next();
+      if (header === null && bytes > 0) throw malformed('a table size update that is not at their beginning');
       if (header === null) continue;
       bytes += sizeOf(header);
       if (bytes <= this.#maxBytes) headers.push(header);
@@ -144,6 +145,9 @@ function malformed(what: string): Http2Error {
 }
 
 const STATUS_200 = 0x88;
+
+/** A dynamic table size update to 0 (RFC 7541, section 6.3). It meets every limit that a client may set, then or later. */
+export const NO_TABLE: Buffer = Buffer.of(0x20);
 
 /** Encodes the headers of an answer, which refer to none before, so that the same bytes will do at any time. */
 export function encodeHeaders(headers: readonly Header[]): Buffer {

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@seaworthy/core';
 
 import { FLAG, FRAME, MAX_FRAME_BYTES } from './frames.ts';
+import { NO_TABLE } from './hpack.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
 import type { Http2Stream } from './stream.ts';
 
@@ -10,6 +11,8 @@ import type { Http2Stream } from './stream.ts';
 const HIGH_BYTES = 1_048_576;
 /** So much may wait in streams that the client does not read, before its other requests wait as well. */
 const MAX_STALLED_BYTES = 16 * 1_048_576;
+
+const SENT = new Uint8Array(0);
 
 /** What goes out over a connection: as much as the client says that it takes, and all of one turn of the event loop together. */
 export class Outbox {
@@ -22,6 +25,9 @@ export class Outbox {
   readonly #onRoom: () => void;
   readonly #bytes = new OutgoingBytes();
   #isScheduled = false;
+  #isWidened = false;
+  /** Whether the client must be told, or was told, that answers use no header table. */
+  #tableUpdate: 'unasked' | 'due' | 'sent' = 'unasked';
   /** Streams that got something to send in this turn. */
   readonly #ready = new Set<Http2Stream>();
   /** Streams that have something to send and may not; the first has waited longest. */
@@ -69,7 +75,14 @@ export class Outbox {
   /** The client takes more. */
   widen(bytes: number): void {
     this.window += bytes;
-    this.#pumpAll();
+    // Once a turn: a frame of 13 bytes must not cost a pass over all streams.
+    this.#isWidened = true;
+    this.#flushSoon();
+  }
+
+  /** The client has set the size of the header table. The next header block must confirm a size within it (RFC 9113, section 4.3.1). */
+  confirmHeaderTable(): void {
+    if (this.#tableUpdate === 'unasked') this.#tableUpdate = 'due';
   }
 
   /** Sends what a stream has, as far as the client takes it. */
@@ -119,6 +132,7 @@ export class Outbox {
     this.#isScheduled = true;
     this.#clock.defer(() => {
       this.#isScheduled = false;
+      if (this.#isWidened) this.#pumpAll();
       for (const stream of this.#ready) stream.flush();
       this.flush();
       this.#onRoom();
@@ -126,6 +140,7 @@ export class Outbox {
   }
 
   #pumpAll(): void {
+    this.#isWidened = false;
     for (const stream of [...this.#held]) {
       if (!this.#hasRoom) return;
       // Who has its turn goes to the end.
@@ -143,12 +158,26 @@ export class Outbox {
     const { id, head, tail } = stream;
     if (head !== null) {
       stream.head = null;
-      this.send(FRAME.headers, FLAG.endHeaders, id, head);
+      this.#sendHeaders(id, 0, head);
     }
     while (stream.unsentBytes > 0 && stream.window > 0 && this.#hasRoom) this.#sendData(stream);
     if (tail === null || stream.unsentBytes > 0) return;
     stream.isOver = true;
-    this.send(FRAME.headers, FLAG.endHeaders | FLAG.endStream, id, tail);
+    this.#sendHeaders(id, FLAG.endStream, tail);
+  }
+
+  #sendHeaders(id: number, flags: number, encoded: Buffer): void {
+    let rest = encoded;
+    if (this.#tableUpdate === 'due') {
+      rest = Buffer.concat([NO_TABLE, encoded]);
+      this.#tableUpdate = 'sent';
+    }
+    let type: number = FRAME.headers;
+    for (; rest.length > MAX_FRAME_BYTES; rest = rest.subarray(MAX_FRAME_BYTES)) {
+      this.send(type, flags, id, rest.subarray(0, MAX_FRAME_BYTES));
+      [type, flags] = [FRAME.continuation, 0];
+    }
+    this.send(type, flags | FLAG.endHeaders, id, rest);
   }
 
   /** Sends one frame, of as many pieces as it holds. */
@@ -157,12 +186,13 @@ export class Outbox {
     const length = Math.min(stream.unsentBytes, MAX_FRAME_BYTES, stream.window, this.window);
     this.#bytes.begin(length, FRAME.data, 0, stream.id);
     for (let left = length; left > 0;) {
-      const first = body[0] as Uint8Array;
-      if (first.length <= left) body.shift();
-      else body[0] = first.subarray(left);
+      const first = body[stream.firstUnsent] as Uint8Array;
+      if (first.length <= left) body[stream.firstUnsent++] = SENT;
+      else body[stream.firstUnsent] = first.subarray(left);
       this.#bytes.add(first.length <= left ? first : first.subarray(0, left));
       left -= Math.min(left, first.length);
     }
+    stream.dropSent();
     stream.unsentBytes -= length;
     stream.window -= length;
     this.window -= length;

@@ -1,70 +1,8 @@
-import type { Socket } from 'node:net';
-import { Duplex } from 'node:stream';
-
-import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import {
-  encodeFrame,
-  encodeSettings,
-  FLAG,
-  FRAME,
-  FrameReader,
-  numbers,
-  PREFACE,
-  type Frame,
-} from './frames.ts';
+import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
-import { Http2Session } from './session.ts';
-import type { Http2Stream } from './stream.ts';
-
-const ANSWER = encodeFrame(FRAME.ping, FLAG.ack, 0, Buffer.alloc(8));
-
-/** A connection whose other end is the test. */
-function connect({ answersPings = false } = {}) {
-  const clock = new VirtualClock();
-  const reader = new FrameReader();
-  const frames: Frame[] = [];
-  const duplex = new Duplex({
-    read: () => undefined,
-    write: (piece: Buffer, _encoding, done) => {
-      const read = [...reader.read(Buffer.from(piece))];
-      frames.push(...read);
-      if (answersPings && read.some(({ type }) => type === FRAME.ping))
-        clock.defer(() => duplex.emit('data', ANSWER));
-      done();
-    },
-  });
-  const self = () => duplex;
-  const socket = Object.assign(duplex, { setNoDelay: self, setKeepAlive: self }) as unknown as Socket;
-  const streams: Http2Stream[] = [];
-  let aborted = 0;
-  new Http2Session({
-    socket,
-    clock,
-    maxStreams: 100,
-    onRequest: (stream) => {
-      streams.push(stream);
-      return { onData: () => undefined, onEnd: () => undefined, onAbort: () => aborted++ };
-    },
-    onRoom: () => undefined,
-    onEnd: () => undefined,
-  });
-  const say = (...pieces: Buffer[]): void => {
-    for (const piece of pieces) socket.emit('data', piece);
-    clock.runDeferred();
-  };
-  const open = encodeFrame(FRAME.headers, FLAG.endHeaders, 1, encodeHeaders([{ name: ':path', value: '/' }]));
-  say(PREFACE, encodeSettings([]), open);
-  const pings = (): number => frames.filter(({ type, flags }) => type === FRAME.ping && flags === 0).length;
-  const after = async (ms: number): Promise<void> => {
-    clock.advance(ms);
-    clock.runDeferred();
-    // Streams of Node say so in a turn of their own.
-    await new Promise((resolve) => setImmediate(resolve));
-  };
-  return { frames, streams, say, pings, after, aborted: () => aborted, isOver: () => socket.destroyed };
-}
+import { connect } from './session.test.support.ts';
 
 describe('a client that says nothing', () => {
   it('stays as long as it answers pings', async () => {

@@ -3,19 +3,21 @@ import type { Socket } from 'node:net';
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import { HTTP2_CODES, Http2Error, type Http2Code } from './errors.ts';
+import { checkFrame, contentOf, MAX_WINDOW, readSettings } from './frame-rules.ts';
 import {
   encodeSettingValues,
   FLAG,
   FRAME,
   FrameReader,
-  MAX_FRAME_BYTES,
   numbers,
   PREFACE,
   SETTING,
   type Frame,
 } from './frames.ts';
-import { HeaderDecoder, type Header } from './hpack.ts';
+import { HeaderBlocks, MAX_HEADER_BYTES, type HeaderBlock } from './header-blocks.ts';
+import type { Header } from './hpack.ts';
 import { Outbox } from './outbox.ts';
+import { areTrailers, checkRequest } from './request-headers.ts';
 import { Http2Stream, type StreamLink, type StreamListener } from './stream.ts';
 
 export interface SessionOptions {
@@ -23,23 +25,24 @@ export interface SessionOptions {
   readonly clock: Clock;
   /** Requests that may be under way at a time. */
   readonly maxStreams: number;
-  /** A request began; returns who hears the rest of it. */
+  /** A well-formed request began; returns who hears the rest of it. */
   readonly onRequest: (stream: Http2Stream, headers: readonly Header[]) => StreamListener;
   /** The client may have taken something of what there is for it. */
   readonly onRoom: () => void;
   /** Called once, when the connection is over; with what the client did wrong, if that was why. */
   readonly onEnd: (offence: Http2Error | null) => void;
+  /** Called with an error that the client did not cause. The connection ends. */
+  readonly onInternal: (error: unknown) => void;
 }
 
 const INITIAL_WINDOW = 65_535;
 /** What each request may send before it hears more. What is kept of it is for the listener to limit. */
 const STREAM_WINDOW = 1_048_576;
 const CONNECTION_WINDOW = 16 * 1_048_576;
-const MAX_WINDOW = 0x7fff_ffff;
-const MAX_HEADER_BYTES = 32_768;
-const MAX_HEADER_FRAMES = 8;
 /** So many frames in a second that ask for nothing are taken for an attack. */
 const MAX_IDLE_FRAMES = 10_000;
+/** To change the windows of so many streams costs about as much as one such frame. */
+const STREAMS_PER_FRAME = 16;
 const HANDSHAKE_MS = 10_000;
 /** A client that says nothing for so long is asked whether it is still there, and how long it may take to answer. */
 const SILENCE_MS = 60_000;
@@ -49,18 +52,24 @@ const GOODBYE_MS = 1_000;
 /** What a client may leave unread before nothing more of it is read, or untaken before it may send no more bodies. */
 const PAUSE_BYTES = 4 * 1_048_576;
 
-/** One connection of a client that speaks HTTP/2 (RFC 9113), which bears many requests at a time. */
+/**
+ * One connection of a client that speaks HTTP/2 (RFC 9113), which bears many requests at a time.
+ *
+ * It is written by hand for speed: a unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which makes a duplex stream and
+ * header objects for each. That difference is as much as all the rest of a put. It has only what a gRPC server needs: no push, no
+ * priorities, and no header table for answers. `conformance.test.ts` goes through the requirements of the RFCs by section.
+ */
 export class Http2Session implements StreamLink {
   readonly #options: SessionOptions;
   readonly #reader = new FrameReader();
-  readonly #headers = new HeaderDecoder(MAX_HEADER_BYTES);
+  readonly #blocks = new HeaderBlocks();
   readonly #streams = new Map<number, Http2Stream>();
   readonly #outbox: Outbox;
   #preface: Buffer | null = Buffer.alloc(0);
   #hasSettings = false;
   #lastStream = 0;
-  /** Headers of which more is to come. */
-  #block: { readonly stream: number; readonly flags: number; readonly pieces: Buffer[] } | null = null;
+  /** The last stream that a GOAWAY has named. A later one must not name a higher one (section 6.8). */
+  #lastServed: number | null = null;
   /** What was received since the client heard that it may send more. */
   #received = 0;
   #initialWindow = INITIAL_WINDOW;
@@ -131,6 +140,7 @@ export class Http2Session implements StreamLink {
   /** @internal */
   reset(stream: Http2Stream, code: Http2Code): void {
     stream.isOver = true;
+    stream.tail = null;
     this.#outbox.forget(stream);
     this.#sendReset(stream.id, code);
     this.#forget(stream);
@@ -195,9 +205,10 @@ export class Http2Session implements StreamLink {
           if (this.#isOver) return;
         }
     } catch (error) {
-      if (!(error instanceof Http2Error)) throw error;
-      this.#sayGoodbye(error.code, error.message);
-      this.#onClose(error);
+      const offence = error instanceof Http2Error ? error : null;
+      if (offence === null) this.#options.onInternal(error);
+      this.#sayGoodbye(offence?.code ?? 'internal', offence?.message ?? '');
+      this.#onClose(offence);
       const { socket, clock } = this.#options;
       socket.end();
       socket.once(
@@ -221,7 +232,8 @@ export class Http2Session implements StreamLink {
   }
 
   #sayGoodbye(code: Http2Code, message: string): void {
-    const payload = Buffer.concat([numbers(this.#lastStream, HTTP2_CODES[code]), Buffer.from(message)]);
+    this.#lastServed ??= this.#lastStream;
+    const payload = Buffer.concat([numbers(this.#lastServed, HTTP2_CODES[code]), Buffer.from(message)]);
     this.#outbox.send(FRAME.goAway, 0, 0, payload);
     this.#outbox.flush();
   }
@@ -240,18 +252,17 @@ export class Http2Session implements StreamLink {
   }
 
   #onFrame(frame: Frame): void {
-    const { type, stream } = frame;
-    if (!this.#hasSettings && type !== FRAME.settings)
+    const { type, flags } = frame;
+    if (!this.#hasSettings && (type !== FRAME.settings || (flags & FLAG.ack) !== 0))
       throw new Http2Error('protocol', 'the first frame is not SETTINGS');
-    if (this.#block !== null && (type !== FRAME.continuation || stream !== this.#block.stream))
-      throw new Http2Error('protocol', 'headers are interrupted by another frame');
+    this.#blocks.checkOrder(frame);
+    checkFrame(frame);
     switch (type) {
       case FRAME.data:
         return this.#onData(frame);
       case FRAME.headers:
-        return this.#onHeaders(frame);
       case FRAME.continuation:
-        return this.#onContinuation(frame);
+        return this.#onHeaders(this.#blocks.add(frame));
       case FRAME.windowUpdate:
         return this.#onWindow(frame);
       case FRAME.settings:
@@ -260,14 +271,12 @@ export class Http2Session implements StreamLink {
         return this.#onPing(frame);
       case FRAME.reset:
         return this.#onReset(frame);
-      case FRAME.priority:
-        expectBytes(frame, 5);
-        return this.#countIdle();
       case FRAME.pushPromise:
         throw new Http2Error('protocol', 'a client cannot push');
       case FRAME.goAway:
         return this.close();
       default:
+        // PRIORITY is advice (section 5.3.2), and other types are unknown.
         this.#countIdle();
     }
   }
@@ -279,11 +288,15 @@ export class Http2Session implements StreamLink {
     if (this.#received > CONNECTION_WINDOW) throw new Http2Error('flowControl', 'data beyond the window');
     this.#askForMore();
     const isLast = (frame.flags & FLAG.endStream) !== 0;
-    if (length === 0 && !isLast) this.#countIdle();
-    // It may have been sent before the client heard that nobody listens.
+    const data = contentOf(frame);
+    if (data.length === 0 && !isLast) this.#countIdle();
+    // It may have been sent before the client heard that nobody listens (section 5.1, "closed").
     if (stream === undefined) return;
-    if (stream.isHalfClosed) return this.reset(stream, 'streamClosed');
-    const data = withoutPadding(frame);
+    if (stream.isHalfClosed) return this.#refuse(stream, 'streamClosed');
+    if (stream.missingBytes !== null) stream.missingBytes -= data.length;
+    if (hasWrongLength(stream, isLast)) return this.#refuse(stream, 'protocol');
+    // Before the listener answers, so that a complete request is not reset.
+    stream.isHalfClosed = isLast;
     if (length > 0 && !isLast) this.#outbox.send(FRAME.windowUpdate, 0, stream.id, numbers(length));
     if (data.length > 0) stream.listener?.onData(data);
     if (isLast) this.#onEndOf(stream);
@@ -301,97 +314,87 @@ export class Http2Session implements StreamLink {
     return this.#streams.get(id);
   }
 
-  #onHeaders(frame: Frame): void {
-    let block = withoutPadding(frame);
-    if ((frame.flags & FLAG.priority) !== 0) {
-      if (block.length < 5) throw new Http2Error('frameSize', 'headers that are too short');
-      block = block.subarray(5);
-    }
-    if (frame.stream === 0) throw new Http2Error('protocol', 'headers of no stream');
-    if ((frame.flags & FLAG.endHeaders) !== 0)
-      return this.#onRequestHeaders(frame.stream, frame.flags, block);
-    this.#block = { stream: frame.stream, flags: frame.flags, pieces: [Buffer.from(block)] };
+  /** A stream error (section 5.4.2). It counts like a reset by the client, which could otherwise have the server reset for it. */
+  #refuse(stream: Http2Stream, code: Http2Code): void {
+    this.reset(stream, code);
+    this.#countIdle();
   }
 
-  #onContinuation({ flags, payload }: Frame): void {
-    const block = this.#block;
-    if (block === null) throw new Http2Error('protocol', 'a continuation of nothing');
-    block.pieces.push(Buffer.from(payload));
-    const bytes = block.pieces.reduce((sum, { length }) => sum + length, 0);
-    if (block.pieces.length > MAX_HEADER_FRAMES || bytes > 2 * MAX_HEADER_BYTES)
-      throw new Http2Error('calm', `headers of more than ${MAX_HEADER_BYTES} bytes`);
-    if ((flags & FLAG.endHeaders) === 0) return;
-    this.#block = null;
-    this.#onRequestHeaders(block.stream, block.flags, Buffer.concat(block.pieces));
-  }
-
-  #onRequestHeaders(id: number, flags: number, block: Buffer): void {
-    // They change what later ones mean, so all of them must be read.
-    const headers = this.#headers.decode(block);
-    const isLast = (flags & FLAG.endStream) !== 0;
-    if (id <= this.#lastStream) {
-      const known = this.#knownStream(id);
-      if (known === undefined) return;
-      if (!isLast || known.isHalfClosed) return this.reset(known, 'protocol');
-      return this.#onEndOf(known);
-    }
+  #onHeaders(block: HeaderBlock | null): void {
+    if (block === null) return;
+    const { stream: id, isLast, headers } = block;
+    if (id <= this.#lastStream) return this.#onTrailers(block);
     if (id % 2 === 0) throw new Http2Error('protocol', `a client cannot open stream ${id}`);
     this.#lastStream = id;
     if (this.#isClosing || this.#streams.size >= this.#options.maxStreams)
       return this.#sendReset(id, 'refused');
     const stream = new Http2Stream(id, this, this.#initialWindow);
     this.#streams.set(id, stream);
-    if (headers === null) return this.reset(stream, 'calm');
+    if (headers === null) return this.#refuse(stream, 'calm');
+    const head = checkRequest(headers);
+    stream.missingBytes = head?.contentLength ?? null;
+    if (head === null || hasWrongLength(stream, isLast)) return this.#refuse(stream, 'protocol');
     stream.isHalfClosed = isLast;
     stream.listener = this.#options.onRequest(stream, headers);
     if (isLast) this.#onEndOf(stream);
   }
 
+  #onTrailers({ stream: id, isLast, headers }: HeaderBlock): void {
+    const stream = this.#knownStream(id);
+    if (stream === undefined) {
+      // Trailers may cross a reset on the way. A request cannot: its number was used or passed over (section 5.1.1).
+      if (headers?.some(({ name }) => name === ':method') === true)
+        throw new Http2Error('protocol', `stream ${id} is opened after stream ${this.#lastStream}`);
+      return this.#countIdle();
+    }
+    if (stream.isHalfClosed) return this.#refuse(stream, 'streamClosed');
+    if (headers === null) return this.#refuse(stream, 'calm');
+    if (!isLast || !areTrailers(headers) || hasWrongLength(stream, true))
+      return this.#refuse(stream, 'protocol');
+    this.#onEndOf(stream);
+  }
+
   #onWindow(frame: Frame): void {
-    expectBytes(frame, 4);
     const more = frame.payload.readUInt32BE(0) & MAX_WINDOW;
+    const code = more === 0 ? 'protocol' : 'flowControl';
     if (frame.stream === 0) {
       if (more === 0 || this.#outbox.window + more > MAX_WINDOW)
-        throw new Http2Error('flowControl', `a window that grows by ${more}`);
+        throw new Http2Error(code, `a window that grows by ${more}`);
       return this.#outbox.widen(more);
     }
     const stream = this.#knownStream(frame.stream);
     if (stream === undefined) return;
-    if (more === 0 || stream.window + more > MAX_WINDOW) return this.reset(stream, 'flowControl');
+    if (more === 0 || stream.window + more > MAX_WINDOW) return this.#refuse(stream, code);
     stream.window += more;
     this.pump(stream);
   }
 
-  #onSettings(frame: Frame): void {
-    const { flags, payload, stream } = frame;
-    if (stream !== 0) throw new Http2Error('protocol', 'settings of a stream');
-    if ((flags & FLAG.ack) !== 0) return expectBytes(frame, 0);
-    if (payload.length % 6 > 0) throw new Http2Error('frameSize', 'settings of a wrong length');
+  #onSettings({ flags, payload }: Frame): void {
     if (this.#hasSettings) this.#countIdle();
+    if ((flags & FLAG.ack) !== 0) return;
     this.#hasSettings = true;
     this.#cancelHandshake();
-    for (let at = 0; at < payload.length; at += 6)
-      this.#set(payload.readUInt16BE(at), payload.readUInt32BE(at + 2));
+    const { initialWindow, setsHeaderTable } = readSettings(payload);
+    // First: the client applies its settings when it has the acknowledgement, and would refuse what uses them earlier.
     this.#outbox.send(FRAME.settings, FLAG.ack, 0, Buffer.alloc(0));
+    if (setsHeaderTable) this.#outbox.confirmHeaderTable();
+    if (initialWindow !== null) this.#setInitialWindow(initialWindow);
   }
 
-  #set(setting: number, value: number): void {
-    if (setting === SETTING.enablePush && value > 1) throw new Http2Error('protocol', 'a wrong ENABLE_PUSH');
-    if (setting === SETTING.maxFrame && (value < MAX_FRAME_BYTES || value > 0xff_ffff))
-      throw new Http2Error('protocol', `frames of ${value} bytes`);
-    if (setting !== SETTING.initialWindow) return;
-    if (value > MAX_WINDOW) throw new Http2Error('flowControl', `a window of ${value} bytes`);
-    const more = value - this.#initialWindow;
-    this.#initialWindow = value;
+  /** Section 6.9.2. */
+  #setInitialWindow(window: number): void {
+    const more = window - this.#initialWindow;
+    this.#initialWindow = window;
+    this.#countIdle(this.#streams.size / STREAMS_PER_FRAME);
     for (const stream of [...this.#streams.values()]) {
       stream.window += more;
-      if (more > 0) this.pump(stream);
+      if (stream.window > MAX_WINDOW)
+        throw new Http2Error('flowControl', `a window of ${stream.window} bytes`);
+      if (more > 0) stream.flush();
     }
   }
 
   #onPing(frame: Frame): void {
-    expectBytes(frame, 8);
-    if (frame.stream !== 0) throw new Http2Error('protocol', 'a ping of a stream');
     if ((frame.flags & FLAG.ack) !== 0) return;
     // Clients of gRPC measure the line with a ping after each answer.
     if (this.#outbox.dataFrames === this.#dataFramesAtPing) this.#countIdle();
@@ -400,7 +403,6 @@ export class Http2Session implements StreamLink {
   }
 
   #onReset(frame: Frame): void {
-    expectBytes(frame, 4);
     const stream = this.#knownStream(frame.stream);
     this.#countIdle();
     if (stream === undefined) return;
@@ -412,26 +414,19 @@ export class Http2Session implements StreamLink {
   }
 
   /** Frames that ask for nothing cost their sender less than us. */
-  #countIdle(): void {
+  #countIdle(frames = 1): void {
     const now = this.#options.clock.monotonicNow();
     if (now - this.#idleSince > 1_000) {
       this.#idleSince = now;
       this.#idleFrames = 0;
     }
-    if (++this.#idleFrames > MAX_IDLE_FRAMES)
+    this.#idleFrames += frames;
+    if (this.#idleFrames > MAX_IDLE_FRAMES)
       throw new Http2Error('calm', `more than ${MAX_IDLE_FRAMES} frames in a second that ask for nothing`);
   }
 }
 
-function expectBytes({ payload, type }: Frame, bytes: number): void {
-  if (payload.length !== bytes)
-    throw new Http2Error('frameSize', `a frame of type ${type} has ${bytes} bytes, not ${payload.length}`);
-}
-
-function withoutPadding({ flags, payload }: Frame): Buffer {
-  if ((flags & FLAG.padded) === 0) return payload;
-  const padding = payload[0];
-  if (padding === undefined || padding >= payload.length)
-    throw new Http2Error('protocol', 'more padding than there is');
-  return payload.subarray(1, payload.length - padding);
+/** Whether the body of a request differs from its `content-length`, which makes it malformed (section 8.1.1). */
+function hasWrongLength({ missingBytes }: Http2Stream, isWhole: boolean): boolean {
+  return missingBytes !== null && (isWhole ? missingBytes !== 0 : missingBytes < 0);
 }

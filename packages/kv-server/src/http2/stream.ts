@@ -33,8 +33,11 @@ export class Http2Stream {
   isOver = false;
   /** Headers that are sent before anything else. */
   head: Buffer | null = null;
-  /** What waits to be sent. */
+  /** What the request has yet to send by its `content-length`; null without one. */
+  missingBytes: number | null = null;
+  /** What waits to be sent, from the piece {@link firstUnsent} on. */
   readonly body: Uint8Array[] = [];
+  firstUnsent = 0;
   unsentBytes = 0;
   /** What of it the connection counts as held up. */
   heldBytes = 0;
@@ -82,6 +85,14 @@ export class Http2Stream {
     this.unsentBytes += body.length;
     this.tail = tail;
     this.#link.pump(this);
+  }
+
+  /** Shortens {@link body} once half of it is sent. To do so for each piece would move a long list each time. */
+  dropSent(): void {
+    if (2 * this.firstUnsent < this.body.length) return;
+    this.body.copyWithin(0, this.firstUnsent);
+    this.body.length -= this.firstUnsent;
+    this.firstUnsent = 0;
   }
 
   /** Sends what waits, as far as the client takes it. */

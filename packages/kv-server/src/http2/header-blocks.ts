@@ -1,0 +1,51 @@
+import { Http2Error } from './errors.ts';
+import { contentOf } from './frame-rules.ts';
+import { FLAG, FRAME, type Frame } from './frames.ts';
+import { HeaderDecoder, type Header } from './hpack.ts';
+
+export const MAX_HEADER_BYTES = 32_768;
+const MAX_HEADER_FRAMES = 8;
+
+/** The headers or trailers of a request. */
+export interface HeaderBlock {
+  readonly stream: number;
+  /** Whether they end the request. */
+  readonly isLast: boolean;
+  /** Null if they have more than {@link MAX_HEADER_BYTES}. */
+  readonly headers: readonly Header[] | null;
+}
+
+/** Joins HEADERS and CONTINUATION frames and decodes them (RFC 9113, section 4.3). Throws {@link Http2Error}. */
+export class HeaderBlocks {
+  readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
+  /** The block of which more is to come. */
+  #open: { readonly stream: number; readonly flags: number; readonly pieces: Buffer[] } | null = null;
+
+  /** Must see every frame: no other may come between those of a block. */
+  checkOrder({ type, stream }: Frame): void {
+    if (this.#open === null) {
+      if (type === FRAME.continuation) throw new Http2Error('protocol', 'a continuation of nothing');
+    } else if (type !== FRAME.continuation || stream !== this.#open.stream)
+      throw new Http2Error('protocol', 'headers are interrupted by another frame');
+  }
+
+  /** Returns the block that this frame completes, or null. Every block changes what later ones mean, so none may be left out. */
+  add(frame: Frame): HeaderBlock | null {
+    const { stream, flags } = frame;
+    const isWhole = (flags & FLAG.endHeaders) !== 0;
+    const content = this.#open === null ? contentOf(frame) : frame.payload;
+    if (isWhole && this.#open === null) return this.#decode(stream, flags, content);
+    const open = (this.#open ??= { stream, flags, pieces: [] });
+    open.pieces.push(Buffer.from(content));
+    const bytes = open.pieces.reduce((sum, { length }) => sum + length, 0);
+    if (open.pieces.length > MAX_HEADER_FRAMES || bytes > 2 * MAX_HEADER_BYTES)
+      throw new Http2Error('calm', `headers of more than ${MAX_HEADER_BYTES} bytes`);
+    if (!isWhole) return null;
+    this.#open = null;
+    return this.#decode(stream, open.flags, Buffer.concat(open.pieces));
+  }
+
+  #decode(stream: number, flags: number, block: Buffer): HeaderBlock {
+    return { stream, isLast: (flags & FLAG.endStream) !== 0, headers: this.#decoder.decode(block) };
+  }
+}
