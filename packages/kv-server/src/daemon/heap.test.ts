@@ -1,7 +1,7 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it, vi } from 'vitest';
 
-import { giveMemoryBack } from './heap.ts';
+import { collectUnderPressure, giveMemoryBack } from './heap.ts';
 
 const MIB = 1_048_576;
 
@@ -31,6 +31,29 @@ it('collects garbage once it is quiet after a rush, and not again', () => {
   pass(200);
   pass(200);
   expect(collected).toHaveLength(1);
+});
+
+it('collects garbage the sooner the less memory is left, and not while nothing grows', () => {
+  const clock = new VirtualClock();
+  let [resident, used, collections] = [0, 0, 0];
+  const collect = (): void => {
+    collections++;
+    used = 100 * MIB;
+  };
+  const stop = collectUnderPressure(clock, 500 * MIB, {
+    resident: () => resident,
+    used: () => used,
+    collect,
+  });
+  const after = (residentMib: number, usedMib: number): number => {
+    [resident, used] = [residentMib * MIB, usedMib * MIB];
+    clock.advance(1_000);
+    return collections;
+  };
+  expect([after(290, 200), after(300, 200), after(300, 140), after(300, 150)]).toEqual([0, 1, 1, 2]);
+  expect([after(490, 107), after(490, 108), after(499, 100)]).toEqual([2, 3, 3]);
+  stop();
+  expect(after(499, 300)).toBe(3);
 });
 
 it('frees buffers that nobody holds', async () => {

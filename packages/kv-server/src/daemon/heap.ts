@@ -45,9 +45,57 @@ export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collect
   });
 }
 
-/** V8 gives its collector to contexts that are made while this flag is set. */
+const PRESSURE_LOOK_MS = 20;
+/** With less than this share of the memory resident, V8 decides when to collect. */
+const PRESSURE_SHARE = 0.6;
+/** With more room than this, the process cannot run out before the next slow look. */
+const AMPLE_BYTES = 1024 * MIB;
+/** Garbage may take this part of the memory that is left, but a collection must be worth its pause. */
+const GARBAGE_SHARE = 1 / 4;
+const MIN_GARBAGE_BYTES = 8 * MIB;
+
+/** What {@link collectUnderPressure} measures and does; tests give their own. */
+export interface Heap {
+  readonly resident: () => number;
+  readonly used: () => number;
+  readonly collect: () => void;
+}
+
+const HEAP: Heap = { resident: () => process.memoryUsage.rss(), used: usedBytes, collect: collectGarbage };
+
+/**
+ * Collects garbage the more often the nearer the process is to `limitBytes`. V8 does not count buffers against the limit of a
+ * container, and would let the kernel kill a process whose memory is largely garbage.
+ */
+export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Heap = HEAP): Cancel {
+  let kept = 0;
+  const look = (): void => {
+    const resident = heap.resident();
+    const left = limitBytes - resident;
+    cancel = clock.schedule(left > AMPLE_BYTES ? LOOK_MS / 4 : PRESSURE_LOOK_MS, look);
+    if (resident < limitBytes * PRESSURE_SHARE) return;
+    const used = heap.used();
+    // Buffers are freed some time after a collection.
+    kept = Math.min(kept, used);
+    if (used < kept + Math.max(MIN_GARBAGE_BYTES, left * GARBAGE_SHARE)) return;
+    heap.collect();
+    kept = heap.used();
+  };
+  let cancel = clock.schedule(PRESSURE_LOOK_MS, look);
+  return () => cancel();
+}
+
+let collector: (() => void) | undefined;
+
 function collectGarbage(): void {
+  collector ??= exposeCollector();
+  collector();
+}
+
+/** V8 gives its collector to contexts that are made while this flag is set. */
+function exposeCollector(): () => void {
   setFlagsFromString('--expose-gc');
-  (runInNewContext('gc') as () => void)();
+  const collect = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');
+  return collect;
 }

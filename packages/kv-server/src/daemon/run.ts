@@ -13,7 +13,7 @@ import { VERSION } from '../version.ts';
 import { AuditFile } from './audit-file.ts';
 import { availableMemory } from './available-memory.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
-import { giveMemoryBack, tuneHeap } from './heap.ts';
+import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { findNodes } from './find-nodes.ts';
 import { createLogger, logEvent } from './logger.ts';
 
@@ -46,6 +46,7 @@ export async function run(argv: readonly string[]): Promise<number> {
   if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
   tuneHeap();
   giveMemoryBack(systemClock);
+  collectUnderPressure(systemClock, result.configuration.memoryBytes ?? Infinity);
   return await new Daemon(result.configuration, result.warnings).run();
 }
 
