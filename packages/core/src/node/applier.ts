@@ -22,9 +22,8 @@ export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
   readonly #clock: Clock;
   readonly #events: ApplierEvents<Result>;
-  /** What is committed and not applied: batches as they came, the first one from {@link #offset} on. */
+  /** What is committed and not applied: one batch for each turn, so that a long replay frees its entries as it goes. */
   #queue: (readonly Entry[])[] = [];
-  #offset = 0;
   #queuedBytes = 0;
   #applied: LogIndex;
   #scheduled = false;
@@ -51,8 +50,7 @@ export class Applier<Result> {
   /** Takes what is committed, and applies it: now, or with `later` when the work at hand is done. */
   enqueue(entries: readonly Entry[], later: boolean): void {
     if (entries.length === 0) return;
-    this.#queue.push(entries);
-    this.#queuedBytes += commandBytes(entries);
+    this.#add(entries);
     if (this.#scheduled || this.#restoring > 0) return;
     if (later) this.#schedule();
     else this.#applyBatch();
@@ -73,9 +71,18 @@ export class Applier<Result> {
   }
 
   #replaceQueue(entries: readonly Entry[]): void {
-    this.#queue = entries.length === 0 ? [] : [entries];
-    this.#offset = 0;
-    this.#queuedBytes = commandBytes(entries);
+    this.#queue = [];
+    this.#queuedBytes = 0;
+    this.#add(entries);
+  }
+
+  #add(entries: readonly Entry[]): void {
+    for (let start = 0; start < entries.length;) {
+      const end = endOfTurn(entries, start);
+      this.#queue.push(end - start === entries.length ? entries : entries.slice(start, end));
+      start = end;
+    }
+    this.#queuedBytes += commandBytes(entries);
   }
 
   #schedule(): void {
@@ -97,12 +104,7 @@ export class Applier<Result> {
   }
 
   #take(): readonly Entry[] {
-    const [first] = this.#queue;
-    if (first === undefined) return [];
-    const end = endOfTurn(first, this.#offset);
-    const batch = end - this.#offset === first.length ? first : first.slice(this.#offset, end);
-    this.#offset = end < first.length ? end : 0;
-    if (this.#offset === 0) this.#queue.shift();
+    const batch = this.#queue.shift() ?? [];
     this.#queuedBytes -= commandBytes(batch);
     return batch;
   }

@@ -34,7 +34,8 @@ interface OpenLog {
  */
 export class FileLogStore implements LogStore {
   readonly #context: WalContext;
-  #loading: Promise<StoredLog> | null = null;
+  /** Resolves when the load is over, without its entries: they would stay in memory as long as the store. */
+  #loading: Promise<void> | null = null;
   #open: OpenLog | null = null;
   #waiting: Waiting[] = [];
   #committing: Promise<void> | null = null;
@@ -52,8 +53,13 @@ export class FileLogStore implements LogStore {
   async load(omitThrough: LogIndex = logIndex(0)): Promise<StoredLog> {
     if (this.#closing !== null) throw this.#closed();
     if (this.#loading !== null) throw this.#invalid('load() is called once');
-    this.#loading = this.#load(omitThrough);
-    return this.#loading;
+    const loaded = this.#load(omitThrough);
+    // A load that failed has told its caller.
+    this.#loading = loaded.then(
+      () => undefined,
+      () => undefined,
+    );
+    return loaded;
   }
 
   /**
@@ -205,8 +211,7 @@ export class FileLogStore implements LogStore {
 
   async #close(): Promise<void> {
     this.#context.fileSystem.giveUp();
-    // A load that failed has told its caller; there is nothing to release.
-    await this.#loading?.catch(() => undefined);
+    await this.#loading;
     this.#open?.wal.giveUpSpace();
     await this.#committing;
     await this.#removing;

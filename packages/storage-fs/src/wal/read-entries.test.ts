@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 
 import { openStorage } from '../storage.ts';
 import { entry, hardState, position, write } from '../testing/log-model.test.support.ts';
-import { DIRECTORY, failureOf, load, type Opened } from '../testing/opened.test.support.ts';
+import { DIRECTORY, failureOf, load, openOn, type Opened } from '../testing/opened.test.support.ts';
 import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 
 const ENTRIES = 60;
@@ -129,6 +129,20 @@ describe('reading entries', () => {
     collectGarbage();
     expect(found.filter((entries) => entries.deref() !== undefined).length).toBeLessThan(5);
     await storage.close();
+  });
+
+  it('keeps nothing of what was loaded', async () => {
+    setFlagsFromString('--expose-gc');
+    const collectGarbage = runInNewContext('gc') as () => void;
+    const { fileSystem, storage } = await manySegments();
+    await storage.close();
+    const again = await openOn(fileSystem);
+    const found = await again.logStore.load().then(({ entries }) => entries.map((each) => new WeakRef(each)));
+    await new Promise((resolve) => setImmediate(resolve));
+    collectGarbage();
+    expect(found).toHaveLength(ENTRIES);
+    expect(found.filter((each) => each.deref() !== undefined).length).toBeLessThan(5);
+    await again.close();
   });
 
   it('answers while a sync is held', async () => {
