@@ -14,6 +14,8 @@ export interface GrpcCallOptions {
   readonly method: Method;
   readonly headers: CallHeaders;
   readonly caller: Caller;
+  /** Hears the size of each message of the client, unzipped. */
+  readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
 }
 
@@ -201,6 +203,7 @@ export class GrpcCall implements StreamListener, Outgoing {
   #onMessage(message: Buffer): void {
     const { method } = this.#options;
     if (this.#isOver) return;
+    this.#options.onMessage(message.length);
     try {
       if (this.hasGivenUp) throw deadlineExceeded();
       if (this.#incoming !== null)

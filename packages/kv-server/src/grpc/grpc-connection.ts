@@ -108,6 +108,7 @@ export class GrpcConnection implements Guest {
       method,
       headers: read,
       caller,
+      onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
     this.#calls.add(begun);
@@ -160,6 +161,9 @@ export class GrpcConnection implements Guest {
       this.#turns.goOn();
     };
   };
+
+  readonly #onMessage = (bytes: number): void =>
+    this.#options.service.rates?.charge(this.#socket.remoteAddress ?? '', bytes);
 
   readonly #onOver = (call: GrpcCall): void => {
     this.#calls.delete(call);

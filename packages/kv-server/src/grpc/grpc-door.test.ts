@@ -23,10 +23,14 @@ import { stream, unary, type Caller, type Method } from './method.ts';
 import { GrpcDoor } from './grpc-door.ts';
 import { GrpcError } from './status.ts';
 import { closeDoors, openDoors, until, type OpenDoors } from '../server/doors.test.support.ts';
+import { RateLimiter } from '../service/rate-limiter.ts';
 import { systemClock } from '@seaworthy/core';
+import { VirtualClock } from '@seaworthy/core/testing';
 
 const text = new MessageType({ text: bytes(1) });
 const offences: Http2Code[] = [];
+const internal: unknown[] = [];
+const UNWRITABLE = { text: null as unknown as Uint8Array };
 let doors: OpenDoors;
 let port: number;
 let pages = 0;
@@ -37,6 +41,16 @@ const turnOf = ({ inTurn }: Caller): Promise<boolean> => new Promise((resolve) =
 const methods = new Map<string, Method>([
   ['/test/Echo', unary(text, text, (asked) => Promise.resolve(asked))],
   ['/test/Refuse', unary(text, text, () => Promise.reject(new GrpcError('notFound', 'nö, 100 %')))],
+  ['/test/Unwritable', unary(text, text, () => Promise.resolve(UNWRITABLE))],
+  [
+    '/test/Unwritables',
+    stream(text, text, (outgoing) => ({
+      // Like the changes of a watch, it does not come within the call that brought the request.
+      onMessage: () => void setImmediate(() => outgoing.send(UNWRITABLE)),
+      onEnd: () => undefined,
+      onGone: () => undefined,
+    })),
+  ],
   ['/test/Wait', unary(text, text, () => new Promise(() => undefined))],
   [
     '/test/Echoes',
@@ -99,14 +113,15 @@ beforeEach(async () => {
     clock: systemClock,
     methods,
     onOffence: (_, { code }) => offences.push(code),
-    onInternal: (error) => {
-      throw error;
-    },
+    onInternal: (error) => internal.push(error),
   });
   ({ port } = doors.listener.address);
 });
 
-afterEach(closeDoors);
+afterEach(async () => {
+  await closeDoors();
+  expect(internal.splice(0)).toEqual([]);
+});
 
 it('ends connections at once until the data is there, so that clients use another server', async () => {
   vi.spyOn(doors.service, 'hasRecovered', 'get').mockReturnValue(false);
@@ -266,6 +281,20 @@ describe('calls', () => {
       other.destroy();
     },
   );
+
+  it('count towards the limit on bytes per second', async () => {
+    Object.assign(doors.service, { rates: RateLimiter.of(new VirtualClock(), { bytesEach: 1_000 }) });
+    const body = framed(text.encode({ text: Buffer.alloc(5_000) }));
+    expect((await call(client, '/test/Echo', body)).status).toBe('0');
+    expect((await call(client, '/test/Echo', body)).status).toBe('8');
+  });
+
+  it('end alone if their answer cannot be encoded', async () => {
+    for (const path of ['/test/Unwritable', '/test/Unwritables'])
+      expect((await call(client, path, framed(Buffer.alloc(0)))).status).toBe('13');
+    expect(internal.splice(0)).toHaveLength(2);
+    expect((await call(client, '/test/Echo', framed(Buffer.alloc(0)))).status).toBe('0');
+  });
 
   it('tell why they failed in any letters', async () => {
     expect((await call(client, '/test/Refuse', framed(Buffer.alloc(0)))).message).toBe('nö, 100 %');

@@ -3,6 +3,7 @@ import {
   encodeReplies,
   encodeWelcome,
   decodeItems,
+  forEachItem,
   FRAME_PASS_ON,
   FRAME_REQUESTS,
   FRAME_TRACES,
@@ -311,9 +312,12 @@ export class NativeConnection {
   #onTraces(frame: Uint8Array): void {
     this.#traces.clear();
     if (this.#options.welcome.traces !== true) return;
+    let left = MAX_TRACES;
     try {
-      for (const { id, bytes } of decodeItems(frame).slice(0, MAX_TRACES))
-        if (bytes.length === TRACE_BYTES) this.#traces.set(id, decodeTrace(bytes));
+      forEachItem(frame, (id, start, end) => {
+        if (end - start === TRACE_BYTES && left-- > 0)
+          this.#traces.set(id, decodeTrace(frame.subarray(start, end)));
+      });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       this.#offence(CLOSE.protocolError, error.message);

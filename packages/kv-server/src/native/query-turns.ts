@@ -8,6 +8,8 @@ export type RunQuery = (isWanted: boolean) => void;
 export class QueryTurns {
   readonly #hasRoom: () => boolean;
   #waiting: RunQuery[] = [];
+  /** How many at the beginning of that list have had their turn. */
+  #done = 0;
   #isGoingOn = false;
   #isClosed = false;
 
@@ -28,15 +30,23 @@ export class QueryTurns {
     // An answer may have the client served, which ends up here again.
     if (this.#isGoingOn || this.#waiting.length === 0) return;
     this.#isGoingOn = true;
-    let done = 0;
-    while (done < this.#waiting.length && this.#hasRoom()) (this.#waiting[done++] as RunQuery)(true);
-    this.#waiting = this.#waiting.slice(done);
+    while (this.#done < this.#waiting.length && this.#hasRoom())
+      (this.#waiting[this.#done++] as RunQuery)(true);
+    // A slow client lets one go on at a time: to copy the list for each would take quadratic time.
+    if (2 * this.#done >= this.#waiting.length) this.#waiting = this.#takeWaiting();
     this.#isGoingOn = false;
   }
 
   /** The client is gone. */
   close(): void {
     this.#isClosed = true;
-    for (const run of this.#waiting.splice(0)) run(false);
+    for (const run of this.#takeWaiting()) run(false);
+  }
+
+  #takeWaiting(): RunQuery[] {
+    const waiting = this.#waiting.slice(this.#done);
+    this.#waiting = [];
+    this.#done = 0;
+    return waiting;
   }
 }

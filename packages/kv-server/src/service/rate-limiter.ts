@@ -64,6 +64,12 @@ export class RateLimiter {
     return 0;
   }
 
+  /** Counts bytes of a request that has passed before its size was known. The caller's next requests wait for them. */
+  charge(caller: string, bytes: number): void {
+    const now = this.#clock.monotonicNow();
+    this.#pay('bytes', bytes, this.#accountOf(caller, now), now);
+  }
+
   #waitMs(unit: Unit, { own, share }: Account, now: number): number {
     const all = Math.min(this.#all[unit], share[unit]);
     return Math.max(own[unit], all) - now - this.#burstMs;
