@@ -34,7 +34,7 @@ it('does not take a permission without keys for one with all keys', async () => 
 
 it('logs in a name with a colon, until its password changes', async () => {
   const user = { name: 'system:ann', password: 'x' };
-  await post('/v3/auth/user/add', { name: 'root', options: { no_password: true } });
+  await post('/v3/auth/user/add', { name: 'root', password: 'r' });
   await post('/v3/auth/user/grant', { user: 'root', role: 'root' });
   await post('/v3/auth/user/add', user);
   await post('/v3/auth/enable', {});

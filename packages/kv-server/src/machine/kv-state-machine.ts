@@ -3,16 +3,16 @@ import {
   CommandReader,
   decodeLoggedTransaction,
   decodeTransaction,
-  encodeOutcomes,
   WireError,
   type Answer,
   type Reply,
   type Transaction,
-  type WrittenOutcome,
 } from '@seaworthy/client/wire';
 
 import { Access } from './access/access.ts';
 import { decodeAccess, isAccessCommand } from './access/changes.ts';
+import { whyCommandRefused, whyChangeRefused } from './access/admit.ts';
+import { decodeSender, isSender, SENDER_LEVEL, type Sender } from './access/sender.ts';
 import { changeKey } from './change-key.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
 import { levelIn, NEWEST_LEVEL, SUCCESSION_LEVEL, UnreadableEntryError } from './entries/level.ts';
@@ -29,11 +29,12 @@ import { HistoryMarks } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
-import { keysOf, Leases } from './leases/leases.ts';
+import { endLeases } from './end-leases.ts';
+import { Leases } from './leases/leases.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
 import { renumber } from './keys/renumber.ts';
-import { refusal, refusalOf } from './replies.ts';
+import { refusal, refusalOf, resultOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { Sessions } from './sessions/sessions.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
@@ -172,7 +173,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   query(body: Uint8Array, now: number = this.#logTime): Reply {
     try {
       const { succeeded, outcomes } = this.#transactions.read(decodeTransaction(body), now);
-      return this.#result(succeeded, outcomes);
+      return resultOf(succeeded, this.revision, outcomes);
     } catch (error) {
       return refusalOf(error);
     }
@@ -291,20 +292,28 @@ export class KvStateMachine implements StateMachine<Replies> {
       return [this.#refuseUnreadable(index, new WireError('invalid_request', 'the batch is malformed'))];
     const replies: Reply[] = [];
     const first = this.#level > 2 && isTraces(data, bounds[0] as number) ? 2 : 0;
-    for (let at = first; at < bounds.length; at += 2)
-      replies.push(this.#applyCommand(index, data, bounds[at] as number, bounds[at + 1] as number, true));
+    const namesSenders = this.#level >= SENDER_LEVEL;
+    let sender: Sender | null = null;
+    for (let at = first; at < bounds.length; at += 2) {
+      const start = bounds[at] as number;
+      const end = bounds[at + 1] as number;
+      if (namesSenders && isSender(data, start)) sender = decodeSender(index, data, start, end);
+      else if (sender !== null && isAccessCommand(data, start))
+        replies.push(this.#applyAccess(index, data.subarray(start, end), sender));
+      else replies.push(this.#applyCommand(index, data, start, end, sender));
+    }
     this.#limitMemory();
     return replies;
   }
 
   #apply({ index, data }: Entry): Reply {
     if (isSettingsCommand(data)) return this.#applySettings(data);
-    if (isAccessCommand(data)) return this.#applyAccess(index, data);
+    if (isAccessCommand(data)) return this.#applyAccess(index, data, null);
     const level = levelIn(data);
     if (level !== null) return this.#applyLevel(index, level);
     const succession = successionIn(data);
     if (succession !== null) return this.#applySuccession(index, succession);
-    const reply = this.#applyCommand(index, data, 0, data.length, false);
+    const reply = this.#applyCommand(index, data, 0, data.length, null);
     this.#limitMemory();
     return reply;
   }
@@ -316,20 +325,19 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#store.limitHistory(this.#settings.historyBytes ?? INITIAL_HISTORY.historyBytes);
   }
 
-  #applyCommand(index: number, data: Uint8Array, start: number, end: number, isBatched: boolean): Reply {
+  #applyCommand(index: number, data: Uint8Array, start: number, end: number, sender: Sender | null): Reply {
     let command: CommandReader;
     try {
       command = this.#command.read(data, undefined, start, end);
     } catch (error) {
       return this.#refuseUnreadable(index, error);
     }
+    const isBatched = start > 0;
     if (isBatched && command.op === 'open-session')
       return refusal('invalid_request', 'a session is opened by an entry of its own');
     this.#advance(command.time);
-    // Taken by a node that did not know yet that access control is on. Asked again, it will look who asks.
-    if (this.#access.isOn && !command.isChecked)
-      return refusal('busy', 'access control was turned on a moment ago; try again');
-    return this.#execute(index, command);
+    const refused = this.#access.isOn ? whyCommandRefused(this, index, command, sender) : null;
+    return refused ?? this.#execute(index, command);
   }
 
   /**
@@ -348,20 +356,11 @@ export class KvStateMachine implements StateMachine<Replies> {
     const now = this.#logTime;
     this.#sessions.expire(now, this.#settings.sessionTtlMs);
     if (this.#level === 1 || time === 0) return;
-    if (now >= this.#leases.dueAt) this.#endLeases(now);
+    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now);
     if (now < this.#marks.dueAt) return;
     const maxAgeMs = this.#settings.historyMs ?? INITIAL_HISTORY.historyMs;
     const old = this.#marks.advance(now, this.revision, maxAgeMs);
     if (old > 0) compactAt(this.#level, this.#store, old);
-  }
-
-  #endLeases(now: number): void {
-    for (const lease of this.#leases.advance(now)) {
-      this.#store.begin();
-      for (const key of keysOf(lease)) this.#store.delete(key);
-      this.#store.commit();
-      this.#leases.remove(lease);
-    }
   }
 
   #applySettings(data: Uint8Array): Reply {
@@ -380,7 +379,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#store.setQuota(settings.quotaBytes, settings.quotaCountsOverhead);
   }
 
-  #applyAccess(index: number, data: Uint8Array): Reply {
+  #applyAccess(index: number, data: Uint8Array, sender: Sender | null): Reply {
     const wanted = decodeAccess(data);
     if (wanted === null)
       return this.#refuseUnreadable(index, new WireError('invalid_request', 'a change of access'));
@@ -389,6 +388,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     if (this.#level < 3)
       return refusal('upgrade_incomplete', 'access control waits until all members know it');
     this.#advance(time);
+    const refused = whyChangeRefused(this, wanted, sender);
+    if (refused !== null) return refused;
     if (change.do === 'open-session') return this.#openSession(index, change.user);
     try {
       this.#access.apply(change, this.#logTime, this.#level);
@@ -478,7 +479,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     try {
       const now = time === 0 ? null : this.#logTime;
       const { succeeded, outcomes } = this.#transactions.run(transaction, now, this);
-      return this.#result(succeeded, outcomes);
+      return resultOf(succeeded, this.revision, outcomes);
     } catch (error) {
       return refusalOf(error);
     }
@@ -493,10 +494,5 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   #answer(succeeded: boolean, session = 0): Reply {
     return { ok: true, answer: { succeeded, revision: this.revision, current: null, session } };
-  }
-
-  #result(succeeded: boolean, outcomes: readonly WrittenOutcome[]): Reply {
-    const result = encodeOutcomes(outcomes);
-    return { ok: true, answer: { succeeded, revision: this.revision, current: null, session: 0, result } };
   }
 }

@@ -1,4 +1,10 @@
-import { WireError, type ErrorCode, type Reply } from '@seaworthy/client/wire';
+import {
+  encodeOutcomes,
+  WireError,
+  type ErrorCode,
+  type Reply,
+  type WrittenOutcome,
+} from '@seaworthy/client/wire';
 
 import { Refused } from './refused.ts';
 
@@ -12,6 +18,12 @@ export function refusalOf(error: unknown): Reply {
 export function refusal(code: ErrorCode, message: string, since?: number): Reply {
   const more = since === undefined ? {} : { since };
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, ...more } };
+}
+
+/** The reply to a transaction. */
+export function resultOf(succeeded: boolean, revision: number, outcomes: readonly WrittenOutcome[]): Reply {
+  const result = encodeOutcomes(outcomes);
+  return { ok: true, answer: { succeeded, revision, current: null, session: 0, result } };
 }
 
 export function tooLarge(bytes: number, limit: number): Reply {

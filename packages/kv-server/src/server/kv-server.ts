@@ -87,7 +87,7 @@ export class KvServer {
   /** @internal */
   constructor(options: CompleteOptions) {
     const { clock, random, clusterId, id, limits, settings, authorise, maxRequestMemoryBytes } = options;
-    const { stateMemory } = options;
+    const { stateMemory, tracing } = options;
     this.#options = options;
     this.#peerAddress = () => options.listenPeers;
     const members = options.members ?? new Map([[id, options.listenPeers]]);
@@ -98,7 +98,6 @@ export class KvServer {
     this.#observer = new Observer({ clusterId, clock, stateMachine, findUrl });
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
-    const { tracing } = options;
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
     this.#service = new KvService({
       stateMachine,
@@ -108,6 +107,7 @@ export class KvServer {
       maxQueueDelayMs: options.maxQueueDelayMs,
       rates: options.rates,
       audit: options.audit,
+      takesCertificates: () => this.#certificates.some(({ knowsClients }) => knowsClients),
       tracer: this.#tracer ?? undefined,
       settings,
       fitSettings:

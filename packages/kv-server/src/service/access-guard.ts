@@ -1,22 +1,26 @@
 import { CommandReader, type Refusal } from '@seaworthy/client/wire';
 
+import { encodeAccess, type AccessChange } from '../machine/access/changes.ts';
+import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../machine/access/judge.ts';
+import { LOCKED_OUT, locksOut } from '../machine/access/last-root.ts';
+import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { encodeAccess } from '../machine/access/changes.ts';
-import { missingFor, type Need } from '../machine/access/needs.ts';
-import { Identities, type Identity } from './identities.ts';
+import { Identities } from './identities.ts';
 import type { Passwords } from './passwords.ts';
-import { refusal } from './refusals.ts';
 import type { Visitor } from './visitor.ts';
 
-/** Decides what visitors may do, by what this replica knows. */
+/** Hears why a request is refused, or null. `sender`: who may make it; missing where nobody is asked. */
+export type OnVerdict = (why: Refusal | null, sender?: Sender) => void;
+
+/** Decides what visitors may do, by what this replica knows. Writes are judged again when they are applied. */
 export class AccessGuard {
+  readonly identities: Identities;
   readonly #machine: KvStateMachine;
-  readonly #identities: Identities;
   readonly #command = new CommandReader();
 
   constructor(machine: KvStateMachine, passwords: Passwords) {
     this.#machine = machine;
-    this.#identities = new Identities(machine, passwords);
+    this.identities = new Identities(machine, passwords);
   }
 
   get isOn(): boolean {
@@ -25,32 +29,37 @@ export class AccessGuard {
 
   /** The user that a visitor is known to be; null where it is none, or where nobody asks. */
   userOf(visitor: Visitor): string | null {
-    const identity = this.isOn ? this.#identities.of(visitor) : null;
+    const identity = this.isOn ? this.identities.of(visitor) : null;
     return identity !== null && 'user' in identity ? identity.user : null;
   }
 
-  /** Finds out who a visitor is, after which {@link userOf} knows. */
-  async recognise(visitor: Visitor): Promise<void> {
-    await new Promise<void>((resolve) => this.#identify(visitor, () => resolve()));
+  /** Finds out who a visitor is: at once, unless its password is new. */
+  recognise(visitor: Visitor, done: OnVerdict): void {
+    this.#judge(visitor, done, () => null);
   }
 
-  /** Calls `done` with why a visitor may not have a command carried out, or with null: at once, unless its password is new. */
-  judge(visitor: Visitor | undefined, encoded: Uint8Array, done: (why: Refusal | null) => void): void {
-    if (visitor === undefined || !this.isOn) return done(null);
-    this.#identify(visitor, (identity) => {
-      if (identity === null) done(null);
-      else if ('code' in identity) done(identity);
-      else done(this.#whyDenied(identity, encoded));
-    });
+  /** Whether a visitor may have a command carried out. */
+  judge(visitor: Visitor | undefined, encoded: Uint8Array, done: OnVerdict): void {
+    if (visitor === undefined) return done(null);
+    this.#judge(visitor, done, (sender) => this.#whyDenied(sender, encoded));
   }
 
-  /** {@link judge} for what only those may do who may do everything. */
-  judgeRoot(visitor: Visitor, done: (why: Refusal | null) => void): void {
-    this.#identify(visitor, (identity) => {
-      if (identity === null || ('rights' in identity && identity.rights.isRoot)) done(null);
-      else if ('code' in identity) done(identity);
-      else done(refusal('permission_denied', `${identity.user} lacks the role root`));
-    });
+  /** Whether a visitor may do everything. */
+  judgeRoot(visitor: Visitor, done: OnVerdict): void {
+    this.#judge(visitor, done, ({ user }) =>
+      this.#machine.access.rightsOf(user)?.isRoot === true ? null : lacksRoot(user),
+    );
+  }
+
+  /** Whether a visitor may make a change of access. */
+  judgeChange(visitor: Visitor, change: AccessChange, done: OnVerdict): void {
+    this.#judge(visitor, done, (sender) => whyChangeDenied(this.#machine, sender, change));
+  }
+
+  /** Why a change would lock root out of a server without client certificates, where the replicas are too old to see that. */
+  whyLockedOut(change: AccessChange): Refusal | null {
+    const { access, logTime, level } = this.#machine;
+    return level < SENDER_LEVEL && locksOut(access, change, logTime) ? LOCKED_OUT : null;
   }
 
   /**
@@ -64,37 +73,30 @@ export class AccessGuard {
     );
   }
 
-  /** Gives null where nobody asks. */
-  #identify(visitor: Visitor, done: (identity: Identity | Refusal | null) => void): void {
-    if (this.isOn) this.#find(visitor, done);
-    else done(null);
+  #judge(visitor: Visitor, done: OnVerdict, whyNot: (sender: Sender) => Refusal | null): void {
+    if (!this.isOn) return done(null);
+    this.#find(visitor, (identity) => {
+      if ('code' in identity) done(identity);
+      else done(whyNot(identity), identity);
+    });
   }
 
-  #find(visitor: Visitor, done: (identity: Identity | Refusal) => void): void {
-    const identity = this.#identities.of(visitor);
+  #find(visitor: Visitor, done: (identity: Sender | Refusal) => void): void {
+    const identity = this.identities.of(visitor);
     if (identity !== null) return done(identity);
-    void this.#identities.examine(visitor).then((busy) => {
+    void this.identities.examine(visitor).then((busy) => {
       if (busy === null) this.#find(visitor, done);
       else done(busy);
     });
   }
 
-  #whyDenied({ user, rights }: Identity, encoded: Uint8Array): Refusal | null {
+  #whyDenied(sender: Sender, encoded: Uint8Array): Refusal | null {
+    const machine = this.#machine;
     const command = this.#command.read(encoded);
     const { session } = command;
-    if (session !== 0) {
-      const owner = this.#machine.ownerOf(session);
-      // It would be told what was answered to somebody else.
-      if (owner !== undefined && owner !== user)
-        return refusal('session_expired', `session ${session} is not one of ${user}`);
-    }
-    const missing = missingFor(rights, command, this.#machine.leasedKeys);
-    return missing === null ? null : refusal('permission_denied', `${user} may not ${described(missing)}`);
+    // Older replicas do not look at the owner, and another user may open this session before the command is applied.
+    if (machine.level < SENDER_LEVEL && session !== 0 && machine.ownerOf(session) === undefined)
+      return noSession(session, sender);
+    return whyDenied(machine, sender, command);
   }
-}
-
-function described({ right, range: { key, end } }: Need): string {
-  const text = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString('utf8'));
-  if (end === null) return `${right} the key ${text(key)}`;
-  return `${right} the keys from ${text(key)}${end.length === 0 ? ' on' : ` up to ${text(end)}`}`;
 }

@@ -2,11 +2,13 @@ import type { Random } from '@seaworthy/core';
 
 import { ROOT } from '../machine/access/access.ts';
 import type { AccessChange, PermissionText } from '../machine/access/changes.ts';
+import { isOwnPassword } from '../machine/access/judge.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { hashOfSecret } from './identities.ts';
+import { TooManyPasswords } from './passwords.ts';
 import type { Privileges } from './privileges.ts';
 import { refusal } from './refusals.ts';
-import type { Visitor } from './visitor.ts';
+import { addressOf, type Visitor } from './visitor.ts';
 
 export const MIN_PASSWORD = 8;
 const SALT_BYTES = 16;
@@ -45,7 +47,7 @@ export class Accounts {
 
   /** Whether anybody is asked who it is, and who the visitor is. */
   async show(visitor: Visitor): Promise<{ enabled: boolean; user: string | null }> {
-    const user = await this.#privileges.userOf(visitor);
+    const user = await this.#privileges.logIn(visitor);
     return { enabled: this.#machine.access.isOn, user };
   }
 
@@ -60,22 +62,19 @@ export class Accounts {
       .sort(byName);
   }
 
-  /** Everybody may change the own password. */
+  /** Everybody who has shown the own password may change it. */
   async setUser(
     visitor: Visitor,
     { name, password, roles, when, isAnyLength = false }: UserChange,
   ): Promise<void> {
-    const isOwn = typeof password === 'string' && roles === undefined && when !== 'new';
-    if (!isOwn || (await this.#privileges.userOf(visitor)) !== name)
+    // Before the work of hashing. The change itself is judged when it is made.
+    if (!isOwnPassword(await this.#privileges.userOf(visitor), { name, password, roles, when }))
       await this.#privileges.requireRoot(visitor, 'set-user');
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
       // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
       throw refusal('invalid_request', `a password has at least ${MIN_PASSWORD} characters`);
-    const hashed =
-      typeof password === 'string'
-        ? await this.#privileges.passwords.hash(password, this.#chance(SALT_BYTES))
-        : password;
-    await this.#privileges.change(visitor, {
+    const hashed = typeof password === 'string' ? await this.#hash(visitor, name, password) : password;
+    await this.#privileges.request(visitor, {
       do: 'set-user',
       name,
       ...(hashed === undefined ? {} : { password: hashed }),
@@ -154,7 +153,7 @@ export class Accounts {
 
   /** A token for a user that names itself with its password; null where that is wrong. */
   async login(visitor: Visitor, ttlMs: number): Promise<string | null> {
-    const user = await this.#privileges.userOf(visitor);
+    const user = await this.#privileges.logIn(visitor);
     if (user === null) return null;
     const { access, level } = this.#machine;
     const password = level < 4 ? undefined : (access.users.get(user)?.password ?? '');
@@ -169,7 +168,7 @@ export class Accounts {
     const id = this.#chance(TOKEN_ID_BYTES).toString('hex');
     const secret = this.#chance(SECRET_BYTES).toString('base64url');
     const hash = hashOfSecret(secret);
-    await this.#privileges.change(visitor, { do: 'add-token', id, user, hash, ttlMs, note, password });
+    await this.#privileges.request(visitor, { do: 'add-token', id, user, hash, ttlMs, note, password });
     return { id, token: `${id}.${secret}` };
   }
 
@@ -179,7 +178,18 @@ export class Accounts {
 
   async #change(visitor: Visitor, change: AccessChange): Promise<void> {
     await this.#privileges.requireRoot(visitor, change.do);
-    await this.#privileges.change(visitor, change);
+    await this.#privileges.request(visitor, change);
+  }
+
+  async #hash(visitor: Visitor, name: string, password: string): Promise<string> {
+    try {
+      return await this.#privileges.passwords.hash(password, this.#chance(SALT_BYTES), [
+        addressOf(visitor),
+        name,
+      ]);
+    } catch (error) {
+      throw error instanceof TooManyPasswords ? refusal('busy', error.message) : error;
+    }
   }
 
   #chance(bytes: number): Buffer {

@@ -10,7 +10,10 @@ import {
 } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
 
+import type { AccessGuard } from './access-guard.ts';
+import { NO_ANSWER } from './privileges.ts';
 import type { Visitor } from './visitor.ts';
+import type { OnChanges } from './watches.ts';
 
 /** Keys as they are told: what is no text is base64. */
 type Keys = Readonly<Record<string, string>>;
@@ -24,6 +27,8 @@ export interface AuditRecord {
   readonly time: number;
   /** Null where nobody is asked, or it is not known. */
   readonly user: string | null;
+  /** Of a wrong password: the user that it was meant for, if there is such a user. */
+  readonly claimedUser?: string;
   readonly from: string;
   readonly door: Visitor['door'];
   readonly op: string;
@@ -40,18 +45,19 @@ export interface AuditOptions {
 }
 
 const READS: ReadonlySet<string> = new Set(['get', 'query', 'watch']);
+const DENIALS: ReadonlySet<string> = new Set(['unauthenticated', 'permission_denied']);
 
 /** Writes down who asked for what. */
 export class Audit {
   readonly #options: AuditOptions;
   readonly #clock: Clock;
-  readonly #userOf: (visitor: Visitor) => string | null;
+  readonly #guard: AccessGuard;
   readonly #command = new CommandReader();
 
-  constructor(options: AuditOptions, clock: Clock, userOf: (visitor: Visitor) => string | null) {
+  constructor(options: AuditOptions, clock: Clock, guard: AccessGuard) {
     this.#options = options;
     this.#clock = clock;
-    this.#userOf = userOf;
+    this.#guard = guard;
   }
 
   /** Calls `settle` with what is settled, and writes it down. */
@@ -62,12 +68,24 @@ export class Audit {
     };
   }
 
+  /** {@link follow} for a watch that has begun, which is judged with each answer: writes down that it was allowed, or denied. */
+  followWatch(visitor: Visitor, encoded: Uint8Array, onChanges: OnChanges): OnChanges {
+    if (this.#options.reads === true)
+      this.#guard.judge(visitor, encoded, (why) => {
+        if (why === null) this.#record(visitor, encoded, { ok: true, answer: NO_ANSWER });
+      });
+    return (reply, goesOn) => {
+      if (!reply.ok && DENIALS.has(reply.refusal.code)) this.#record(visitor, encoded, reply);
+      onChanges(reply, goesOn);
+    };
+  }
+
   /** Writes down what is no command of the store. */
   note(visitor: Visitor, op: string, parts: readonly AuditedPart[], reply: Reply): void {
     const { door, from } = visitor;
     this.#options.write({
       time: this.#clock.wallNow(),
-      user: this.#userOf(visitor),
+      ...this.#who(visitor, reply),
       from,
       door,
       op,
@@ -75,6 +93,15 @@ export class Audit {
       result: reply.ok ? 'ok' : reply.refusal.code,
       ...(reply.ok && reply.answer.revision > 0 ? { revision: reply.answer.revision } : {}),
     });
+  }
+
+  #who(visitor: Visitor, reply: Reply): Pick<AuditRecord, 'user' | 'claimedUser'> {
+    const { identities } = this.#guard;
+    // The request itself may have ended the credential, or turned access control off.
+    if (reply.ok || reply.refusal.code !== 'unauthenticated')
+      return { user: this.#guard.userOf(visitor) ?? identities.lastUserOf(visitor) };
+    const claimedUser = identities.claimOf(visitor);
+    return claimedUser === null ? { user: null } : { user: null, claimedUser };
   }
 
   #record(visitor: Visitor, encoded: Uint8Array, reply: Reply): void {

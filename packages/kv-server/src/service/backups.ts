@@ -70,6 +70,7 @@ export class Backups {
       cancel: () => undefined,
     });
     this.#wait(id);
+    this.#service.privileges.noteDone(visitor, 'backup', '');
     return { id, revision, keys, possiblyStale };
   }
 

@@ -4,23 +4,19 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { Refusal } from '@seaworthy/client/wire';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Rights } from '../machine/access/rights.ts';
+import { WRONG_PASSWORD, WRONG_TOKEN } from '../machine/access/judge.ts';
+import type { Sender } from '../machine/access/sender.ts';
+import type { Party } from './fair-queue.ts';
 import { TooManyPasswords, type Passwords } from './passwords.ts';
 import { refusal } from './refusals.ts';
-import type { Visitor } from './visitor.ts';
-
-/** A user that is known, and what it may do. */
-export interface Identity {
-  readonly user: string;
-  readonly rights: Rights;
-}
+import { addressOf, type Visitor } from './visitor.ts';
 
 /** What was found out about a visitor, as long as nobody changes users or rights. */
 interface Finding {
   readonly revision: number;
   /** In log time. */
   readonly endsAt: number;
-  readonly result: Identity | Refusal;
+  readonly result: Sender | Refusal;
 }
 
 /** Passwords that fit are remembered, as programs send them with each request. */
@@ -36,7 +32,10 @@ export class Identities {
   readonly #fitting = new Set<string>();
   /** Those that are being looked at. */
   readonly #examined = new Map<string, Promise<boolean>>();
-  #rights: { readonly revision: number; readonly byUser: Map<string, Rights | null> } | null = null;
+  /** What was stored for the user when the password of a visitor did not fit. It stays wrong whatever else changes. */
+  readonly #wrongFor = new WeakMap<Visitor, string | null>();
+  /** The user that a visitor was last found to be. */
+  readonly #lastUsers = new WeakMap<Visitor, string>();
 
   constructor(machine: KvStateMachine, passwords: Passwords) {
     this.#machine = machine;
@@ -44,26 +43,37 @@ export class Identities {
   }
 
   /** Who a visitor is, or why it is refused; null where a password must be looked at first: see {@link examine}. */
-  of(visitor: Visitor): Identity | Refusal | null {
+  of(visitor: Visitor): Sender | Refusal | null {
     const { access, logTime } = this.#machine;
     const known = this.#findings.get(visitor);
     if (known?.revision === access.revision && logTime < known.endsAt) return known.result;
     const finding = this.#find(visitor);
-    if (finding !== null) this.#findings.set(visitor, finding);
-    return finding?.result ?? null;
+    if (finding === null) return null;
+    this.#findings.set(visitor, finding);
+    if ('user' in finding.result) this.#lastUsers.set(visitor, finding.result.user);
+    return finding.result;
+  }
+
+  /** The user that a visitor was last found to be, also where its credential has ended since. */
+  lastUserOf(visitor: Visitor): string | null {
+    return this.#lastUsers.get(visitor) ?? null;
+  }
+
+  /** The user whose password a visitor claims to have; null where there is no such user, as the name may be a mistyped password. */
+  claimOf(visitor: Visitor): string | null {
+    const user = passwordOf(visitor)?.[0];
+    return user !== undefined && this.#machine.access.users.has(user) ? user : null;
   }
 
   /** Looks at a visitor's password, after which {@link of} knows. Fails where that would have to wait for too many others. */
   async examine(visitor: Visitor): Promise<Refusal | null> {
-    const { access } = this.#machine;
-    const { revision } = access;
-    const [user, password] = visitor.credentials ?? basicIn(visitor.authorization ?? '') ?? ['', ''];
-    const stored = access.users.get(user)?.password ?? null;
+    const [user, password] = passwordOf(visitor) ?? ['', ''];
+    const stored = this.#machine.access.users.get(user)?.password ?? null;
     try {
       // For a user that does not exist it takes as long, so that nobody finds out who does.
-      const fits = await this.#fits(password, stored ?? NOBODY);
+      const fits = await this.#fits(password, stored ?? NOBODY, [addressOf(visitor), user]);
       if (fits && stored !== null) this.#remember(digestOf(stored, password));
-      else this.#findings.set(visitor, { revision, endsAt: Infinity, result: WRONG });
+      else this.#wrongFor.set(visitor, stored);
       return null;
     } catch (error) {
       if (error instanceof TooManyPasswords) return refusal('busy', error.message);
@@ -72,36 +82,39 @@ export class Identities {
   }
 
   /** All clients of a user may come at once, such as after a failure; they wait for one answer. */
-  #fits(password: string, stored: string): Promise<boolean> {
-    const digest = digestOf(stored, password);
+  #fits(password: string, stored: string, party: Party): Promise<boolean> {
+    // With the name, or else two users that do not exist would be told by their shared answer.
+    const digest = digestOf(stored, JSON.stringify([party[1], password]));
     const known = this.#examined.get(digest);
     if (known !== undefined) return known;
-    const examined = this.#passwords.fits(password, stored).finally(() => this.#examined.delete(digest));
+    const examined = this.#passwords
+      .fits(password, stored, party)
+      .finally(() => this.#examined.delete(digest));
     this.#examined.set(digest, examined);
     return examined;
   }
 
-  #find({ authorization, certificate, credentials, outlivesLogin = false }: Visitor): Finding | null {
-    if (credentials !== undefined) return this.#findByPassword(...credentials);
+  #find(visitor: Visitor): Finding | null {
+    const { authorization, certificate, outlivesLogin = false } = visitor;
+    const claim = passwordOf(visitor);
+    if (claim !== null) return this.#findByPassword(visitor, ...claim);
     if (authorization === undefined) {
       if (certificate === undefined) return this.#finding(refusal('unauthenticated', WHO));
-      return this.#identify(
-        certificate,
-        `the client certificate is that of ${certificate}, which is no user`,
-      );
+      if (this.#machine.access.users.has(certificate))
+        return this.#finding({ user: certificate, by: 'certificate', credential: '' });
+      const message = `the client certificate is that of ${certificate}, which is no user`;
+      return this.#finding(refusal('unauthenticated', message));
     }
     const token = /^bearer +(\S+)$/i.exec(authorization)?.[1];
     if (token !== undefined) return this.#findByToken(token, outlivesLogin);
-    const basic = basicIn(authorization);
-    if (basic === null)
-      return this.#finding(refusal('unauthenticated', 'expected Authorization to be Basic or Bearer'));
-    return this.#findByPassword(...basic);
+    return this.#finding(refusal('unauthenticated', 'expected Authorization to be Basic or Bearer'));
   }
 
-  #findByPassword(user: string, password: string): Finding | null {
+  #findByPassword(visitor: Visitor, user: string, password: string): Finding | null {
     const stored = this.#machine.access.users.get(user)?.password ?? null;
+    if (this.#wrongFor.get(visitor) === stored) return this.#finding(WRONG_PASSWORD);
     if (stored === null || !this.#fitting.has(digestOf(stored, password))) return null;
-    return this.#identify(user, WRONG.message);
+    return this.#finding({ user, by: 'password', credential: stored });
   }
 
   #findByToken(text: string, outlivesLogin: boolean): Finding {
@@ -112,29 +125,12 @@ export class Identities {
       token !== undefined &&
       this.#machine.logTime < endsAt &&
       timingSafeEqual(Buffer.from(token.hash), Buffer.from(hashOfSecret(secret)));
-    if (!isRight) return this.#finding(refusal('unauthenticated', 'the token is unknown, or has expired'));
-    return { ...this.#identify(token.user, 'the user of the token is gone'), endsAt };
+    if (!isRight) return this.#finding(WRONG_TOKEN);
+    return { ...this.#finding({ user: token.user, by: 'token', credential: id }), endsAt };
   }
 
-  #identify(user: string, otherwise: string): Finding {
-    const rights = this.#rightsOf(user);
-    return this.#finding(rights === null ? refusal('unauthenticated', otherwise) : { user, rights });
-  }
-
-  #finding(result: Identity | Refusal): Finding {
+  #finding(result: Sender | Refusal): Finding {
     return { revision: this.#machine.access.revision, endsAt: Infinity, result };
-  }
-
-  #rightsOf(user: string): Rights | null {
-    const { access } = this.#machine;
-    const { revision } = access;
-    if (this.#rights?.revision !== revision) this.#rights = { revision, byUser: new Map() };
-    const { byUser } = this.#rights;
-    const known = byUser.get(user);
-    if (known !== undefined) return known;
-    const rights = access.rightsOf(user);
-    if (rights !== null) byUser.set(user, rights);
-    return rights;
   }
 
   #remember(digest: string): void {
@@ -144,9 +140,16 @@ export class Identities {
   }
 }
 
-const WRONG = refusal('unauthenticated', 'the user name or the password is wrong');
 /** Of a password that nobody has, as nobody can make this digest. */
 const NOBODY = `scrypt$32768$8$3$${'A'.repeat(22)}==$${'A'.repeat(43)}=`;
+
+/** The user and the password that a visitor shows, if it shows any. */
+function passwordOf({
+  credentials,
+  authorization,
+}: Visitor): readonly [user: string, password: string] | null {
+  return credentials ?? (authorization === undefined ? null : basicIn(authorization));
+}
 
 /** User and password of the scheme Basic (RFC 7617). */
 function basicIn(authorization: string): readonly [user: string, password: string] | null {

@@ -14,6 +14,7 @@ import {
   type WatchRequest,
 } from '@seaworthy/client/wire';
 
+import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { breadthOf } from '../machine/transactions/breadth.ts';
 import { isAdvertised } from './address.ts';
@@ -26,7 +27,7 @@ import { guardWatch } from './guard-watch.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
 import type { KvNode } from './kv-node.ts';
 import { LogTime } from './log-time.ts';
-import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey } from './refusals.ts';
+import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { RequestMemory } from './request-memory.ts';
 import { RightOfWay } from './right-of-way.ts';
@@ -37,8 +38,8 @@ import { OrderKeeper } from './order-keeper.ts';
 import { readBody, type BodyRequest } from './request-body.ts';
 import { Watches, type OnChanges, type OpenWatch } from './watches.ts';
 import { Passwords } from './passwords.ts';
-import { NO_ANSWER, Privileges } from './privileges.ts';
-import type { Read } from './read.ts';
+import { Privileges } from './privileges.ts';
+import { answerRead, type Read } from './read.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type KvServiceOptions, type Settle } from './service-options.ts';
 import { StallDetector } from './stall-detector.ts';
 import { Submission, type WritesDone } from './submission.ts';
@@ -101,16 +102,17 @@ export class KvService {
     const passwords = new Passwords();
     this.#guard = new AccessGuard(options.stateMachine, passwords);
     this.#tracer = options.tracer ?? null;
-    const userOf = (visitor: Visitor): string | null => this.#guard.userOf(visitor);
-    this.#audit = options.audit === undefined ? null : new Audit(options.audit, options.clock, userOf);
+    this.#audit = options.audit === undefined ? null : new Audit(options.audit, options.clock, this.#guard);
     this.privileges = new Privileges({
       guard: this.#guard,
       passwords,
       audit: this.#audit,
       whenUpToDate: (settle, run) => this.#whenUpToDate(settle, run),
-      write: (entry, settle) => {
+      follows: () => !this.#leads && this.#leader !== null,
+      takesCertificates: options.takesCertificates ?? (() => true),
+      write: (entry, settle, sender) => {
         const why = this.#whyClosed();
-        if (why === null) this.#write('open-session', entry, settle, true);
+        if (why === null) this.#write('open-session', entry, settle, true, 0, sender);
         else this.#refuse(settle, why);
       },
     });
@@ -253,8 +255,8 @@ export class KvService {
     else if (this.#admit(encoded, refuse) !== null) {
       const request = this.#readBody('watch', this.#request.body);
       if (request.op === 'watch') {
-        if (isAudited) this.#audit.follow(visitor, encoded, () => undefined)({ ok: true, answer: NO_ANSWER });
-        return this.#watch(request.watch, encoded, onChanges, inTurn, visitor);
+        const heard = isAudited ? this.#audit.followWatch(visitor, encoded, onChanges) : onChanges;
+        return this.#watch(request.watch, encoded, heard, inTurn, visitor);
       }
       if (request.op === 'refused') this.#refuse(refuse, request.refusal);
     }
@@ -332,16 +334,15 @@ export class KvService {
     if (why !== null) return this.#refuse(settle, why);
     if (visitor === undefined || !(this.#guard.isOn || op === 'open-session'))
       return this.#write(op, encoded, settle, isModest, breadth);
-    const write = (entry: Uint8Array): void => this.#write(op, entry, settle, isModest, breadth);
-    const go = (): void =>
-      op === 'open-session' ? this.#guard.ownSession(visitor, encoded, write) : write(encoded);
-    if (!this.#guard.isOn) return go();
-    this.#whenUpToDate(settle, () =>
-      this.#guard.judge(visitor, encoded, (denied) => {
-        if (denied === null) go();
-        else this.#refuse(settle, denied);
-      }),
-    );
+    const go = (denied: Refusal | null, sender?: Sender): void => {
+      if (denied !== null) return this.#refuse(settle, denied);
+      const told = sender === undefined || (op !== 'append' && op !== 'txn') ? settle : withoutLength(settle);
+      const write = (entry: Uint8Array): void => this.#write(op, entry, told, isModest, breadth, sender);
+      if (op === 'open-session') this.#guard.ownSession(visitor, encoded, write);
+      else write(encoded);
+    };
+    if (this.#guard.isOn) this.#whenUpToDate(settle, () => this.#guard.judge(visitor, encoded, go));
+    else go(null);
   }
 
   /** Calls `run` when everything is applied here that anybody was told of before: a user may have lost a right. */
@@ -430,30 +431,24 @@ export class KvService {
   }
 
   #answer(read: Read): void {
-    const { visitor, encoded, settle } = read;
-    if (visitor === undefined || !this.#guard.isOn) return this.#answerNow(read);
-    this.#guard.judge(visitor, encoded, (why) => {
-      if (why === null) this.#answerNow(read);
-      else this.#refuse(settle, why);
-    });
+    answerRead(read, this.#options.stateMachine, this.#guard, this.#tally);
   }
 
-  #answerNow({ key, isQuery, settle, inTurn = atOnce }: Read): void {
-    const { stateMachine } = this.#options;
-    if (!isQuery) return settle({ ok: true, answer: stateMachine.get(key) });
-    inTurn((isWanted) => {
-      if (isWanted) settle(this.#tally.replied(stateMachine.query(key)));
-      else settle({ ok: false, refusal: refusal('busy', 'the client is gone') });
-    });
-  }
-
-  #write(op: Operation, encoded: Uint8Array, settle: Settle, isModest: boolean, breadth = 0): void {
+  #write(
+    op: Operation,
+    encoded: Uint8Array,
+    settle: Settle,
+    isModest: boolean,
+    breadth = 0,
+    sender?: Sender,
+  ): void {
+    const { level } = this.#options.stateMachine;
     if (this.#guard.isOn) stampChecked(encoded);
     // A session is named by the entry that opens it, so that entry holds nothing else.
     const isAlone = op === 'open-session';
-    const mayTrace = this.#tracer !== null && !isAlone && this.#options.stateMachine.level > 2;
-    const trace = mayTrace ? this.#tracer.contextOf(encoded) : undefined;
-    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace);
+    const trace = !isAlone && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
+    const named = level >= SENDER_LEVEL ? sender : undefined;
+    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {

@@ -1,33 +1,38 @@
 // eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
 import { scrypt, timingSafeEqual } from 'node:crypto';
 
+import { FairQueue, type Party } from './fair-queue.ts';
+
 /** What makes guessing dear: 32 MiB and about a tenth of a second each (RFC 7914). */
 const COST = { N: 32_768, r: 8, p: 3 } as const;
 const KEY_BYTES = 32;
-/** Guessing may not keep the threads from the disk. */
-const AT_A_TIME = 1;
 const MAX_WAITING = 64;
+const THIS_PROGRAM: Party = ['', ''];
 
 /** Too many passwords wait to be looked at. */
 export class TooManyPasswords extends Error {}
 
-/** Makes and checks what is stored in the place of passwords, one after the other. */
+/**
+ * Makes and checks what is stored in the place of passwords: one at a time, so that guessing does not keep the threads from the disk,
+ * and for the parties in turn, so that it does not keep others from logging in.
+ */
 export class Passwords {
-  #running = 0;
-  readonly #waiting: (() => void)[] = [];
+  #isRunning = false;
+  /** Each is called with whether it has its turn, or must go. */
+  readonly #waiting = new FairQueue<(hasTurn: boolean) => void>(MAX_WAITING);
 
   /** `salt`: 16 bytes of chance. */
-  async hash(password: string, salt: Uint8Array): Promise<string> {
+  async hash(password: string, salt: Uint8Array, party: Party = THIS_PROGRAM): Promise<string> {
     const { N, r, p } = COST;
-    const key = await this.#derive(password, salt, COST);
+    const key = await this.#derive(password, salt, COST, party);
     return ['scrypt', N, r, p, Buffer.from(salt).toString('base64'), key.toString('base64')].join('$');
   }
 
-  async fits(password: string, hashed: string): Promise<boolean> {
+  async fits(password: string, hashed: string, party: Party = THIS_PROGRAM): Promise<boolean> {
     const [kind, N, r, p, salt, key] = hashed.split('$');
     if (kind !== 'scrypt' || salt === undefined || key === undefined) return false;
     const cost = { N: Number(N), r: Number(r), p: Number(p) };
-    const derived = await this.#derive(password, Buffer.from(salt, 'base64'), cost);
+    const derived = await this.#derive(password, Buffer.from(salt, 'base64'), cost, party);
     const expected = Buffer.from(key, 'base64');
     return derived.length === expected.length && timingSafeEqual(derived, expected);
   }
@@ -36,12 +41,13 @@ export class Passwords {
     password: string,
     salt: Uint8Array,
     cost: { N: number; r: number; p: number },
+    party: Party,
   ): Promise<Buffer> {
-    if (this.#running >= AT_A_TIME) {
-      if (this.#waiting.length >= MAX_WAITING)
-        throw new TooManyPasswords('too many passwords are being checked');
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    } else this.#running++;
+    if (this.#isRunning) {
+      const hasTurn = await new Promise<boolean>((resolve) => this.#waiting.add(party, resolve)?.(false));
+      if (!hasTurn) throw new TooManyPasswords('too many passwords are being checked');
+    }
+    this.#isRunning = true;
     try {
       return await new Promise<Buffer>((resolve, reject) => {
         const maxmem = 256 * cost.N * cost.r;
@@ -50,9 +56,9 @@ export class Passwords {
         );
       });
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running--;
-      else next();
+      const next = this.#waiting.take();
+      if (next === undefined) this.#isRunning = false;
+      else next(true);
     }
   }
 }

@@ -1,8 +1,9 @@
-import type { Answer, Reply } from '@seaworthy/client/wire';
+import type { Answer, Refusal, Reply } from '@seaworthy/client/wire';
 
 import { encodeAccess, whyInvalid, type AccessChange } from '../machine/access/changes.ts';
+import type { Sender } from '../machine/access/sender.ts';
 import type { AccessGuard } from './access-guard.ts';
-import type { Audit } from './audit.ts';
+import type { Audit, AuditedPart } from './audit.ts';
 import type { Passwords } from './passwords.ts';
 import { refusal } from './refusals.ts';
 import type { Visitor } from './visitor.ts';
@@ -17,8 +18,12 @@ export interface PrivilegesOptions {
   readonly audit: Audit | null;
   /** Calls `run` when everything is applied here that anybody was told of before, or settles with why not. */
   readonly whenUpToDate: (settle: Settle, run: () => void) => void;
+  /** Whether another server leads, which may know of changes that this one does not. */
+  readonly follows: () => boolean;
+  /** Whether clients can show a certificate here. */
+  readonly takesCertificates: () => boolean;
   /** Writes an entry of the log that holds nothing else. */
-  readonly write: (entry: Uint8Array, settle: Settle) => void;
+  readonly write: (entry: Uint8Array, settle: Settle, sender: Sender | undefined) => void;
 }
 
 /** What not everybody may do, and is no command of the store. All methods reject with a `Refusal`. */
@@ -36,8 +41,22 @@ export class Privileges {
   /** The user that a visitor is; null where it is none, or where nobody is asked. */
   async userOf(visitor: Visitor): Promise<string | null> {
     const { guard } = this.#options;
-    await guard.recognise(visitor);
-    return guard.userOf(visitor);
+    return await new Promise((resolve) =>
+      guard.recognise(visitor, (_, sender) => resolve(sender?.user ?? null)),
+    );
+  }
+
+  /** {@link userOf} for a visitor that tries its credential: a failure is written down. Rejects where it could not be checked. */
+  async logIn(visitor: Visitor): Promise<string | null> {
+    const { guard, audit } = this.#options;
+    const why = await new Promise<Refusal | null>((resolve) => guard.recognise(visitor, resolve));
+    if (why === null) return guard.userOf(visitor);
+    const { credentials, authorization, certificate } = visitor;
+    if ((credentials ?? authorization ?? certificate) !== undefined)
+      audit?.note(visitor, 'login', [], { ok: false, refusal: why });
+    // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+    if (why.code === 'busy') throw why;
+    return null;
   }
 
   /** Resolves when everything is applied here that anybody was told of before. */
@@ -47,12 +66,14 @@ export class Privileges {
 
   /** Writes down who did something. */
   noteDone(visitor: Visitor, what: string, name: string): void {
-    this.#options.audit?.note(visitor, what, name === '' ? [] : [{ do: what, name }], DONE);
+    this.#options.audit?.note(visitor, what, partsOf(what, name), DONE);
   }
 
   /** Resolves if a visitor may do everything, such as `what`. `serializable`: by what this replica knows, without a leader. */
   async requireRoot(visitor: Visitor, what: string, serializable = false): Promise<void> {
     const { guard, audit } = this.#options;
+    // A follower may not know yet that access control is on. Without a leader it goes by what it knows, so that a cluster can be repaired.
+    if (!guard.isOn && !serializable && this.#options.follows()) await this.catchUp().catch(() => undefined);
     if (!guard.isOn) return;
     const whenUpToDate = serializable ? (_: Settle, run: () => void) => run() : this.#options.whenUpToDate;
     await settled((settle) =>
@@ -67,15 +88,43 @@ export class Privileges {
     );
   }
 
-  /** Changes who may do what. */
-  async change(visitor: Visitor, change: AccessChange): Promise<void> {
-    const why = whyInvalid(change);
-    await settled((settle) => {
-      if (why === null) this.#options.write(encodeAccess(change), settle);
-      else settle({ ok: false, refusal: refusal('invalid_request', why) });
-    });
-    this.noteDone(visitor, change.do, 'name' in change ? change.name : 'id' in change ? change.id : '');
+  /** Changes who may do what, if the visitor may: now, and when the change is applied. */
+  async request(visitor: Visitor, change: AccessChange): Promise<void> {
+    const { guard } = this.#options;
+    const takesCertificates = this.#options.takesCertificates();
+    await this.#write(visitor, change, (settle) =>
+      this.#options.whenUpToDate(settle, () =>
+        guard.judgeChange(visitor, change, (denied, sender) => {
+          const why = denied ?? (takesCertificates ? null : guard.whyLockedOut(change));
+          if (why === null) this.#options.write(encodeAccess(change, takesCertificates), settle, sender);
+          else settle({ ok: false, refusal: why });
+        }),
+      ),
+    );
   }
+
+  /** Changes who may do what for the program itself, which may do everything. The visitor is only written down. */
+  async change(visitor: Visitor, change: AccessChange): Promise<void> {
+    await this.#write(visitor, change, (settle) =>
+      this.#options.write(encodeAccess(change), settle, undefined),
+    );
+  }
+
+  async #write(visitor: Visitor, change: AccessChange, begin: (settle: Settle) => void): Promise<void> {
+    const why = whyInvalid(change);
+    const name = 'name' in change ? change.name : 'id' in change ? change.id : '';
+    await settled((settle) => {
+      if (why !== null) return settle({ ok: false, refusal: refusal('invalid_request', why) });
+      begin((reply) => {
+        this.#options.audit?.note(visitor, change.do, partsOf(change.do, name), reply.ok ? DONE : reply);
+        settle(reply);
+      });
+    });
+  }
+}
+
+function partsOf(what: string, name: string): readonly AuditedPart[] {
+  return name === '' ? [] : [{ do: what, name }];
 }
 
 const DONE: Reply = { ok: true, answer: NO_ANSWER };

@@ -1,5 +1,11 @@
-import type { InTurn } from './in-turn.ts';
+import type { Refusal } from '@seaworthy/client/wire';
+
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { AccessGuard } from './access-guard.ts';
+import { atOnce, type InTurn } from './in-turn.ts';
+import { refusal } from './refusals.ts';
 import type { Settle } from './service-options.ts';
+import type { Tally } from './tally.ts';
 import type { Visitor } from './visitor.ts';
 
 /** A linearizable read that waits for its confirmation. */
@@ -14,4 +20,25 @@ export interface Read {
   readonly visitor?: Visitor | undefined;
   /** The whole command. */
   readonly encoded: Uint8Array;
+}
+
+/** Answers a read from the state as it is now, if its visitor may have it. */
+export function answerRead(read: Read, machine: KvStateMachine, guard: AccessGuard, tally: Tally): void {
+  const { key, isQuery, settle, inTurn = atOnce, visitor, encoded } = read;
+  if (!isQuery && !guard.isOn) return settle({ ok: true, answer: machine.get(key) });
+  const answer = (why: Refusal | null): void => {
+    if (why !== null) settle(tally.replied({ ok: false, refusal: why }));
+    else settle(isQuery ? tally.replied(machine.query(key)) : { ok: true, answer: machine.get(key) });
+  };
+  if (!isQuery) return guard.judge(visitor, encoded, answer);
+  guard.judge(visitor, encoded, (why) => {
+    if (why !== null) return answer(why);
+    const judgedAt = machine.lastIndex;
+    inTurn((isWanted) => {
+      if (!isWanted) settle({ ok: false, refusal: refusal('busy', 'the client is gone') });
+      else if (machine.lastIndex === judgedAt) answer(null);
+      // The client decides how long its query waits, and may have lost the right meanwhile.
+      else guard.judge(visitor, encoded, answer);
+    });
+  });
 }

@@ -1,5 +1,5 @@
 import type { NodeId, RaftError } from '@seaworthy/core';
-import type { ErrorCode, Limits, Refusal } from '@seaworthy/client/wire';
+import type { ErrorCode, Limits, Refusal, Reply } from '@seaworthy/client/wire';
 
 /** Where the clients of a node go, or null where nobody said. */
 export type FindUrl = (node: NodeId) => string | null;
@@ -55,6 +55,15 @@ export function refusalOf(error: RaftError, findUrl: FindUrl): Refusal {
     case 'corrupt_state':
       return refusal('internal', error.message);
   }
+}
+
+/** Keeps from a user how long a value would have become: who may append to a key need not be allowed to read it. */
+export function withoutLength(settle: (reply: Reply) => void): (reply: Reply) => void {
+  return (reply) => {
+    if (reply.ok || reply.refusal.code !== 'value_too_large') return settle(reply);
+    const message = reply.refusal.message.replace(/would have \d+ bytes/, 'would be too long');
+    settle({ ok: false, refusal: { ...reply.refusal, message } });
+  };
 }
 
 /** Why a key of so many bytes is refused. */

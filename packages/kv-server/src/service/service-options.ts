@@ -26,6 +26,8 @@ export interface KvServiceOptions {
   readonly findUrl: FindUrl;
   /** By default everything is allowed. */
   readonly authorise?: Authorise;
+  /** Whether clients can show a certificate. If not, root must keep a password or a token. Default: they can. */
+  readonly takesCertificates?: () => boolean;
   /** Writes down who asks for what. Default: nobody does. */
   readonly audit?: AuditOptions | undefined;
   /** Records what becomes of requests. Default: nobody does. */

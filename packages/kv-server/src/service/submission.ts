@@ -1,6 +1,7 @@
 import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/core';
 import type { Reply, TraceContext } from '@seaworthy/client/wire';
 
+import type { Sender } from '../machine/access/sender.ts';
 import type { Replies } from '../machine/kv-state-machine.ts';
 import { Gate } from './gate.ts';
 import type { KvNode } from './kv-node.ts';
@@ -112,7 +113,7 @@ export class Submission<Read> {
     if (!this.#gathering) this.#submit();
   }
 
-  /** `isAlone`: its entry of the log holds nothing else. `breadth`: the keys that its ranges go through. */
+  /** `isAlone`: its entry of the log holds nothing else. `breadth`: the keys that its ranges go through. `sender`: whom the replicas are to judge. */
   write(
     command: Uint8Array,
     settle: Settle,
@@ -120,11 +121,12 @@ export class Submission<Read> {
     isAlone: boolean,
     breadth: number,
     trace?: TraceContext,
+    sender: Sender | null = null,
   ): void {
     this.#inFlight++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();
-    this.#batch.add(command, settle, isModest, breadth);
+    this.#batch.add(command, settle, isModest, breadth, sender);
     if (trace !== undefined) this.#batch.trace(trace);
     if (!this.#gathering) this.#submit();
     else if (isAlone || this.#batch.isFull) this.#submitWrites();

@@ -42,6 +42,11 @@ export function visitorAt(socket: Socket | TLSSocket, door: Visitor['door']): Vi
   };
 }
 
+/** The address of a visitor, without the port. */
+export function addressOf({ from }: Visitor): string {
+  return from.slice(0, Math.max(0, from.lastIndexOf(':')));
+}
+
 /** Clients of etcd send a token without saying that it is one. */
 export function withScheme(authorization: string): string {
   return authorization === '' || /^(?:basic|bearer) /i.test(authorization)

@@ -1,6 +1,7 @@
 import type { Settle } from './service-options.ts';
 import { encodeTrace, stampTime, type TraceContext } from '@seaworthy/client/wire';
 
+import { encodeSender, isSender, type Sender } from '../machine/access/sender.ts';
 import { encodeBatch, LENGTH_BYTES } from '../machine/entries/batch.ts';
 import { encodeTraces } from '../machine/entries/traces.ts';
 
@@ -14,7 +15,9 @@ export const LARGE_BYTES: number = 64 * 1024;
 
 /** Writes that are to share one entry of the log, and with it what an entry costs. */
 export class WriteBatch {
+  /** With a record before them wherever the sender changes. */
   readonly #commands: Uint8Array[] = [];
+  #sender: Sender | null = null;
   readonly settles: Settle[] = [];
   /** Whether one of them is large. */
   isLarge = false;
@@ -30,7 +33,19 @@ export class WriteBatch {
     this.#traces.push(encodeTrace(context));
   }
 
-  add(command: Uint8Array, settle: Settle, isModest: boolean, breadth: number): void {
+  add(
+    command: Uint8Array,
+    settle: Settle,
+    isModest: boolean,
+    breadth: number,
+    sender: Sender | null = null,
+  ): void {
+    if (sender !== this.#sender) {
+      const record = encodeSender(sender);
+      this.#sender = sender;
+      this.#commands.push(record);
+      this.#bytes += record.length;
+    }
     this.#commands.push(command);
     this.settles.push(settle);
     this.#bytes += command.length;
@@ -41,7 +56,7 @@ export class WriteBatch {
 
   /** Plain writes that would take as long. */
   get weight(): number {
-    return this.#commands.length + Math.floor(this.breadth / KEYS_PER_WRITE);
+    return this.settles.length + Math.floor(this.breadth / KEYS_PER_WRITE);
   }
 
   /** Bytes that would take as long: many small writes take longer than one that is as large. */
@@ -69,7 +84,7 @@ export class WriteBatch {
     let end = entry.length;
     for (let place = this.#commands.length - 1; place >= 0; place--) {
       const start = end - (this.#commands[place] as Uint8Array).length;
-      stampTime(entry, time, start);
+      if (!isSender(entry, start)) stampTime(entry, time, start);
       end = start - LENGTH_BYTES;
     }
   }

@@ -67,6 +67,11 @@ export class Certificates {
     return certificates;
   }
 
+  /** Whether clients can name themselves with a certificate, for which an authority must be given. */
+  get knowsClients(): boolean {
+    return this.use === 'clients' && this.#current.context.ca !== undefined;
+  }
+
   get use(): 'clients' | 'peers' {
     return this.#options.use;
   }

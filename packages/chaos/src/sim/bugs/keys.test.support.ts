@@ -48,6 +48,7 @@ const files = {
   leases: `${MACHINE}/leases/leases.ts`,
   lock: 'client/src/keys/lock.ts',
   machine: `${MACHINE}/kv-state-machine.ts`,
+  endLeases: `${MACHINE}/end-leases.ts`,
   order: `${MACHINE}/keys/key-order.ts`,
   ranges: `${MACHINE}/transactions/ranges.ts`,
   readSnapshot: `${MACHINE}/snapshot/read-snapshot.ts`,
@@ -206,9 +207,9 @@ const LEASE_BUGS: readonly PlantedBug[] = [
     'one key of a lease stays when it ends',
     'etcd, keys left behind',
     edit(
-      'machine',
-      '      for (const key of keysOf(lease)) this.#store.delete(key);',
-      '      for (const key of keysOf(lease).slice(0, 1)) this.#store.delete(key);',
+      'endLeases',
+      '    for (const key of keysOf(lease)) store.delete(key);',
+      '    for (const key of keysOf(lease).slice(0, 1)) store.delete(key);',
     ),
   ),
   bug(

@@ -10,12 +10,12 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'kv-server/src/service/kv-service.ts',
-        find: '    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace);',
+        find: '    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);',
         replace: `    if (this.#node?.status().role === 'leader' && (op === 'put' || op === 'append')) {
       settle({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
       settle = () => undefined;
     }
-    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace);`,
+    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);`,
       },
     ],
   },

@@ -64,6 +64,8 @@ export class Access {
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, PermissionText[]>();
   readonly #tokens = new Map<string, Token>();
+  /** What users and roles come to, kept until one of them changes. */
+  readonly #rights = new Map<string, Rights>();
 
   /** Throws where it was not captured from one. */
   static restore(captured: unknown): Access {
@@ -112,15 +114,20 @@ export class Access {
 
   /** What a user may do; null where there is no such user. */
   rightsOf(name: string): Rights | null {
+    const known = this.#rights.get(name);
+    if (known !== undefined) return known;
     const user = this.#users.get(name);
     if (user === undefined) return null;
     const permissions = user.roles.flatMap((role) => this.#roles.get(role) ?? []);
-    return new Rights(user.roles.includes(ROOT), permissions.map(permissionOf));
+    const rights = new Rights(user.roles.includes(ROOT), permissions.map(permissionOf));
+    this.#rights.set(name, rights);
+    return rights;
   }
 
   /** Makes a change at a log time, or throws {@link Refused}. */
   apply(change: Exclude<AccessChange, { do: 'open-session' }>, now: number, level: number): void {
     if (level >= 4 && change.do === 'add-token') this.#makeRoomForToken(now, level);
+    if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
     this.#make(change, now);
     this.#dropExpired(now, level);
     this.#revision++;

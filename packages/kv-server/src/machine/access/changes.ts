@@ -70,15 +70,32 @@ const ACCESS_OPERATION = 0xf3;
 /** The leader writes the time where other commands have it, too. */
 const TIME_OFFSET = 8;
 
+const FLAGS_OFFSET = 1;
+/** Set by `stampChecked`. */
+const FLAG_CHECKED = 128;
+/** The server takes no client certificates, so root needs a password or a token. It counts from level 5 on. */
+const FLAG_NO_CERTIFICATES = 1;
+
+/** A change as it is read from the log. */
+export interface LoggedChange {
+  readonly change: AccessChange;
+  readonly time: number;
+  /** Whether its server knew that access control is on. */
+  readonly isChecked: boolean;
+  /** Whether a root without password and token can log in at its server. */
+  readonly takesCertificates: boolean;
+}
+
 /** The header of a command, and JSON. */
-export function encodeAccess(wanted: AccessChange): Uint8Array {
+export function encodeAccess(wanted: AccessChange, takesCertificates = true): Uint8Array {
   const head = Buffer.alloc(COMMAND_HEADER_BYTES);
   head[0] = ACCESS_OPERATION;
+  if (!takesCertificates) head[FLAGS_OFFSET] = FLAG_NO_CERTIFICATES;
   return Buffer.concat([head, Buffer.from(JSON.stringify(wanted))]);
 }
 
-export function isAccessCommand(command: Uint8Array): boolean {
-  return command[0] === ACCESS_OPERATION;
+export function isAccessCommand(entry: Uint8Array, start = 0): boolean {
+  return entry[start] === ACCESS_OPERATION;
 }
 
 /** Why a change must not go into the log, where it would stop every replica; null if it may. */
@@ -98,14 +115,19 @@ function inWords({ issues }: z.ZodError): string {
  * Null where this release does not understand it. One that is only beyond a limit is understood and `refused`, as logs may hold such.
  * So replicas of all releases must draw these limits alike.
  */
-export function decodeAccess(
-  command: Uint8Array,
-): { readonly change: AccessChange; readonly time: number } | { readonly refused: string } | null {
+export function decodeAccess(command: Uint8Array): LoggedChange | { readonly refused: string } | null {
   const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);
   if (bytes.length < COMMAND_HEADER_BYTES) return null;
   try {
     const parsed = change.safeParse(JSON.parse(bytes.toString('utf8', COMMAND_HEADER_BYTES)));
-    if (parsed.success) return { change: parsed.data, time: bytes.readDoubleLE(TIME_OFFSET) };
+    const flags = bytes[FLAGS_OFFSET] as number;
+    if (parsed.success)
+      return {
+        change: parsed.data,
+        time: bytes.readDoubleLE(TIME_OFFSET),
+        isChecked: (flags & FLAG_CHECKED) !== 0,
+        takesCertificates: (flags & FLAG_NO_CERTIFICATES) === 0,
+      };
     const isBeyondLimits = parsed.error.issues.every(
       ({ code }) => code === 'too_small' || code === 'too_big',
     );

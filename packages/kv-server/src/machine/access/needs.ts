@@ -1,5 +1,5 @@
 import {
-  decodeTransaction,
+  decodeLoggedTransaction,
   decodeWatch,
   type Action,
   type CommandReader,
@@ -7,24 +7,33 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { keysOf, type Leases } from '../leases/leases.ts';
+import type { Leases } from '../leases/leases.ts';
 import type { Right, Rights } from './rights.ts';
 
-/** A right that an operation needs on all keys of a range. */
-export interface Need {
-  readonly right: Right;
-  readonly range: KeyRange;
-}
+/** A right that an operation needs on all keys of a range, or on all keys of a lease. */
+export type Need =
+  { readonly right: Right; readonly range: KeyRange } | { readonly right: Right; readonly lease: number };
 
-/** The first right that is missing for a command; null if it may be carried out. All doors ask this, for every command. */
+/** The first right that is missing for a command; null if it may be carried out. */
 export function missingFor(rights: Rights, command: CommandReader, leases: Leases): Need | null {
   if (rights.isRoot) return null;
-  for (const need of needsOf(command, leases)) if (!rights.has(need.right, need.range)) return need;
+  // The most frequent command does without the generators.
+  if (command.op === 'put' && rights.has('write', single(command.key))) return null;
+  // The keys of a lease are looked at once, however often a transaction names it.
+  const seen = new Set<string>();
+  for (const need of needsOf(command)) {
+    if ('range' in need) {
+      if (!rights.has(need.right, need.range)) return need;
+    } else if (!seen.has(`${need.right} ${need.lease}`)) {
+      seen.add(`${need.right} ${need.lease}`);
+      for (const key of leases.get(need.lease)?.keys ?? []) if (!rights.hasKey(need.right, key)) return need;
+    }
+  }
   return null;
 }
 
 /** All that a command needs, whatever it would come to. What only needs a user who is known yields nothing. */
-function* needsOf(command: CommandReader, leases: Leases): Generator<Need, void, undefined> {
+function* needsOf(command: CommandReader): Generator<Need, void, undefined> {
   const { op } = command;
   switch (op) {
     case 'open-session':
@@ -43,25 +52,25 @@ function* needsOf(command: CommandReader, leases: Leases): Generator<Need, void,
       return yield* needs(decodeWatch(command.body).range, 'read');
     case 'txn':
     case 'query':
-      return yield* needsOfAll(decodeTransaction(command.body), leases);
+      return yield* needsOfAll(decodeLoggedTransaction(command.body));
   }
 }
 
-function* needsOfAll(transaction: Transaction, leases: Leases): Generator<Need, void, undefined> {
+function* needsOfAll(transaction: Transaction): Generator<Need, void, undefined> {
   for (const { range } of transaction.if) yield* needs(range, 'read');
-  for (const action of [...transaction.then, ...transaction.else]) yield* needsOfAction(action, leases);
+  for (const action of [...transaction.then, ...transaction.else]) yield* needsOfAction(action);
 }
 
-function* needsOfAction(action: Action, leases: Leases): Generator<Need, void, undefined> {
+function* needsOfAction(action: Action): Generator<Need, void, undefined> {
   switch (action.do) {
     case 'choose':
-      return yield* needsOfAll(action, leases);
+      return yield* needsOfAll(action);
     case 'get':
       return yield* needs(action.range, 'read');
     case 'put':
       yield* writing(single(action.key), action.previous);
       // Its keys end together, so who adds to them has a say in all.
-      if (action.lease !== 0) yield* ofLease(action.lease, 'write', leases);
+      if (action.lease !== 0) yield { right: 'write', lease: action.lease };
       return;
     case 'append':
       return yield* writing(single(action.key), action.previous);
@@ -70,9 +79,9 @@ function* needsOfAction(action: Action, leases: Leases): Generator<Need, void, u
     case 'delete':
       return yield* writing(action.range, action.previous);
     case 'revoke':
-      return yield* ofLease(action.lease, 'write', leases);
+      return yield { right: 'write', lease: action.lease };
     case 'lease':
-      if (action.keys) yield* ofLease(action.lease, 'read', leases);
+      if (action.keys) yield { right: 'read', lease: action.lease };
       return;
     case 'grant':
     case 'renew':
@@ -88,11 +97,6 @@ function* needs(range: KeyRange, ...rights: readonly Right[]): Generator<Need, v
 
 function writing(range: KeyRange, tellsValue: boolean): Generator<Need, void, undefined> {
   return tellsValue ? needs(range, 'read', 'write') : needs(range, 'write');
-}
-
-function* ofLease(id: number, right: Right, leases: Leases): Generator<Need, void, undefined> {
-  const lease = leases.get(id);
-  if (lease !== undefined) for (const key of keysOf(lease)) yield* needs(single(key), right);
 }
 
 function single(key: Uint8Array): KeyRange {

@@ -1,5 +1,7 @@
 import type { KeyRange } from '@seaworthy/client/wire';
 
+import { keyToString } from '../bytes.ts';
+
 export type Right = 'read' | 'write';
 
 /** What a role may do with a range of keys. */
@@ -9,52 +11,73 @@ export interface Permission {
   readonly write: boolean;
 }
 
-/** From a key up to another one, which is not among them; null: without end. */
-interface Stretch {
-  readonly from: Buffer;
-  readonly to: Buffer | null;
+/** From a key up to another one, which is not among them; null: without end. Both have one character per byte. */
+interface Interval {
+  readonly from: string;
+  readonly to: string | null;
 }
 
-/** What somebody may do. */
+/** What a user may do. Every replica asks for each write, so a check is a binary search. */
 export class Rights {
   /** Whether everything is allowed. */
   readonly isRoot: boolean;
-  readonly #stretches: Readonly<Record<Right, readonly Stretch[]>>;
+  /** In order, and with a gap between any two. */
+  readonly #intervals: Readonly<Record<Right, readonly Interval[]>>;
 
   constructor(isRoot: boolean, permissions: readonly Permission[]) {
     this.isRoot = isRoot;
-    const of = (right: Right): readonly Stretch[] =>
-      merge(permissions.filter((permission) => permission[right]).map(({ range }) => stretchOf(range)));
-    this.#stretches = { read: of('read'), write: of('write') };
+    const of = (right: Right): readonly Interval[] =>
+      merge(permissions.filter((permission) => permission[right]).map(({ range }) => intervalOf(range)));
+    this.#intervals = { read: of('read'), write: of('write') };
   }
 
   /** Whether the right holds for every key of the range, those included that do not exist. */
   has(right: Right, range: KeyRange): boolean {
+    if (range.end === null) return this.hasKey(right, keyToString(range.key));
     if (this.isRoot) return true;
-    const { from, to } = stretchOf(range);
-    return this.#stretches[right].some(
-      (allowed) => Buffer.compare(allowed.from, from) <= 0 && !endsBefore(allowed, to),
-    );
+    const { from, to } = intervalOf(range);
+    const allowed = lastFrom(this.#intervals[right], from);
+    return allowed !== undefined && !endsBefore(allowed, to);
+  }
+
+  /** {@link has} for a single key, with one character per byte. */
+  hasKey(right: Right, key: string): boolean {
+    if (this.isRoot) return true;
+    const allowed = lastFrom(this.#intervals[right], key);
+    return allowed !== undefined && (allowed.to === null || key < allowed.to);
   }
 }
 
-function stretchOf({ key, end }: KeyRange): Stretch {
-  const from = Buffer.from(key);
+function intervalOf({ key, end }: KeyRange): Interval {
+  const from = keyToString(key);
   // The next key behind a single one is the same with a zero byte at its end.
-  if (end === null) return { from, to: Buffer.concat([from, Buffer.alloc(1)]) };
-  return { from, to: end.length === 0 ? null : Buffer.from(end) };
+  if (end === null) return { from, to: `${from}\0` };
+  return { from, to: end.length === 0 ? null : keyToString(end) };
 }
 
-function endsBefore({ to }: Stretch, end: Buffer | null): boolean {
-  return to !== null && (end === null || Buffer.compare(to, end) < 0);
+function endsBefore({ to }: Interval, end: string | null): boolean {
+  return to !== null && (end === null || to < end);
 }
 
-/** Neighbours become one, as a range may need several permissions. */
-function merge(stretches: readonly Stretch[]): readonly Stretch[] {
-  const merged: Stretch[] = [];
-  for (const next of [...stretches].sort((a, b) => Buffer.compare(a.from, b.from))) {
+/** The last interval that begins at or before `key`. */
+function lastFrom(intervals: readonly Interval[], key: string): Interval | undefined {
+  let low = 0;
+  let high = intervals.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((intervals[middle] as Interval).from <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low === 0 ? undefined : intervals[low - 1];
+}
+
+/** Neighbours become one, as a range may need several permissions. A range that ends before it begins allows nothing. */
+function merge(intervals: readonly Interval[]): readonly Interval[] {
+  const merged: Interval[] = [];
+  const filled = intervals.filter(({ from, to }) => to === null || from < to);
+  for (const next of filled.sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))) {
     const last = merged.at(-1);
-    if (last === undefined || (last.to !== null && Buffer.compare(last.to, next.from) < 0)) merged.push(next);
+    if (last === undefined || (last.to !== null && last.to < next.from)) merged.push(next);
     else if (endsBefore(last, next.to)) merged[merged.length - 1] = { from: last.from, to: next.to };
   }
   return merged;

@@ -1,0 +1,49 @@
+import { WireError, type CommandReader, type Refusal, type Reply } from '@seaworthy/client/wire';
+
+import { UnreadableEntryError } from '../entries/level.ts';
+import { refusal } from '../replies.ts';
+import type { LoggedChange } from './changes.ts';
+import { whyChangeDenied, whyDenied, type JudgedState } from './judge.ts';
+import { LOCKED_OUT, locksOut } from './last-root.ts';
+import { SENDER_LEVEL, type Sender } from './sender.ts';
+
+/*
+ * What access control says to an entry that is being applied. Without a sender, an entry is the server's own, or the server has judged
+ * it below `SENDER_LEVEL`. Sessions do not remember these refusals: the sequence number may belong to another user.
+ */
+
+/** The server did not know yet that access control is on. Asked again, it will look who asks. */
+const UNCHECKED: Reply = refusal('busy', 'access control was turned on a moment ago; try again');
+
+/** The reply to a command of the entry at `index` that may not be carried out while access control is on; null if it may. */
+export function whyCommandRefused(
+  state: JudgedState,
+  index: number,
+  command: CommandReader,
+  sender: Sender | null,
+): Reply | null {
+  if (!command.isChecked) return UNCHECKED;
+  try {
+    return sender === null ? null : replyOf(whyDenied(state, sender, command));
+  } catch (error) {
+    throw error instanceof WireError ? new UnreadableEntryError(index, error.message) : error;
+  }
+}
+
+/** The reply to a change of access that may not be made; null if it may. */
+export function whyChangeRefused(
+  state: JudgedState,
+  logged: LoggedChange,
+  sender: Sender | null,
+): Reply | null {
+  const { access, logTime, level } = state;
+  const { change, isChecked, takesCertificates } = logged;
+  if (level < SENDER_LEVEL) return null;
+  if (access.isOn && !isChecked) return UNCHECKED;
+  const denied = access.isOn && sender !== null ? whyChangeDenied(state, sender, change) : null;
+  return replyOf(denied ?? (!takesCertificates && locksOut(access, change, logTime) ? LOCKED_OUT : null));
+}
+
+function replyOf(why: Refusal | null): Reply | null {
+  return why === null ? null : { ok: false, refusal: why };
+}

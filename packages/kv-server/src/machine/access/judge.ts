@@ -1,0 +1,110 @@
+import type { CommandReader, Refusal } from '@seaworthy/client/wire';
+
+import type { Leases } from '../leases/leases.ts';
+import { ROOT, type Access } from './access.ts';
+import type { AccessChange } from './changes.ts';
+import { missingFor, type Need } from './needs.ts';
+import type { Rights } from './rights.ts';
+import type { Sender } from './sender.ts';
+
+/*
+ * Whether a sender may do something. The server that takes a request asks, so that what is refused does not enter the log. Every
+ * replica asks again when it applies the entry, and that answer counts: the state may have changed in between.
+ */
+
+/** The part of the replicated state that rights depend on. */
+export interface JudgedState {
+  readonly access: Access;
+  readonly leasedKeys: Leases;
+  readonly logTime: number;
+  readonly level: number;
+  /** The user for whom a session was opened; undefined where there is no such session. */
+  ownerOf(session: number): string | null | undefined;
+}
+
+export const WRONG_PASSWORD: Refusal = denial('unauthenticated', 'the user name or the password is wrong');
+export const WRONG_TOKEN: Refusal = denial('unauthenticated', 'the token is unknown, or has expired');
+
+/** Why a sender may not have a command carried out; null if it may. */
+export function whyDenied(state: JudgedState, sender: Sender, command: CommandReader): Refusal | null {
+  const rights = rightsOf(state, sender);
+  if ('code' in rights) return rights;
+  const { session } = command;
+  const owner = session === 0 ? undefined : state.ownerOf(session);
+  // The sender would take a sequence number of the owner, or hear the owner's answer.
+  if (owner !== undefined && owner !== sender.user) return noSession(session, sender);
+  const missing = missingFor(rights, command, state.leasedKeys);
+  return missing === null
+    ? null
+    : denial('permission_denied', `${sender.user} may not ${described(missing)}`);
+}
+
+/** Why a sender may not make a change of access; null if it may. */
+export function whyChangeDenied(state: JudgedState, sender: Sender, change: AccessChange): Refusal | null {
+  const rights = rightsOf(state, sender);
+  if ('code' in rights) return rights;
+  const { user, by, credential } = sender;
+  if (rights.isRoot || (change.do === 'open-session' && change.user === user)) return null;
+  if (change.do === 'add-token' && change.user === user && by === 'password') {
+    // Below level 4 a login cannot be told from another token.
+    if (change.password !== undefined || state.level < 4) return null;
+  }
+  if (change.do === 'set-user' && isOwnPassword(user, change)) {
+    // The holder of a token or certificate could use the password after the revocation. A login was given for the password.
+    if (by === 'password' || (by === 'token' && state.access.tokens.get(credential)?.isLogin === true))
+      return null;
+    return denial(
+      'permission_denied',
+      `${user} must log in with the old password to change it, or ask ${ROOT}`,
+    );
+  }
+  return lacksRoot(user);
+}
+
+/** Whether a change sets a new password for `user`, and does nothing else. */
+export function isOwnPassword(
+  user: string | null,
+  change: {
+    readonly name: string;
+    readonly password?: unknown;
+    readonly roles?: unknown;
+    readonly when?: unknown;
+  },
+): boolean {
+  const { name, password, roles, when } = change;
+  return name === user && typeof password === 'string' && roles === undefined && when !== 'new';
+}
+
+export function lacksRoot(user: string): Refusal {
+  return denial('permission_denied', `${user} lacks the role ${ROOT}`);
+}
+
+export function noSession(session: number, { user }: Sender): Refusal {
+  return denial('session_expired', `${user} has no session ${session}`);
+}
+
+/** The rights of a sender whose credential still holds. */
+function rightsOf({ access, logTime }: JudgedState, { user, by, credential }: Sender): Rights | Refusal {
+  if (by === 'password' && access.users.get(user)?.password !== credential) return WRONG_PASSWORD;
+  if (by === 'token') {
+    const token = access.tokens.get(credential);
+    if (token?.user !== user) return WRONG_TOKEN;
+    // Only the server that takes a request judges the age of a login: lease renewals of etcd's clients outlive it.
+    if (token.isLogin !== true && token.endsAt !== null && token.endsAt <= logTime) return WRONG_TOKEN;
+  }
+  return access.rightsOf(user) ?? denial('unauthenticated', `there is no user ${user}`);
+}
+
+/** Names only what the sender has named itself. */
+function described(need: Need): string {
+  if ('lease' in need) return `${need.right} all keys of lease ${need.lease}`;
+  const { right, range } = need;
+  const text = (bytes: Uint8Array): string => JSON.stringify(Buffer.from(bytes).toString('utf8'));
+  if (range.end === null) return `${right} the key ${text(range.key)}`;
+  const end = range.end.length === 0 ? ' on' : ` up to ${text(range.end)}`;
+  return `${right} the keys from ${text(range.key)}${end}`;
+}
+
+function denial(code: Refusal['code'], message: string): Refusal {
+  return { code, message, leader: null, leaderUrl: null };
+}

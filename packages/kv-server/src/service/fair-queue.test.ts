@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+
+import { FairQueue, type Party } from './fair-queue.ts';
+
+it.each<[string, (at: number) => Party]>([
+  ['another address that tries many users', (at) => ['far', `user ${at}`]],
+  ['another user at the same address', () => ['near', 'other']],
+])('serves a newcomer second, although the queue is full of %s', (_, partyOf) => {
+  const queue = new FairQueue<string>(8);
+  const flood = (): (string | undefined)[] =>
+    Array.from({ length: 20 }, (_item, at) => queue.add(partyOf(at), 'guess'));
+  expect(flood().filter((dropped) => dropped === undefined)).toHaveLength(8);
+  expect(queue.add(['near', 'ann'], 'login')).toBe('guess');
+  expect(flood()).not.toContain('login');
+  const served = Array.from({ length: 9 }, () => queue.take());
+  expect(served).toEqual(['guess', 'login', ...Array<string>(6).fill('guess'), undefined]);
+});
+
+it('turns the newest away where all have as many, and keeps the order of a party', () => {
+  const queue = new FairQueue<number>(2);
+  expect([1, 2, 3].map((item) => queue.add([String(item), ''], item))).toEqual([undefined, undefined, 3]);
+  expect([queue.take(), queue.take()]).toEqual([1, 2]);
+  expect([4, 5, 6].map((item) => queue.add(['', ''], item))).toEqual([undefined, undefined, 6]);
+  expect([queue.take(), queue.take()]).toEqual([4, 5]);
+});

@@ -1,0 +1,242 @@
+import {
+  DEFAULT_LIMITS,
+  encodeCommand,
+  encodeWatch,
+  type Refusal,
+  type Reply,
+  type Request,
+  type SessionMark,
+} from '@seaworthy/client/wire';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { describe, expect, it, vi } from 'vitest';
+
+import type { AccessChange } from '../machine/access/changes.ts';
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { get, put, query, txn, watch } from './access-needs.test.support.ts';
+import { Accounts } from './accounts.ts';
+import type { AuditRecord } from './audit.ts';
+import { Backups } from './backups.ts';
+import { FakeNode } from './fake-node.test.support.ts';
+import { hashOfSecret } from './identities.ts';
+import { atOnce, type InTurn } from './in-turn.ts';
+import { KvService } from './kv-service.ts';
+import { Passwords } from './passwords.ts';
+import type { Visitor } from './visitor.ts';
+
+const text = (value: string): Uint8Array => Buffer.from(value);
+const STRANGER: Visitor = { door: 'http', from: '10.0.0.1:1' };
+const ROOT: Visitor = { ...STRANGER, authorization: 'Bearer root.secret' };
+const ANN: Visitor = { ...STRANGER, authorization: 'Bearer ann.secret' };
+const withPassword = (user: string, password: string, from = STRANGER.from): Visitor => ({
+  ...STRANGER,
+  from,
+  credentials: [user, password],
+});
+const codeOf = (reply: Reply): string => (reply.ok ? 'ok' : reply.refusal.code);
+/** A hash that is cheap to check, of a password that nobody knows. */
+const STORED = `scrypt$16$1$1$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
+
+/** `ann` may read and write the key `a`, and append to `w`. */
+async function setUp(level = 5) {
+  const clock = new VirtualClock();
+  const machine = new KvStateMachine();
+  const node = new FakeNode(machine, clock);
+  const records: AuditRecord[] = [];
+  const service = new KvService({
+    stateMachine: machine,
+    clock,
+    limits: DEFAULT_LIMITS,
+    settings: { ...INITIAL_SETTINGS, valueBytes: 100 },
+    findUrl: () => null,
+    audit: { write: (record) => records.push(record) },
+    memberLevel: () => level,
+    takesCertificates: () => false,
+  });
+  service.attach(node);
+  clock.runDeferred();
+  /** Lets the node work until a call has ended. */
+  const outcomeOf = async (call: Promise<unknown>): Promise<string> => {
+    const outcomes: string[] = [];
+    call.then(
+      () => outcomes.push('ok'),
+      (why: Refusal) => outcomes.push(why.code),
+    );
+    while (outcomes[0] === undefined) {
+      clock.runDeferred();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    return outcomes[0];
+  };
+  const change = async (...changes: readonly AccessChange[]): Promise<void> => {
+    for (const each of changes) expect(await outcomeOf(service.privileges.change(STRANGER, each))).toBe('ok');
+  };
+  const send = (request: Request, who: Visitor, mark?: SessionMark, inTurn?: InTurn): Promise<Reply> =>
+    new Promise((resolve) => service.handle(encodeCommand(request, mark), resolve, false, true, inTurn, who));
+  const replies = async (...sent: readonly Promise<Reply>[]): Promise<Reply[]> => {
+    await outcomeOf(Promise.all(sent));
+    return await Promise.all(sent);
+  };
+  const token = { do: 'add-token', hash: hashOfSecret('secret'), ttlMs: null, note: '' } as const;
+  const permissions = ['a', 'w'].map((key) => ({
+    key: btoa(key),
+    end: null,
+    read: key === 'a',
+    write: true,
+  }));
+  await change(
+    { do: 'set-role', name: 'r', permissions },
+    { do: 'set-user', name: 'root', roles: ['root'] },
+    { do: 'set-user', name: 'ann', roles: ['r'], password: STORED },
+    { ...token, id: 'root', user: 'root' },
+    { ...token, id: 'ann', user: 'ann' },
+    { do: 'enable' },
+  );
+  records.length = 0;
+  const accounts = new Accounts(service.privileges, machine, new SeededRandom(1));
+  return { clock, machine, node, service, accounts, records, outcomeOf, change, send, replies };
+}
+
+describe('what changes while a request is under way', () => {
+  it.each([5, 4])(
+    'gives nobody a sequence number in a session that is being opened, at level %i',
+    async (level) => {
+      const { machine, send, replies } = await setUp(level);
+      const mark = { session: machine.lastIndex + 1, sequence: 1, floor: 1 };
+      const raced = await replies(send({ op: 'open-session' }, ROOT), send(txn(put), ANN, mark));
+      expect(raced.map(codeOf)).toEqual(['ok', 'session_expired']);
+      await replies(send({ op: 'put', key: text('b'), value: text('1') }, ROOT, mark));
+      expect(machine.get(text('b')).succeeded).toBe(true);
+    },
+  );
+
+  it('keeps a key that was put on a lease just before its revocation, also in one entry', async () => {
+    const { machine, service, send, replies } = await setUp();
+    await replies(send(txn({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANN));
+    const sent: Promise<Reply>[] = [];
+    service.together(() =>
+      sent.push(
+        send(txn({ ...put, key: text('b'), lease: 7 }), ROOT),
+        send(txn({ do: 'revoke', lease: 7 }), ANN),
+      ),
+    );
+    expect([(await replies(...sent)).map(codeOf), machine.keys]).toEqual([['ok', 'permission_denied'], 1]);
+  });
+
+  it('refuses a write behind the revocation of its token', async () => {
+    const { service, send, replies } = await setUp();
+    void service.privileges.change(ROOT, { do: 'delete-token', id: 'ann' });
+    expect((await replies(send(txn(put), ANN))).map(codeOf)).toEqual(['unauthenticated']);
+  });
+
+  it('refuses a query that has waited for its turn until its right was gone', async () => {
+    const { change, send, replies, clock } = await setUp();
+    const turns: Parameters<InTurn>[0][] = [];
+    const waiting = send(query(get), ANN, undefined, (run) => turns.push(run));
+    clock.runDeferred();
+    await change({ do: 'set-user', name: 'ann', roles: [] });
+    for (const run of turns) run(true);
+    expect((await replies(waiting)).map(codeOf)).toEqual(['permission_denied']);
+  });
+
+  it.each([5, 4])(
+    'makes no root for a stranger who began before access control was on, at level %i',
+    async (level) => {
+      const { accounts, change, outcomeOf, machine } = await setUp(level);
+      await change({ do: 'disable' });
+      using hash = vi.spyOn(Passwords.prototype, 'hash');
+      hash.mockImplementation(() => change({ do: 'enable' }).then(() => STORED));
+      const made = accounts.setUser(STRANGER, { name: 'x', password: 'long enough', roles: ['root'] });
+      expect([await outcomeOf(made), machine.access.users.has('x')]).toEqual(['unauthenticated', false]);
+    },
+  );
+
+  it('lets a follower catch up before it takes access control for off', async () => {
+    const { service, node, change, outcomeOf } = await setUp();
+    await change({ do: 'disable' });
+    node.emit({ type: 'role', role: 'follower', leader: 'n2', term: 2 } as never);
+    void service.privileges.change(ROOT, { do: 'enable' });
+    expect(await outcomeOf(service.privileges.requireRoot(STRANGER, 'member-remove'))).toBe(
+      'unauthenticated',
+    );
+  });
+
+  it('checks a wrong password once, whatever else changes meanwhile', async () => {
+    const { service, change } = await setUp();
+    using fits = vi.spyOn(Passwords.prototype, 'fits');
+    fits.mockImplementationOnce(() => change({ do: 'set-user', name: 'other' }).then(() => false));
+    expect(await service.privileges.userOf(withPassword('ann', 'wrong'))).toBeNull();
+    expect(fits).toHaveBeenCalledOnce();
+  });
+});
+
+describe.each([5, 4])('at level %i', (level) => {
+  it('a token sets no password', async () => {
+    const { accounts, outcomeOf, records } = await setUp(level);
+    using hash = vi.spyOn(Passwords.prototype, 'hash');
+    hash.mockResolvedValue(STORED);
+    expect(await outcomeOf(accounts.setUser(ANN, { name: 'ann', password: 'long enough' }))).toBe(
+      'permission_denied',
+    );
+    expect(records).toMatchObject([{ user: 'ann', op: 'set-user', result: 'permission_denied' }]);
+  });
+
+  it('the last root keeps its last token', async () => {
+    const { accounts, outcomeOf } = await setUp(level);
+    expect(await outcomeOf(accounts.deleteToken(ROOT, 'root'))).toBe('root_required');
+  });
+});
+
+it('does not tell the length of a value to a user who appends to it', async () => {
+  const { send, replies } = await setUp();
+  await replies(send({ op: 'put', key: text('w'), value: new Uint8Array(77) }, ROOT));
+  const more = { key: text('w'), value: new Uint8Array(100) };
+  const refused = await replies(
+    send({ op: 'append', ...more }, ANN),
+    send(txn({ do: 'append', ...more, previous: false }), ANN),
+  );
+  expect(refused.map(codeOf)).toEqual(['value_too_large', 'value_too_large']);
+  expect(JSON.stringify(refused)).not.toContain('77');
+});
+
+it('checks a first login before the wrong passwords of another address', async () => {
+  const { accounts } = await setUp();
+  const outcomes: string[] = [];
+  const logIn = (visitor: Visitor, name: string): Promise<unknown> =>
+    accounts.login(visitor, 1_000).then(
+      () => outcomes.push(name),
+      (why: Refusal) => outcomes.push(`${name} ${why.code}`),
+    );
+  const guesses = Array.from({ length: 70 }, (_, at) => logIn(withPassword('ann', `guess ${at}`), 'guess'));
+  await Promise.all([...guesses, logIn(withPassword('ann', 'first', '10.0.0.2:1'), 'first')]);
+  expect(outcomes.filter((each) => each !== 'guess busy').indexOf('first')).toBe(2);
+});
+
+describe('the audit log', () => {
+  it('has every failed login, with the user if there is one', async () => {
+    const { accounts, service, records, outcomeOf } = await setUp();
+    await outcomeOf(accounts.login(withPassword('ann', 'wrong'), 1_000));
+    await outcomeOf(accounts.show({ ...STRANGER, authorization: 'Bearer ann.wrong' }));
+    await outcomeOf(accounts.show(STRANGER));
+    const watched = encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, waitMs: 60_000 }) });
+    service.watch(watched, () => undefined, atOnce, { ...STRANGER, authorization: 'Bearer wrong' })?.end();
+    expect(records.map(({ op, user, claimedUser, result }) => [op, user, claimedUser, result])).toEqual([
+      ['login', null, 'ann', 'unauthenticated'],
+      ['login', null, undefined, 'unauthenticated'],
+      ['watch', null, undefined, 'unauthenticated'],
+    ]);
+  });
+
+  it('has every backup, and who turned access control off', async () => {
+    const { accounts, service, machine, clock, records, outcomeOf } = await setUp();
+    const backups = new Backups(service, machine, clock, new SeededRandom(1));
+    await outcomeOf(backups.begin(ANN, false));
+    await outcomeOf(backups.begin(ROOT, false));
+    await outcomeOf(accounts.enable(ROOT, false));
+    expect(records.map(({ op, user, result }) => [op, user, result])).toEqual([
+      ['backup', 'ann', 'permission_denied'],
+      ['backup', 'root', 'ok'],
+      ['disable', 'root', 'ok'],
+    ]);
+  });
+});
