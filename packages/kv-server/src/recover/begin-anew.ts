@@ -11,7 +11,9 @@ import {
   type SnapshotMeta,
   type StoredLog,
 } from '@seaworthy/core';
+import { stampChecked } from '@seaworthy/client/wire';
 import type { Storage } from '@seaworthy/storage-fs';
+import { encodeAccess } from '../machine/access/changes.ts';
 import { encodeSuccession } from '../machine/entries/succession.ts';
 import { drawLife, laterId } from '../members/member-id.ts';
 import { encodeRecord, newRecord } from '../members/record.ts';
@@ -27,6 +29,8 @@ export interface Founder {
   readonly floor: number;
   /** The revision up to which its data are known to be committed; null if all of them are. */
   readonly committed: number | null;
+  /** Whether the new cluster turns access control off. Users, roles and tokens stay. */
+  readonly disablesAccess?: boolean;
 }
 
 /** A cluster that goes on with the data of one node. */
@@ -88,9 +92,19 @@ export async function beginAnew(
       // First: a node that has its vote is taken for recovered, and the power may go between the two.
       { index: logIndex(index - 1), term: next, kind: 'command', data: succession },
       { index, term: next, kind: 'configuration', data },
+      ...(founder.disablesAccess === true
+        ? [disableAccessAt({ index: logIndex(index + 1), term: next })]
+        : []),
     ],
   });
   return { identity, member, kept };
+}
+
+function disableAccessAt(position: LogPosition): Entry {
+  const data = encodeAccess({ do: 'disable' });
+  // Who may write to the data directory may do everything.
+  stampChecked(data);
+  return { ...position, kind: 'command', data };
 }
 
 function lastOf({ base, omitted, entries }: StoredLog): LogPosition {

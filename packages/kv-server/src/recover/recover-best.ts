@@ -13,31 +13,37 @@ import { floorAt } from '../machine/entries/succession.ts';
 import { readRevision } from '../machine/snapshot/read-snapshot.ts';
 import { SnapshotError } from '../machine/snapshot/snapshot-records.ts';
 import { nameOf } from '../members/member-id.ts';
-import { beginAnew, type NewCluster } from './begin-anew.ts';
+import { beginAnew, type Founder, type NewCluster } from './begin-anew.ts';
 import { assertOneCluster, isAlone, ranked } from './choose.ts';
 import { reportOn, type Report } from './report.ts';
 import { lookAt, type Survivor } from './survivor.ts';
 
 /** Says what there is and what can be done. Changes nothing. */
-export async function lookAtAll(directories: readonly string[], fileSystem: FileSystem): Promise<Report> {
-  return reportOn(await survivorsIn(directories, fileSystem), null);
+export async function lookAtAll(
+  directories: readonly string[],
+  fileSystem: FileSystem,
+  disablesAccess = false,
+): Promise<Report> {
+  return reportOn(await survivorsIn(directories, fileSystem), null, disablesAccess);
 }
 
-/** @internal Makes a new cluster of the best directory. One that needs nobody else is left as it is. */
+/** @internal Makes a new cluster of the best directory. One that needs nobody else is left as it is, unless `disablesAccess`. */
 export async function recoverBest(
   directories: readonly string[],
   fileSystem: FileSystem,
   random: Random,
   clock: Pick<Clock, 'wallNow'>,
+  disablesAccess = false,
 ): Promise<Report> {
   const locks = await lockAll(directories, fileSystem);
   try {
     const survivors = await survivorsIn(directories, fileSystem);
     const [best] = ranked(survivors);
-    if (isAlone(best)) return reportOn(survivors, null);
+    if (isAlone(best) && !disablesAccess) return reportOn(survivors, null);
     await locks.get(resolve(best.directory))?.release();
     locks.delete(resolve(best.directory));
-    return reportOn(survivors, await change(best, survivors, fileSystem, random, floorAt(clock.wallNow())));
+    const wishes = { floor: floorAt(clock.wallNow()), disablesAccess };
+    return reportOn(survivors, await change(best, survivors, fileSystem, random, wishes), disablesAccess);
   } finally {
     for (const lock of locks.values()) await lock.release();
   }
@@ -95,7 +101,7 @@ async function change(
   survivors: readonly Survivor[],
   fileSystem: FileSystem,
   random: Random,
-  floor: number,
+  wishes: Pick<Founder, 'floor' | 'disablesAccess'>,
 ): Promise<NewCluster> {
   const { voters = [], learners = [], outgoing = [] } = members ?? {};
   const known = [...voters, ...learners, ...outgoing].map(nameOf);
@@ -105,7 +111,7 @@ async function change(
   const storage = await openStorage({ ...options, repair: true });
   try {
     const committed = await committedRevision(storage.snapshotStore);
-    return await beginAnew(storage, { name, member, names: [...names], floor, committed }, random);
+    return await beginAnew(storage, { name, member, names: [...names], committed, ...wishes }, random);
   } finally {
     await storage.close();
   }

@@ -151,6 +151,35 @@ describe('a cluster that lost two of its three nodes for good', () => {
   });
 });
 
+describe('a cluster whose root cannot log in', () => {
+  it('is open again after --disable-access, with its keys and users', async () => {
+    const cluster = await Cluster.of('n1');
+    const before = await cluster.boot('n1');
+    await put(before, 'a', '1');
+    const post = (path: string, body: object): Promise<number> =>
+      eventually(async () => {
+        const headers = { 'content-type': 'application/json' };
+        const options = { method: 'POST', headers, body: JSON.stringify(body) };
+        const { status } = await fetch(`${before.clientUrl}/v1/${path}`, options);
+        return status === 503 ? undefined : status;
+      });
+    await post('users', { name: 'admin', roles: ['root'] });
+    expect(await post('access', { enabled: true })).toBe(409);
+    await post('tokens', { user: 'admin', note: 'lost' });
+    expect(await post('access', { enabled: true })).toBe(200);
+    expect(await post('access', { enabled: false })).toBe(401);
+    await halt(before);
+
+    const data = join(directory, 'n1');
+    expect((await run(data, '--disable-access')).out).toContain('--yes --disable-access');
+    expect((await run(data, '--yes', '--disable-access')).out).toContain('Access control is off');
+    const after = await cluster.boot('n1');
+    expect(await get(after, 'a')).toBe('1');
+    const users: unknown = await (await fetch(`${after.clientUrl}/v1/users`)).json();
+    expect(users).toMatchObject({ users: [{ name: 'admin' }] });
+  });
+});
+
 describe('a recovery that was cut short between its two writes', () => {
   it('leaves a node that refuses to start, and says how to finish', async () => {
     const old = await Cluster.of('n1', 'n2', 'n3');

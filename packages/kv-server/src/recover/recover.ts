@@ -6,12 +6,14 @@ import { describeReport } from './describe.ts';
 import { lookAtAll, recoverBest } from './recover-best.ts';
 import { Refusal } from './refusal.ts';
 
-const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--json]
+const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--json]
 
 Recovers a cluster that has lost most of its voters for good. Shows the contents of the remaining data directories and which one
 is the most complete. With --yes it creates a new cluster from that one, with a single voter; otherwise it changes nothing.
+
+  --disable-access  the new cluster has access control off, for when no root can log in; users, roles and tokens stay
 `;
-const FLAGS: ReadonlySet<string> = new Set(['--yes', '--json', '--help']);
+const FLAGS: ReadonlySet<string> = new Set(['--yes', '--disable-access', '--json', '--help']);
 
 /** `seaworthy-server recover`: resolves with an exit code. */
 export async function recover(argv: readonly string[]): Promise<number> {
@@ -27,9 +29,10 @@ export async function recover(argv: readonly string[]): Promise<number> {
     return EXIT.configuration;
   }
   try {
+    const disablesAccess = argv.includes('--disable-access');
     const report = argv.includes('--yes')
-      ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock)
-      : await lookAtAll(directories, new NodeFileSystem());
+      ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock, disablesAccess)
+      : await lookAtAll(directories, new NodeFileSystem(), disablesAccess);
     process.stdout.write(
       argv.includes('--json') ? `${JSON.stringify(report, null, 2)}\n` : describeReport(report),
     );

@@ -18,15 +18,20 @@ export interface Report {
   readonly next: readonly { readonly what: string; readonly commands: readonly string[] }[];
 }
 
-export function reportOn(survivors: readonly Survivor[], recovered: NewCluster | null): Report {
+export function reportOn(
+  survivors: readonly Survivor[],
+  recovered: NewCluster | null,
+  disablesAccess = false,
+): Report {
   const [best] = ranked(survivors);
+  const before = disablesAccess ? beforeDisabling(survivors) : beforehand(best, survivors);
   return {
     survivors,
     best: best.directory,
     why: whyIt(best, survivors),
     missing: whatIsMissing(best, survivors),
     recovered,
-    next: recovered === null ? beforehand(best, survivors) : afterwards(best, survivors),
+    next: recovered === null ? before : afterwards(best, survivors, disablesAccess),
   };
 }
 
@@ -83,6 +88,12 @@ function beforehand(best: Survivor, survivors: readonly Survivor[]): Report['nex
   return [{ what: `${reason}. Start them with their previous flags`, commands }, recover];
 }
 
+function beforeDisabling(survivors: readonly Survivor[]): Report['next'] {
+  const command = commandToRecover(survivors.map(({ directory }) => directory));
+  const what = 'When no server is running, create a new cluster from the best copy, with access control off';
+  return [{ what, commands: [`${command} --disable-access`] }];
+}
+
 /** Why the nodes that are left may do better than a recovery would. */
 function whyToStartFirst(survivors: readonly Survivor[]): string | null {
   const remainder = remainderOf(survivors);
@@ -95,13 +106,21 @@ function whyToStartFirst(survivors: readonly Survivor[]): string | null {
   return `${heal}: start them first, until \`lost\` is null in the status of each, and stop them again`;
 }
 
-function afterwards(best: Survivor, survivors: readonly Survivor[]): Report['next'] {
+function afterwards(best: Survivor, survivors: readonly Survivor[], disablesAccess: boolean): Report['next'] {
   const others = commandsToJoin(best, survivors);
-  return [
+  const start = commandToStart(best.name, best.cluster, best.directory);
+  const withoutAccess = [
     {
-      what: 'Start it with its previous flags',
-      commands: [commandToStart(best.name, best.cluster, best.directory)],
+      what: 'Access control is off, so everybody who reaches the node may do everything. Start it with its previous flags, but for local clients only',
+      commands: [`${start} --listen-clients 127.0.0.1:PORT`],
     },
+    {
+      what: 'Give a root a password, turn access control on, and restart the node with its previous flags',
+      commands: ['seaworthy user set NAME --role root', 'seaworthy access on'],
+    },
+  ];
+  return [
+    ...(disablesAccess ? withoutAccess : [{ what: 'Start it with its previous flags', commands: [start] }]),
     {
       what:
         others.length === 0
