@@ -1,0 +1,178 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { openBackup, verifyBackup } from '@seaworthy/client/backup';
+import { encodeCommand } from '@seaworthy/client/wire';
+import type { Entry } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/testing';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { snapshotResponse } from '../etcd/messages.ts';
+import { GRPC } from '../grpc/status.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { restore } from '../restore/restore.ts';
+import { freePorts } from '../server/free-ports.test.support.ts';
+import { startServer } from '../server/kv-server.ts';
+import { Apis, first, gatewayJson } from './apis.test.support.ts';
+import { NativeCommands } from './native-commands.test.support.ts';
+import { etcdCall, jsonTransaction } from './other-commands.test.support.ts';
+import { queryOfAll, rowsIn, VIEWS, type Row } from './views.test.support.ts';
+
+/*
+ * Commands with extreme and ill-formed fields go to a server through each API. Each is refused, or else the state can be applied by
+ * another replica, snapshotted, backed up, restored, and read and watched through every API with equal results.
+ * `npx nx run kv-server:extremes` runs many seeds; SEAWORTHY_SEEDS=7..7 repeats one.
+ */
+const DEFAULT_SEEDS = process.env['MODE'] === 'long' ? '1..200' : '1';
+const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env['SEAWORTHY_SEEDS'] ?? DEFAULT_SEEDS)
+  .split('..')
+  .map(Number);
+const SEEDS = Array.from({ length: LAST_SEED - FIRST_SEED + 1 }, (_, at) => FIRST_SEED + at);
+const ROUNDS = 3;
+const COMMANDS = 120;
+const HOST = '127.0.0.1';
+
+/** Sends one command, and returns the server's complaint if it failed for a reason of its own. */
+async function send(apis: Apis, random: SeededRandom, native: NativeCommands): Promise<string | null> {
+  const api = random.pick([
+    'native',
+    'native',
+    'native',
+    'native',
+    'http',
+    'lines',
+    'grpc',
+    'gateway',
+  ] as const);
+  if (api === 'native') {
+    const reply = await apis.native(native.next());
+    return !reply.ok && reply.refusal.code === 'internal' ? reply.refusal.message : null;
+  }
+  if (api === 'http' || api === 'lines') {
+    const members = jsonTransaction(random);
+    const answer = await first(
+      api === 'http' ? apis.http('/v1/txn', `{${members}}`) : apis.line(`{"op":"txn",${members}}`),
+    );
+    return answer.includes('"code":"internal"') ? `${api} ${members}` : null;
+  }
+  const { method, path, type, draft } = etcdCall(random);
+  const failed =
+    api === 'grpc'
+      ? (await first(apis.grpc(method, type.encode(draft)))) === GRPC.internal
+      : (await first(apis.http(`/v3/${path}`, gatewayJson(draft)))).includes(`"code":${GRPC.internal}`);
+  return failed ? `${api} ${method} ${gatewayJson(draft)}` : null;
+}
+
+/** Compares the keys now, and all changes that are still known, through all APIs. Returns the number of changes. */
+async function compareViews(apis: Apis, machine: KvStateMachine): Promise<number> {
+  const last = await apis.native(encodeCommand({ op: 'put', key: Buffer.from('last'), value: Buffer.of() }));
+  if (!last.ok) throw new Error(last.refusal.message);
+  const { revision } = last.answer;
+  const since = machine.store.changesAfter + 1;
+  let expected: { keys: readonly Row[]; changes: readonly Row[] } | undefined;
+  for (const [name, view] of Object.entries(VIEWS)) {
+    const changes: Row[] = [];
+    for await (const change of view.watch(apis, since)) {
+      changes.push(change);
+      if (change[1] === revision) break;
+    }
+    const found = { keys: await view.list(apis, revision), changes };
+    expect(found, name).toEqual((expected ??= found));
+  }
+  return expected?.changes.length ?? 0;
+}
+
+/** Records what the server applies, as another replica would get it. */
+function recordLog(): {
+  readonly entries: Entry[];
+  readonly machine: () => KvStateMachine;
+  readonly stop: () => void;
+} {
+  const { apply } = KvStateMachine.prototype;
+  const entries: Entry[] = [];
+  const spy = vi.spyOn(KvStateMachine.prototype, 'apply').mockImplementation(function (
+    this: KvStateMachine,
+    given,
+  ) {
+    if (this === spy.mock.contexts[0])
+      entries.push(...given.map((entry) => ({ ...entry, data: Buffer.from(entry.data) })));
+    return apply.call(this, given);
+  });
+  return { entries, machine: () => spy.mock.contexts[0] as KvStateMachine, stop: () => spy.mockRestore() };
+}
+
+async function backUp(apis: Apis, file: string): Promise<void> {
+  const pieces: Uint8Array[] = [];
+  for await (const answer of apis.grpc('Maintenance/Snapshot', Buffer.of()))
+    if (typeof answer !== 'number') pieces.push(snapshotResponse.decode(answer).blob);
+  await writeFile(file, pieces);
+  const { revision } = (await verifyBackup(file, null)).header;
+  const copy = new KvStateMachine();
+  await copy.restore((await openBackup(file, null)).chunks);
+  expect(rowsIn(copy.query(queryOfAll(0)))).toEqual(await VIEWS.native.list(apis, revision));
+}
+
+/** Runs a server on a directory, and ends with a backup of it. */
+async function exercise(random: SeededRandom, dataDirectory: string, backup: string): Promise<void> {
+  const log = recordLog();
+  const [port] = (await freePorts(1)) as [number];
+  const [listenClients, listenPeers, listenLines] = [
+    { host: HOST, port: 0 },
+    { host: HOST, port: 0 },
+    { host: HOST, port },
+  ];
+  const timing = { heartbeatMs: 20, electionTimeoutMs: 150, segmentBytes: 1 << 22 };
+  const server = await startServer({
+    nodeId: 'n1',
+    dataDirectory,
+    listenClients,
+    listenPeers,
+    listenLines,
+    ...timing,
+  });
+  await server.ready();
+  const apis = await Apis.open(server.clientUrl, port);
+  try {
+    const opened = await apis.native(encodeCommand({ op: 'open-session' }));
+    const machine = log.machine();
+    const native = new NativeCommands(random, opened.ok ? opened.answer.session : 0, () => machine.revision);
+    let changes = 0;
+    for (let round = 0; round < ROUNDS; round++) {
+      const replica = new KvStateMachine([round, 1], { spareBytes: 0 });
+      await replica.restore(machine.snapshot());
+      for (let left = COMMANDS; left > 0; left--) expect(await send(apis, random, native)).toBeNull();
+      replica.apply(log.entries.filter(({ index }) => index > replica.lastIndex));
+      expect(replica.hash()).toBe(machine.hash());
+      changes += await compareViews(apis, machine);
+    }
+    expect(changes).toBeGreaterThan(ROUNDS);
+    await backUp(apis, backup);
+    expect(server.failure).toBeNull();
+  } finally {
+    apis.close();
+    await server.stop();
+    log.stop();
+  }
+}
+
+it.each(SEEDS)(
+  'refuses a command, or else can apply, store and show it (seed %i)',
+  { timeout: 120_000 },
+  async (seed) => {
+    const directory = await mkdtemp(join(tmpdir(), 'seaworthy-extremes-'));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const [random, backup, restored] = [
+      new SeededRandom(seed),
+      join(directory, 'backup'),
+      join(directory, 'restored'),
+    ];
+    await exercise(random, join(directory, 'new'), backup);
+    const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    expect(
+      await restore([backup, '--node-id', 'n1', '--data-dir', restored]).finally(() => output.mockRestore()),
+    ).toBe(0);
+    // Revisions, lease ids and session ids are above 10^15 now.
+    await exercise(random, restored, backup);
+  },
+);
