@@ -8,7 +8,7 @@ import { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
 import { NO_LEASES, type LeasedKeys } from './leased-keys.ts';
 import { KEY_OVERHEAD_BYTES, keyOverhead } from './overhead.ts';
-import { followMove, releaseOldest } from './reclaim.ts';
+import { changesToForget, compactSome, releaseOldest } from './reclaim.ts';
 import {
   bornAt,
   deletedAt,
@@ -20,10 +20,6 @@ import {
 } from './record-page.ts';
 import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 
-/** Changes that are forgotten with each new one, so that a long history is never forgotten in one go. */
-const FORGOTTEN_EACH = 64;
-/** The same for so many bytes that a new one replaces: a large value may take the place of a long history of small ones. */
-const BYTES_FORGOTTEN_EACH = 256;
 const NOTHING = new Uint8Array(0);
 
 /**
@@ -44,6 +40,8 @@ export class KeyValueStore {
   #keepsHistory = false;
   #size = 0;
   #liveBytes = 0;
+  /** Bytes of the keys and values that the revision under way has written. */
+  #writtenBytes = 0;
   /** What takes back the changes of the transaction that is under way, in their order. */
   #undo: (() => void)[] | null = null;
   readonly #records: RecordPages;
@@ -251,6 +249,7 @@ export class KeyValueStore {
   /** What is changed from here on has one revision, and counts only after {@link commit}. */
   begin(): void {
     this.#undo = [];
+    this.#writtenBytes = 0;
   }
 
   /** Adds what takes back something else that the transaction did. */
@@ -260,8 +259,10 @@ export class KeyValueStore {
 
   commit(): void {
     const { end } = this.#journal;
+    const changes = this.#undo?.length;
     this.#undo = null;
-    if (end > this.#journal.start && this.#journal.revisionAt(end - 1) > this.#revision) this.#changed();
+    if (end > this.#journal.start && this.#journal.revisionAt(end - 1) > this.#revision)
+      this.#changed(changes);
   }
 
   rollback(): void {
@@ -402,14 +403,15 @@ export class KeyValueStore {
         return { changed: false, reason: 'full' };
       this.#replace(hash, number, keyLength, pieces, history);
     }
+    this.#writtenBytes += lengthOf(pieces);
     this.#changed();
     return { changed: true, revision };
   }
 
-  #changed(): void {
+  #changed(changes = 1): void {
     if (this.#undo !== null) return;
     this.#revision++;
-    this.#tidy();
+    this.#tidy(changes);
   }
 
   /** Adds a key that is not there. */
@@ -492,18 +494,17 @@ export class KeyValueStore {
   }
 
   /** Gives back what nobody can ask for any more, a little at a time. */
-  #tidy(): void {
-    if (this.#journal.start < this.#journal.horizon) this.#forgetSome();
+  #tidy(changes: number): void {
+    if (this.#journal.start < this.#journal.horizon) this.#forgetSome(changes);
     const forgotten = this.#keepsHistory ? this.#forgotten : this.#revision;
     if (this.#records.isWasteful)
-      this.#records.compact(forgotten, (from, to) =>
-        followMove(this.#records, this.keys, this.#journal, from, to),
-      );
+      compactSome(this.#records, this.keys, this.#journal, forgotten, changes, this.#writtenBytes);
+    this.#writtenBytes = 0;
   }
 
-  #forgetSome(): void {
+  #forgetSome(changes: number): void {
     const journal = this.#journal;
-    const atMost = FORGOTTEN_EACH + Math.ceil(journal.bytesAt(journal.end - 1) / BYTES_FORGOTTEN_EACH);
+    const atMost = changesToForget(changes, Math.max(this.#writtenBytes, journal.bytesAt(journal.end - 1)));
     // Keys keep their numbers as long as they are put in order.
     for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering;) {
       if (journal.revisionAt(journal.start) > this.heldFrom) return;

@@ -4,6 +4,32 @@ import type { KeyNumber } from './key-index.ts';
 import { recordBytes } from './record-page.ts';
 import { placeOf, type RecordLocation, type RecordPages } from './record-pages.ts';
 
+/** Changes that are forgotten with each revision, so that a long history is never forgotten in one go. */
+const FORGOTTEN_EACH = 64;
+/** One more for so many bytes: a large value may take the place of a long history of small ones. */
+const BYTES_FORGOTTEN_EACH = 256;
+/** A page is compacted for so many bytes that are written. A third of such a page is free at least, so compaction keeps up. */
+const BYTES_COMPACTED_EACH = 16_384;
+
+/** How many old changes to forget after a revision of so many `changes` and `bytes`: more than it added, so that no backlog grows. */
+export function changesToForget(changes: number, bytes: number): number {
+  return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
+}
+
+/** Compacts pages in proportion to a revision of so many `changes` and `bytes`. History is released up to `forgotten`. */
+export function compactSome(
+  records: RecordPages,
+  keys: KeyDirectory,
+  journal: Journal,
+  forgotten: number,
+  changes: number,
+  bytes: number,
+): void {
+  const pages = Math.ceil((changes * recordBytes(0, 0) + bytes) / BYTES_COMPACTED_EACH);
+  for (let left = pages; left > 0 && records.isWasteful; left--)
+    records.compact(forgotten, (from, to) => followMove(records, keys, journal, from, to));
+}
+
 /** Removes the oldest change from the journal, and releases the records that only it needed. `forgotten` is its revision. */
 export function releaseOldest(
   records: RecordPages,
@@ -31,7 +57,7 @@ export function releaseOldest(
 }
 
 /** Updates the references to a record that was copied to another page. */
-export function followMove(
+function followMove(
   records: RecordPages,
   keys: KeyDirectory,
   journal: Journal,

@@ -1,0 +1,40 @@
+import { SeededRandom } from '@seaworthy/core/testing';
+import { expect, it } from 'vitest';
+
+import { KeyValueStore } from './key-value-store.ts';
+import { RecordPages } from './record-pages.ts';
+
+const keyOf = (number: number): Uint8Array => Buffer.from(number.toString(36));
+
+function setUp(keys: number, value: Uint8Array): { store: KeyValueStore; records: RecordPages } {
+  const records = new RecordPages(0);
+  const store = new KeyValueStore([1, 2], 0, records);
+  store.keepHistory();
+  for (let number = 0; number < keys; number++) store.write(keyOf(number), value, 0);
+  return { store, records };
+}
+
+function transact(store: KeyValueStore, changes: number, change: (at: number) => void): void {
+  store.begin();
+  for (let at = 0; at < changes; at++) change(at);
+  store.commit();
+  store.limitHistory(0);
+}
+
+it('frees memory as fast as transactions delete keys that were put one by one', () => {
+  const { store, records } = setUp(30_000, new Uint8Array(0));
+  const before = records.heldBytes;
+  for (let first = 0; first < 30_000; first += 1_000)
+    transact(store, 1_000, (at) => store.delete(keyOf(first + at)));
+  expect(records.heldBytes).toBeLessThan(before / 4);
+});
+
+it('compacts pages as fast as transactions overwrite scattered keys', () => {
+  const value = new Uint8Array(1_000);
+  const { store, records } = setUp(10_000, value);
+  const before = records.heldBytes;
+  const random = new SeededRandom(1);
+  for (let round = 0; round < 60; round++)
+    transact(store, 500, () => store.write(keyOf(random.uint32() % 10_000), value, 0));
+  expect(records.heldBytes).toBeLessThan(before * 1.7);
+});
