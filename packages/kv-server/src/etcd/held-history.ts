@@ -3,7 +3,7 @@ import { decodeOutcomes, encodeOutcomes, type Action, type Outcome } from '@seaw
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { readRange } from '../machine/transactions/ranges.ts';
 
-const PAGE = { keys: 2_000, bytes: 1_048_576 } as const;
+const PAGE = { keys: 2_000, bytes: 1_048_576, versions: 100_000 } as const;
 
 /** A range of etcd is one answer, and many pages here. This keeps their revision in memory if it is compacted in between. */
 export class HeldHistory {

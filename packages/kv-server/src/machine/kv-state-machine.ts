@@ -41,6 +41,7 @@ import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
 import { isEmpty } from './transactions/breadth.ts';
+import { mayCopyValues } from './transactions/limits.ts';
 import { Transactions } from './transactions/transactions.ts';
 
 /** How the state lies in memory and in snapshots. Nothing of it shows in the state itself. */
@@ -301,6 +302,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       else if (sender !== null && isAccessCommand(data, start))
         replies.push(this.#applyAccess(index, data.subarray(start, end), sender));
       else replies.push(this.#applyCommand(index, data, start, end, sender));
+      if (mayCopyValues(data[start], this.#level)) this.#limitMemory();
     }
     this.#limitMemory();
     return replies;
@@ -318,7 +320,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return reply;
   }
 
-  /** Once for each entry of the log: doing it for each command would make all of them dearer. */
+  /** At least once for each entry of the log: doing it for each put would make all of them dearer. */
   #limitMemory(): void {
     this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
     if (this.#level > 1)
@@ -356,7 +358,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     const now = this.#logTime;
     this.#sessions.expire(now, this.#settings.sessionTtlMs);
     if (this.#level === 1 || time === 0) return;
-    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now);
+    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level);
     if (now < this.#marks.dueAt) return;
     const maxAgeMs = this.#settings.historyMs ?? INITIAL_HISTORY.historyMs;
     const old = this.#marks.advance(now, this.revision, maxAgeMs);

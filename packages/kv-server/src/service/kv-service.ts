@@ -300,8 +300,9 @@ export class KvService {
     if (op === 'txn') {
       const write = (breadth = 0): void =>
         this.#takeWrite(op, encoded, settle, passOn, isModest, visitor, breadth);
-      if (!usesOrder || this.#whyNoWrites(passOn) !== null) return write();
-      return this.#order.whenAllReady(() => write(breadthOf(transaction, this.#options.stateMachine.store)));
+      if (this.#whyNoWrites(passOn) !== null) return write();
+      const measured = (): void => write(breadthOf(transaction, this.#options.stateMachine));
+      return usesOrder ? this.#order.whenAllReady(measured) : measured();
     }
     const inItsTurn: InTurn = usesOrder ? (run) => this.#scans.take(inTurn, run) : inTurn;
     const read = { key: body, isQuery: true, settle, inTurn: inItsTurn, visitor, encoded };
@@ -315,7 +316,7 @@ export class KvService {
     // Without a leader, this server may only be waiting to be added, and not know what the members can do.
     if (stateMachine.level === 1 && this.#leader === null)
       return { op: 'refused', refusal: notLeading(null, findUrl) };
-    return readBody(op, body, this.limits, stateMachine.level);
+    return readBody(op, body, this.limits, stateMachine);
   }
 
   #takeWrite(

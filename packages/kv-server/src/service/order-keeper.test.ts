@@ -184,6 +184,6 @@ describe('work on many keys', () => {
     const bounds = ['', 'key 1', 'key 1000', 'key 1001', 'key 5', 'z'].map((text) => Buffer.from(text));
     for (const from of bounds)
       for (const to of [...bounds, null])
-        expect(order.count(from, to, 9_000)).toBe(Math.min(9_000, [...order.ascending(from, to)].length));
+        expect(order.count(from, to, 9_000)).toBe(Math.min(9_000, [...order.ascending(from, to, 0)].length));
   });
 });

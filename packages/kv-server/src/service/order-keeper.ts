@@ -31,7 +31,7 @@ export class OrderKeeper {
   /** Calls `run` when keys are in order here: at once, as a rule. */
   whenReady(run: () => void): void {
     const { store } = this.#machine;
-    if (store.keys.isInOrder || store.size < FEW) return run();
+    if (store.keys.isInOrder || store.keys.size < FEW) return run();
     this.#waiting.push(run);
     this.#begin();
   }

@@ -10,6 +10,8 @@ import {
   type WatchRequest,
 } from '@seaworthy/client/wire';
 
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { whyTooMuchWork } from '../machine/transactions/limits.ts';
 import { refusal } from './refusals.ts';
 
 /** A request with a body of its own, or why it is none. */
@@ -19,13 +21,14 @@ export type BodyRequest =
   /** `usesOrder`: whether it needs keys in their order. */
   | { readonly op: 'transaction'; readonly transaction: Transaction; readonly usesOrder: boolean };
 
-/** Reads the body of a request, where the cluster is at `level`. */
+/** Reads the body of a request, for a cluster whose state is `machine`. */
 export function readBody(
   op: 'txn' | 'query' | 'watch',
   body: Uint8Array,
   limits: Limits,
-  level: number,
+  machine: KvStateMachine,
 ): BodyRequest {
+  const { level } = machine;
   if (level < 2) {
     const message = `${op} works once all members of the cluster know it; some may run an older release`;
     return { op: 'refused', refusal: refusal('upgrade_incomplete', message) };
@@ -37,6 +40,8 @@ export function readBody(
       throw new WireError('invalid_request', 'a query changes nothing; send a txn');
     if (level < 3 && isOfLevel3(transaction))
       throw new WireError('upgrade_incomplete', 'not all members know this kind of transaction yet');
+    const tooMuch = op === 'txn' ? whyTooMuchWork(transaction, machine) : null;
+    if (tooMuch !== null) return { op: 'refused', refusal: refusal(tooMuch.code, tooMuch.message) };
     return { op: 'transaction', transaction, usesOrder: usesOrder(transaction) };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;

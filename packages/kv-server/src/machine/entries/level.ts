@@ -10,6 +10,9 @@ export const NEWEST_LEVEL = 5;
 /** The level that knows a succession. Its entry raises the level to this, as the cluster has a single member then. */
 export const SUCCESSION_LEVEL = 5;
 
+/** The level from which `apply` enforces the limits of `transactions/limits.ts`. */
+export const WORK_LIMITS_LEVEL = 5;
+
 /** The first byte of an entry that raises the level; the second is the new one. Servers alone write it. */
 const LEVEL_OPERATION = 0xf2;
 

@@ -88,7 +88,7 @@ function readAll(store: KeyValueStore, revision: number, reverse: boolean): [str
     const written = readRange(
       store,
       { do: 'get', range, limit: 4, revision, reverse, want: 'values' },
-      { keys: 10, bytes: 5_000 },
+      { versions: Infinity, keys: 10, bytes: 5_000 },
     );
     const [outcome] = decodeOutcomes(encodeOutcomes([written]));
     if (outcome?.did !== 'get') throw new Error('no range');

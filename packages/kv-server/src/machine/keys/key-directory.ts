@@ -20,6 +20,11 @@ export class KeyDirectory {
     this.#index = new KeyIndex(secret, (location, key, length) => records.isKeyAt(location, key, length));
   }
 
+  /** The number of keys, with the deleted ones that are still known. */
+  get size(): number {
+    return this.#index.size;
+  }
+
   get heldBytes(): number {
     return this.#index.heldBytes + (this.#order?.heldBytes ?? 0);
   }
@@ -42,8 +47,10 @@ export class KeyDirectory {
     return this.#index.locationOf(number);
   }
 
-  move(number: KeyNumber, to: RecordLocation): void {
+  /** `togglesExistence`: whether one of the two records says that the key was deleted. */
+  move(number: KeyNumber, to: RecordLocation, togglesExistence = false): void {
     this.#index.move(number, to);
+    if (togglesExistence) this.#order?.refresh(number);
   }
 
   add(hash: number, location: RecordLocation): KeyNumber {
@@ -103,6 +110,7 @@ export class KeyDirectory {
     return yield* KeyOrder.of(numbers, late, {
       compare: (a, b) => records.compareKeys(index.locationOf(a), index.locationOf(b)),
       compareTo: (number, key) => records.compareKey(index.locationOf(number), key),
+      deletedAt: (number) => records.deletedAt(index.locationOf(number)),
     });
   }
 }

@@ -11,17 +11,38 @@ const PIECE = 256;
 interface Block {
   readonly numbers: Uint32Array;
   length: number;
+  /** For each key, the revision that deleted it, or Infinity. Null where a key has changed since that was read. */
+  deletedAt: Float64Array | null;
+  /** The highest of them. */
+  lastDeletedAt: number;
+}
+
+/** Shared by all blocks without a deleted key. */
+const NONE_DELETED = new Float64Array(MAX_BLOCK).fill(Infinity);
+
+function newBlock(): Block {
+  return { numbers: new Uint32Array(MAX_BLOCK), length: 0, deletedAt: null, lastDeletedAt: Infinity };
+}
+
+/** A key that exists was added, or keys were taken out. */
+function rearranged(block: Block): void {
+  if (block.deletedAt !== NONE_DELETED) block.deletedAt = null;
 }
 
 /** How keys are told apart; below 0, the first comes before the second. */
 export interface KeyComparer {
   readonly compare: (a: KeyNumber, b: KeyNumber) => number;
   readonly compareTo: (number: KeyNumber, key: Uint8Array) => number;
+  /** The revision that deleted the key; Infinity if it exists. */
+  readonly deletedAt: (number: KeyNumber) => number;
 }
 
 /**
  * The numbers of all keys, in the order of the keys: a list of blocks. It is made when somebody asks for a range for the first time,
  * so that whoever reads and writes single keys pays nothing for it.
+ *
+ * Deleted keys stay in the order while history needs them. A range passes over whole blocks of them, so that a queue costs no more
+ * to read for the many keys that have gone through it.
  */
 export class KeyOrder {
   readonly #comparer: KeyComparer;
@@ -44,7 +65,7 @@ export class KeyOrder {
     const sorted = yield* sortInPieces(numbers, comparer.compare);
     for (let start = 0; start < sorted.length; start += FIRST_BLOCK) {
       const part = sorted.subarray(start, start + FIRST_BLOCK);
-      const block = { numbers: new Uint32Array(MAX_BLOCK), length: part.length };
+      const block = { ...newBlock(), length: part.length };
       block.numbers.set(part);
       order.#blocks.push(block);
     }
@@ -64,7 +85,7 @@ export class KeyOrder {
     const at = this.#search((other) => compare(other, number) < 0);
     if (at.block === this.#blocks.length) {
       // Behind all others, which the last block has room for more often than not.
-      if (at.block === 0) this.#blocks.push({ numbers: new Uint32Array(MAX_BLOCK), length: 0 });
+      if (at.block === 0) this.#blocks.push(newBlock());
       else at.block--;
       at.place = (this.#blocks[at.block] as Block).length;
     }
@@ -80,6 +101,15 @@ export class KeyOrder {
     block.numbers.copyWithin(at.place + 1, at.place, block.length);
     block.numbers[at.place] = number;
     block.length++;
+    // A key that came while the others were sorted may be deleted already.
+    if (this.#comparer.deletedAt(number) === Infinity) rearranged(block);
+    else block.deletedAt = null;
+  }
+
+  /** A key that is there was deleted, or exists again. */
+  refresh(number: KeyNumber): void {
+    const { compare } = this.#comparer;
+    (this.#blocks[this.#search((other) => compare(other, number) < 0).block] as Block).deletedAt = null;
   }
 
   /** Takes out a key that is there, and can still be compared with others. */
@@ -90,37 +120,50 @@ export class KeyOrder {
     if (block?.numbers[at.place] !== number) throw new RangeError(`key ${number} is not in its place`);
     block.numbers.copyWithin(at.place, at.place + 1, block.length);
     block.length--;
+    rearranged(block);
     if (block.length === 0) this.#blocks.splice(at.block, 1);
   }
 
-  /** The numbers of all keys from `from` on, and before `to`, if that is not null. */
-  *ascending(from: Uint8Array, to: Uint8Array | null): Generator<KeyNumber, void, undefined> {
+  /** The numbers of all keys from `from` on, and before `to`, if that is not null; without those deleted at or before `revision`. */
+  *ascending(
+    from: Uint8Array,
+    to: Uint8Array | null,
+    revision: number,
+  ): Generator<KeyNumber, void, undefined> {
     const { compareTo } = this.#comparer;
     const start = this.#search((other) => compareTo(other, from) < 0);
     const end = to === null ? null : this.#search((other) => compareTo(other, to) < 0);
     const last = end?.block ?? this.#blocks.length - 1;
     for (let at = start.block; at <= last && at < this.#blocks.length; at++) {
       const { numbers, length } = this.#blocks[at] as Block;
+      const deletedAt = this.#deletionsIn(at, revision);
+      if (deletedAt === null) continue;
       const stop = at === end?.block ? end.place : length;
       for (let place = at === start.block ? start.place : 0; place < stop; place++)
-        yield numbers[place] as number;
+        if ((deletedAt[place] as number) > revision) yield numbers[place] as number;
     }
   }
 
   /** The same, the last one first. */
-  *descending(from: Uint8Array, to: Uint8Array | null): Generator<KeyNumber, void, undefined> {
+  *descending(
+    from: Uint8Array,
+    to: Uint8Array | null,
+    revision: number,
+  ): Generator<KeyNumber, void, undefined> {
     const { compareTo } = this.#comparer;
     const start = this.#search((other) => compareTo(other, from) < 0);
     const end = to === null ? null : this.#search((other) => compareTo(other, to) < 0);
     for (let at = Math.min(end?.block ?? Infinity, this.#blocks.length - 1); at >= start.block; at--) {
       const { numbers, length } = this.#blocks[at] as Block;
+      const deletedAt = this.#deletionsIn(at, revision);
+      if (deletedAt === null) continue;
       const first = at === start.block ? start.place : 0;
       for (let place = (at === end?.block ? end.place : length) - 1; place >= first; place--)
-        yield numbers[place] as number;
+        if ((deletedAt[place] as number) > revision) yield numbers[place] as number;
     }
   }
 
-  /** How many those are, up to `most`. */
+  /** How many keys a range has, deleted ones included, up to `most`. */
   count(from: Uint8Array, to: Uint8Array | null, most: number): number {
     const { compareTo } = this.#comparer;
     const start = this.#search((other) => compareTo(other, from) < 0);
@@ -130,6 +173,24 @@ export class KeyOrder {
     for (let at = start.block; at < end.block && count < most; at++)
       count += (this.#blocks[at] as Block).length;
     return Math.max(0, Math.min(most, count));
+  }
+
+  /** When each key of a block was deleted; null if all were by `revision`. */
+  #deletionsIn(at: number, revision: number): Float64Array | null {
+    const block = this.#blocks[at] as Block;
+    if (block.deletedAt === null) {
+      const deletedAt = new Float64Array(block.length);
+      let [first, last] = [Infinity, 0];
+      for (let place = 0; place < block.length; place++) {
+        const each = this.#comparer.deletedAt(block.numbers[place] as number);
+        deletedAt[place] = each;
+        first = Math.min(first, each);
+        last = Math.max(last, each);
+      }
+      block.deletedAt = first === Infinity ? NONE_DELETED : deletedAt;
+      block.lastDeletedAt = last;
+    }
+    return block.lastDeletedAt > revision ? block.deletedAt : null;
   }
 
   /** The place of the first key that does not come before what is looked for; behind all blocks if there is none. */
@@ -156,9 +217,10 @@ export class KeyOrder {
 
   #split(at: number, kept: number): void {
     const block = this.#blocks[at] as Block;
-    const numbers = new Uint32Array(MAX_BLOCK);
-    numbers.set(block.numbers.subarray(kept, block.length));
-    this.#blocks.splice(at + 1, 0, { numbers, length: block.length - kept });
+    const second = { ...newBlock(), length: block.length - kept };
+    second.numbers.set(block.numbers.subarray(kept, block.length));
+    this.#blocks.splice(at + 1, 0, second);
     block.length = kept;
+    rearranged(block);
   }
 }

@@ -307,13 +307,14 @@ export class KeyValueStore {
       this.forgetBefore(journal.revisionAt(journal.horizon));
   }
 
-  /** The location of a key as it was at `revision`; null if it did not exist then. */
-  locationAt(number: KeyNumber, revision: number): RecordLocation | null {
+  /** The location of a key as it was at `revision`; null if it did not exist then. `budget` is charged for each later version. */
+  locationAt(number: KeyNumber, revision: number, budget?: { versions: number }): RecordLocation | null {
     let location = this.keys.locationOf(number);
     for (;;) {
       const page = this.#records.pageAt(location);
       const place = placeOf(location);
       if (page.modRevisionAt(place) <= revision) return page.versionAt(place) === 0 ? null : location;
+      if (budget !== undefined) budget.versions--;
       const previous = page.previousAt(place);
       if (previous === 0) return null;
       location = previous - 1;
@@ -441,7 +442,7 @@ export class KeyValueStore {
     const leaseBefore = wasThere ? page.leaseAt(place) : 0;
     page.end(place, modRevision);
     const location = records.add(history, keyLength, pieces, this.#keepsHistory ? before + 1 : 0);
-    this.keys.move(number, location);
+    this.keys.move(number, location, version === 0 || !wasThere);
     // Much the same as to count both, which would cost a put some per cent more.
     this.#size += (version > 0 ? 1 : 0) - (wasThere ? 1 : 0);
     this.#liveBytes += (version > 0 ? lengthOf(pieces) : 0) - bytesBefore;
@@ -462,7 +463,7 @@ export class KeyValueStore {
         this.keys.remove(hash, number);
       } else {
         this.#count(before - 1, 1);
-        this.keys.move(number, before - 1);
+        this.keys.move(number, before - 1, records.deletedAt(location) !== records.deletedAt(before - 1));
         records.pageAt(before - 1).end(placeOf(before - 1), 0);
       }
       records.pageAt(location).undo(placeOf(location));

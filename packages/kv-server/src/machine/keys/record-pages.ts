@@ -90,6 +90,12 @@ export class RecordPages {
     return this.pageAt(location).historyAt(placeOf(location));
   }
 
+  /** The revision of a record that says that its key was deleted; Infinity for any other. */
+  deletedAt(location: RecordLocation): number {
+    const page = this.pageAt(location);
+    return page.versionAt(placeOf(location)) === 0 ? page.modRevisionAt(placeOf(location)) : Infinity;
+  }
+
   /** A view of a value. It keeps a whole page alive. */
   valueAt(location: RecordLocation): Uint8Array {
     return this.pageAt(location).valueAt(placeOf(location));

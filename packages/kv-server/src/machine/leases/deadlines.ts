@@ -14,6 +14,11 @@ export class Deadlines<Item> {
     return this.#heap[0]?.at ?? Infinity;
   }
 
+  /** One of those that are due earliest. */
+  get first(): Item | undefined {
+    return this.#heap[0]?.item;
+  }
+
   set(item: Item, at: number): void {
     let entry = this.#entries.get(item);
     if (entry === undefined) {

@@ -1,10 +1,13 @@
 import { keyToString } from '../bytes.ts';
+import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { LeasedKeys } from '../keys/leased-keys.ts';
 import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
 import { Deadlines } from './deadlines.ts';
 
 /** Leases that end with one entry of the log. Replicas of all releases must agree on it, so it never changes. */
 const MAX_OVER = 1_000;
+/** From feature level 5 on, no further lease ends with that entry once so many keys have. */
+const MAX_OVER_KEYS = 10_000;
 
 /** Ended leases whose aliases are still known: what the history of keys tells names them. */
 const MAX_ENDED_ALIASES = 10_000;
@@ -32,6 +35,8 @@ export class Leases implements LeasedKeys {
   /** The highest number that the store chose. */
   #chosen = 0;
   readonly #ends = new Deadlines<Lease>();
+  /** Leases that are over and wait to be ended, the lowest id first. Sorting them for each entry would take quadratic time. */
+  readonly #overdue = new Deadlines<Lease>();
   /** Renewed at a time that nobody knows. */
   readonly #untimed = new Set<Lease>();
   /** Only for showing them, and no part of the state: other replicas may know more of them, or fewer. */
@@ -52,7 +57,7 @@ export class Leases implements LeasedKeys {
 
   /** When something is to be seen to next, in log time: at once where a time is not known. */
   get dueAt(): number {
-    return this.#untimed.size > 0 ? 0 : this.#ends.earliest;
+    return this.#untimed.size > 0 || this.#overdue.first !== undefined ? 0 : this.#ends.earliest;
   }
 
   get(id: number): Lease | undefined {
@@ -100,6 +105,7 @@ export class Leases implements LeasedKeys {
   /** Lets a lease end at `endsAt`, be it later or earlier than before. */
   renew(lease: Lease, endsAt: number | null): void {
     lease.endsAt = endsAt;
+    this.#overdue.delete(lease);
     if (endsAt === null) {
       this.#untimed.add(lease);
       this.#ends.delete(lease);
@@ -113,6 +119,7 @@ export class Leases implements LeasedKeys {
   remove(lease: Lease): void {
     this.#byId.delete(lease.id);
     this.#ends.delete(lease);
+    this.#overdue.delete(lease);
     this.#untimed.delete(lease);
     if (lease.alias === null) return;
     this.#endedAliases.set(lease.id, lease.alias);
@@ -129,11 +136,22 @@ export class Leases implements LeasedKeys {
     this.renew(lease, lease.endsAt);
   }
 
-  /** It is `now`. Returns leases that are over, which are still there: the first of them, where there are many. */
-  advance(now: number): readonly Lease[] {
+  /** It is `now`. Returns leases that are over, which the caller must remove: those with the lowest ids, where there are many. */
+  advance(now: number, level: number): readonly Lease[] {
     for (const lease of this.#untimed) this.renew(lease, now + lease.ttlMs);
-    const over = this.#ends.dueBy(now);
-    return over.sort((a, b) => a.id - b.id).slice(0, MAX_OVER);
+    for (const lease of this.#ends.dueBy(now)) {
+      this.#ends.delete(lease);
+      this.#overdue.set(lease, lease.id);
+    }
+    const over: Lease[] = [];
+    let keysLeft = level >= WORK_LIMITS_LEVEL ? MAX_OVER_KEYS : Infinity;
+    while (this.#overdue.first !== undefined && over.length < MAX_OVER && keysLeft > 0) {
+      const lease = this.#overdue.first;
+      this.#overdue.delete(lease);
+      over.push(lease);
+      keysLeft -= lease.keys.size;
+    }
+    return over;
   }
 
   /** Where a snapshot is read, what happened comes again: the lease may have ended since, and the key with it. */

@@ -1,14 +1,24 @@
 import type { KeyRange, Transaction } from '@seaworthy/client/wire';
 
 import type { KeyValueStore } from '../keys/key-value-store.ts';
+import type { Leases } from '../leases/leases.ts';
 import { MAX_KEYS } from './transactions.ts';
 
-/** About how many keys the ranges of a transaction would go through now, at most. */
-export function breadthOf(transaction: Transaction, store: KeyValueStore): number {
+interface State {
+  readonly store: KeyValueStore;
+  readonly leasedKeys: Leases;
+}
+
+/** About how many keys and leases a transaction would go through now, at most. */
+export function breadthOf(transaction: Transaction, state: State): number {
+  const { store, leasedKeys: leases } = state;
   let keys = 0;
   for (const { range } of transaction.if) keys += keysIn(range, store, MAX_KEYS);
   for (const action of [...transaction.then, ...transaction.else]) {
-    if (action.do === 'choose') keys += breadthOf(action, store);
+    if (action.do === 'choose') keys += breadthOf(action, state);
+    else if (action.do === 'leases') keys += leases.size;
+    else if (action.do === 'revoke' || (action.do === 'lease' && action.keys))
+      keys += leases.get(action.lease)?.keys.size ?? 0;
     else if (action.do === 'delete') keys += keysIn(action.range, store, MAX_KEYS);
     else if (action.do === 'get')
       keys += keysIn(action.range, store, Math.min(MAX_KEYS, action.limit || MAX_KEYS));

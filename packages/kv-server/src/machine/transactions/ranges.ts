@@ -14,9 +14,14 @@ import type { RecordLocation } from '../keys/record-pages.ts';
 export interface Budget {
   keys: number;
   bytes: number;
-  /** Whether all replicas must answer alike. They forget deleted keys at different times. */
+  /** Later versions of keys that reads of the past go through. */
+  versions: number;
+  /** Whether all replicas must answer alike, those of release 0.1.0 too: only keys that exist count then. */
   readonly isReplicated?: boolean;
 }
+
+/** Later than every revision. */
+const NOW = Number.MAX_VALUE;
 
 /** What a key takes in an answer besides key and value. */
 const ITEM_BYTES = 32;
@@ -25,10 +30,14 @@ export function itemBytes({ key, value }: KeyItem): number {
   return ITEM_BYTES + key.length + value.length;
 }
 
-/** The numbers of the keys in a range, in order, deleted ones that are remembered among them. */
-export function numbersIn(
+/**
+ * The numbers of the keys in a range that exist at `revision` or at any time after it, in order. All replicas know these keys, though
+ * they forget those that were deleted earlier at different times. A single key is given even if it was.
+ */
+function numbersIn(
   { keys }: KeyValueStore,
   { key, end }: KeyRange,
+  revision: number,
   reverse = false,
 ): Iterable<KeyNumber> {
   if (end === null) {
@@ -36,7 +45,7 @@ export function numbersIn(
     return number === undefined ? [] : [number];
   }
   const to = end.length === 0 ? null : end;
-  return reverse ? keys.order.descending(key, to) : keys.order.ascending(key, to);
+  return reverse ? keys.order.descending(key, to, revision) : keys.order.ascending(key, to, revision);
 }
 
 /** The keys of a range that exist now, with their records. */
@@ -49,10 +58,7 @@ export function locationsIn(store: KeyValueStore, range: KeyRange): Iterable<Rec
 }
 
 function* walk(store: KeyValueStore, range: KeyRange): Generator<RecordLocation, void, undefined> {
-  for (const number of numbersIn(store, range)) {
-    const location = store.locationAt(number, Infinity);
-    if (location !== null) yield location;
-  }
+  for (const number of numbersIn(store, range, NOW)) yield store.keys.locationOf(number);
 }
 
 /** Memory that is taken for a page at first. */
@@ -64,28 +70,32 @@ export function readRange(
   { range, limit, revision, reverse, want }: Extract<Action, { do: 'get' }>,
   budget: Budget,
 ): Extract<WrittenOutcome, { did: 'get' }> {
-  const at = revision === 0 ? Infinity : revision;
+  const at = revision === 0 ? NOW : revision;
   const most = limit === 0 ? Infinity : limit;
   const items = new ItemList(range.end === null ? undefined : PAGE_BYTES);
   let count = 0;
   // Where it is read in reverse, the next page ends before the last key that was looked at.
   let last: RecordLocation | null = null;
-  for (const number of numbersIn(store, range, reverse)) {
+  /** The same, with the keys that do not count against `budget.keys`. */
+  let seen: RecordLocation | null = null;
+  const pageUpTo = (next: RecordLocation | null): Extract<WrittenOutcome, { did: 'get' }> => {
+    budget.bytes -= items.bytes;
+    return { did: 'get', items, count, next: next === null ? null : store.keyAt(next) };
+  };
+  for (const number of numbersIn(store, range, at, reverse)) {
     const newest = store.keys.locationOf(number);
-    const location = store.locationAt(number, at);
+    if (at !== NOW && budget.versions <= 0 && seen !== null) return pageUpTo(reverse ? seen : newest);
+    seen = newest;
+    const location = store.locationAt(number, at, budget);
     if (location === null && budget.isReplicated === true) continue;
     const hasEnough = count >= most || budget.bytes <= items.bytes;
     const isFull = budget.keys <= 0 || (location !== null && hasEnough);
-    if (isFull && last !== null) {
-      budget.bytes -= items.bytes;
-      return { did: 'get', items, count, next: store.keyAt(reverse ? last : newest) };
-    }
+    if (isFull && last !== null) return pageUpTo(reverse ? last : newest);
     budget.keys--;
     last = newest;
     if (location === null) continue;
     count++;
     if (want !== 'count') store.addTo(items, location, want === 'values');
   }
-  budget.bytes -= items.bytes;
-  return { did: 'get', items, count, next: null };
+  return pageUpTo(null);
 }

@@ -1,12 +1,22 @@
 import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@seaworthy/client/wire';
 
 import { keyToString } from '../bytes.ts';
+import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { LEASE_OVERHEAD_BYTES } from '../keys/overhead.ts';
 import { Refused } from '../refused.ts';
+import {
+  copiedBy,
+  MAX_COPIED_BYTES,
+  MAX_LEASES,
+  MAX_VERSIONS,
+  tooManyLeases,
+  tooManyVersions,
+  tooMuchCopied,
+} from './limits.ts';
 import { itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
 
 /** Keys that one query looks at, and bytes that it answers with, or little more: a few milliseconds of work. */
@@ -41,13 +51,14 @@ interface Decision {
   readonly inner: ReadonlyMap<Action, Decision>;
 }
 
-const NOTHING_INSIDE: Pick<Decision, 'inner'> = { inner: new Map() };
+const NOTHING_INSIDE: Decision['inner'] = new Map();
 
 /** Carries out transactions: all of each at one revision, or nothing. */
 export class Transactions {
   readonly #store: KeyValueStore;
   readonly #leases: Leases;
-  #budget: Budget = { keys: 0, bytes: 0 };
+  #budget: Budget = { keys: 0, bytes: 0, versions: 0 };
+  #copiedBytes = 0;
   #valueBytes = 0;
   #level = 0;
   /** What is to be forgotten once all else is done. */
@@ -65,7 +76,9 @@ export class Transactions {
     this.#now = now;
     this.#valueBytes = settings.valueBytes;
     this.#level = level;
-    this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, isReplicated: true };
+    const versions = level >= WORK_LIMITS_LEVEL ? MAX_VERSIONS : Infinity;
+    this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
+    this.#copiedBytes = 0;
     this.#compactTo = 0;
     this.#store.begin();
     try {
@@ -83,7 +96,7 @@ export class Transactions {
   read(transaction: Transaction, now: number): TransactionResult {
     this.#now = now;
     this.#level = Infinity;
-    this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES };
+    this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES, versions: MAX_VERSIONS };
     return this.#choose(transaction);
   }
 
@@ -106,11 +119,11 @@ export class Transactions {
 
   #decide(transaction: Transaction): Decision {
     const succeeded = transaction.if.every((comparison) => this.#holds(comparison));
-    let { inner } = NOTHING_INSIDE;
+    let inner: Map<Action, Decision> | undefined;
     for (const action of succeeded ? transaction.then : transaction.else)
       if (action.do === 'choose' && action.first === true)
-        inner = new Map(inner).set(action, this.#decide(action));
-    return { succeeded, inner };
+        (inner ??= new Map()).set(action, this.#decide(action));
+    return { succeeded, inner: inner ?? NOTHING_INSIDE };
   }
 
   #holds(comparison: Comparison): boolean {
@@ -140,6 +153,7 @@ export class Transactions {
     switch (action.do) {
       case 'get':
         this.#checkRevision(action.revision);
+        if (action.revision > 0 && this.#budget.versions <= 0) throw tooManyVersions();
         return readRange(this.#store, action, this.#budget);
       case 'put':
       case 'append':
@@ -179,6 +193,8 @@ export class Transactions {
 
   #write(action: Extract<Action, { do: 'put' | 'append' }>): WrittenOutcome {
     const { key, value, previous } = action;
+    this.#copiedBytes += copiedBy(action, this.#store);
+    if (this.#copiedBytes > MAX_COPIED_BYTES && this.#level >= WORK_LIMITS_LEVEL) throw tooMuchCopied();
     const before = previous ? this.#current(key) : null;
     if (action.do === 'put' && action.keeps !== undefined) {
       const current = this.#store.get(key);
@@ -268,6 +284,7 @@ export class Transactions {
     const leases = this.#leases;
     if (leases.get(wanted) !== undefined) throw new Refused('lease_exists', `lease ${wanted} exists already`);
     if (this.#store.exceedsQuota(0, LEASE_OVERHEAD_BYTES)) throw quotaExceeded(this.#store);
+    if (leases.size >= MAX_LEASES && this.#level >= WORK_LIMITS_LEVEL) throw tooManyLeases();
     const { chosen } = leases;
     const id = wanted === 0 ? leases.choose() : wanted;
     if (wanted === 0) leases.take(id);

@@ -1,0 +1,148 @@
+import { encodeCommand, type Action, type KeyRange } from '@seaworthy/client/wire';
+import { SeededRandom } from '@seaworthy/core/testing';
+import { describe, expect, it, vi } from 'vitest';
+
+import { encodeBatch } from '../entries/batch.ts';
+import { encodeSettings, INITIAL_SETTINGS } from '../entries/settings.ts';
+import { RecordPages } from '../keys/record-pages.ts';
+import { Leases } from '../leases/leases.ts';
+import { bodyOf, bytes, put, Replica } from '../replica.test.support.ts';
+import { breadthOf } from './breadth.ts';
+import { MAX_LEASES, whyTooMuchWork } from './limits.ts';
+
+const ALL: KeyRange = { key: bytes('q'), end: bytes('r') };
+const one = (key: string): KeyRange => ({ key: bytes(key), end: null });
+const remove = (range: KeyRange): Action => ({ do: 'delete', range, previous: false });
+const times = <Item>(length: number, make: (at: number) => Item): Item[] =>
+  Array.from({ length }, (_, at) => make(at));
+const only = (...then: Action[]) => ({ if: [], then, else: [] });
+
+function get(range: KeyRange, revision = 0, reverse = false): Action {
+  return { do: 'get', range, limit: 0, revision, reverse, want: 'keys' };
+}
+
+describe('deleted keys', () => {
+  it('are not visited by reads, conditions or deletions', () => {
+    const replica = new Replica(4);
+    for (let part = 0; part < 10; part++) replica.do(...times(1_000, (at) => put(`q/${part}/${at}`)));
+    replica.do(remove(ALL));
+    replica.do(get(ALL));
+    const visits = vi.spyOn(RecordPages.prototype, 'pageAt');
+    const condition = { range: ALL, aspect: 'version', relation: 'equal', operand: 0 } as const;
+    const parts: Action[] = [
+      get(ALL),
+      get(ALL, 11, true),
+      remove(ALL),
+      { do: 'choose', ...only(), if: [condition] },
+    ];
+    expect(replica.do(...parts)).toHaveLength(4);
+    expect(replica.machine.query(bodyOf(get(ALL))).ok).toBe(true);
+    // The binary searches for the ends of the ranges.
+    expect(visits.mock.calls.length).toBeLessThan(200);
+    visits.mockRestore();
+  });
+
+  it('are left out at every revision as a model leaves them out, also after a rollback', () => {
+    const [random, replica] = [new SeededRandom(1), new Replica(5)];
+    replica.apply(encodeSettings({ ...INITIAL_SETTINGS, historyBytes: 60_000 }));
+    const states: string[][] = [[]];
+    const name = (number: number): string => `q${String(number).padStart(4, '0')}`;
+    for (let step = 0; step < 150; step++) {
+      const first = random.below(2_000);
+      const keys = times(random.pick([1, 3, 700]), (at) => name(first + at));
+      const range = { key: bytes(name(first)), end: bytes(name(first + keys.length)) };
+      const deletes = random.chance(0.5);
+      const failing: Action[] = random.chance(0.2) ? [{ do: 'revoke', lease: 9 }] : [];
+      replica.do(...(deletes ? [remove(range)] : keys.map((key) => put(key))), get(ALL), ...failing);
+      const { revision, since } = replica.machine.store;
+      const others = (states.at(-1) ?? []).filter((key) => !keys.includes(key));
+      states[revision] ??= deletes ? others : [...others, ...keys].sort();
+      for (const at of [revision, Math.max(1, since + random.below(revision - since + 1))]) {
+        const reverse = random.chance(0.5);
+        const [outcome] = replica.do(get(ALL, at, reverse));
+        if (revision === 0) continue;
+        if (typeof outcome !== 'object' || outcome.did !== 'get') throw new Error('the read was refused');
+        const found = outcome.items.map(({ key }) => Buffer.from(key).toString());
+        expect((reverse ? found.reverse() : found).join()).toBe(states[at]?.join());
+      }
+    }
+  });
+});
+
+describe('reads of the past', () => {
+  function withVersions(level: number, count: number): Replica {
+    const replica = new Replica(level);
+    replica.do(put('q1'), put('q2'));
+    const command = encodeCommand({ op: 'put', key: bytes('q1'), value: bytes('') });
+    replica.apply(encodeBatch(times(count, () => command)));
+    return replica;
+  }
+
+  it('end a page, and then are refused, when they have gone through a million versions', () => {
+    const replica = withVersions(5, 10_000);
+    const reads = times(99, () => get(one('q1'), 1));
+    expect(replica.do(...reads, get(ALL, 1)).at(-1)).toMatchObject({ count: 1, next: bytes('q2') });
+    expect(replica.do(...reads, ...reads)).toBe('transaction_too_large');
+    const query = replica.machine.query(bodyOf(...reads, ...reads));
+    expect(query).toMatchObject({ refusal: { code: 'transaction_too_large' } });
+  });
+
+  it('are limited before the log while replicas of a lower level would carry them out', () => {
+    const replica = withVersions(4, 25_000);
+    const reads = times(1_000, () => get(one('q1'), 1));
+    expect(replica.do(...reads.slice(0, 50))).toHaveLength(50);
+    expect(whyTooMuchWork(only(...reads.slice(0, 50)), replica.machine)).toBeNull();
+    expect(whyTooMuchWork(only(...reads), replica.machine)?.code).toBe('transaction_too_large');
+  });
+});
+
+describe('appends', () => {
+  const LARGE = 'x'.repeat(1_000_000);
+
+  it.each([4, 5])('to large values are limited in a transaction at level %i', (level) => {
+    const replica = new Replica(level);
+    replica.do(...times(70, (at) => put(`k${at}`, LARGE)));
+    const appends = times(70, (at): Action => ({
+      do: 'append',
+      key: bytes(`k${at}`),
+      value: bytes('y'),
+      previous: false,
+    }));
+    const code =
+      level === 4 ? whyTooMuchWork(only(...appends), replica.machine)?.code : replica.do(...appends);
+    expect(code).toBe('transaction_too_large');
+  });
+
+  it('in one entry keep no more copies of a value than the history allows', () => {
+    const replica = new Replica(5);
+    replica.do(put('k', LARGE));
+    const append = encodeCommand({ op: 'append', key: bytes('k'), value: bytes('y') });
+    replica.apply(encodeBatch(times(100, () => append)));
+    expect(replica.machine.heldBytes).toBeLessThan(25_000_000);
+  });
+});
+
+describe('leases', () => {
+  it.each([
+    [4, 0],
+    [5, 2_000],
+  ])('that end together at level %i leave %i keys to the next entry', (level, left) => {
+    const replica = new Replica(level);
+    for (let lease = 12; lease > 0; lease--)
+      replica.do({ do: 'grant', lease, ttlMs: 5 }, ...times(1_000, (at) => put(`${lease}/${at}`, '', lease)));
+    expect(breadthOf(only({ do: 'revoke', lease: 1 }, { do: 'leases' }), replica.machine)).toBe(1_012);
+    replica.now += 10;
+    expect(replica.do({ do: 'leases' })).toMatchObject([{ leases: left === 0 ? [] : [11, 12] }]);
+    expect(replica.machine.keys).toBe(left);
+    replica.do();
+    expect(replica.machine.keys).toBe(0);
+  });
+
+  it('are refused beyond their limit', () => {
+    const size = vi.spyOn(Leases.prototype, 'size', 'get').mockReturnValue(MAX_LEASES);
+    const grant = { do: 'grant', lease: 0, ttlMs: 5 } as const;
+    const codes = [new Replica(5).do(grant), whyTooMuchWork(only(grant), new Replica(4).machine)?.code];
+    size.mockRestore();
+    expect(codes).toEqual(['quota_exceeded', 'quota_exceeded']);
+  });
+});
