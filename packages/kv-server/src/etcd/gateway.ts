@@ -6,7 +6,7 @@ import { readExactJson } from '../http/json-document.ts';
 import { readBody, type Body } from '../http/read-body.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
-import { MAX_MESSAGE_BYTES, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
+import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
 import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { QueryTurns } from '../native/query-turns.ts';
@@ -116,12 +116,14 @@ export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: 
 }
 
 async function answer(context: Context, method: Method, options: GatewayOptions): Promise<Response> {
+  const { memory } = options.service;
   // Base64 takes a third more.
-  const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, options.service.memory);
+  const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, memory);
+  body.free();
+  const heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
+  if (heldBytes > 0 && !memory.hold(heldBytes)) return errorResponse(noMemory());
   try {
     const request = fromJson(method.request, await jsonIn(body, options.service));
-    // A large request counts until it is answered. A small one may wait for a lock for hours.
-    if (body.bytes.length <= UNCOUNTED_BYTES) body.free();
     const { signal } = context.req.raw;
     // etcd's gateway passes headers with this prefix on as metadata.
     const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
@@ -142,7 +144,7 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
     if (error instanceof HttpError) throw error;
     return errorResponse(asGrpcError(error, options.onInternal));
   } finally {
-    body.free();
+    memory.release(heldBytes);
   }
 }
 

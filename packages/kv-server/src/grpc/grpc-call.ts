@@ -235,15 +235,15 @@ export class GrpcCall implements StreamListener, Outgoing {
   /** A request is a view of its message, which so stays in memory until the method is done, even if the client has left. */
   #withMemory(bytes: number, answer: () => Promise<unknown>): Promise<unknown> {
     const { memory } = this.#options.door.service;
-    if (!memory.take(bytes)) throw noMemory();
-    const give = (): void => memory.give(bytes);
+    if (!memory.hold(bytes)) throw noMemory();
+    const release = (): void => memory.release(bytes);
     try {
       const answered = answer();
       // Beside the chain and not in it: the answer must be written before the next query has its turn.
-      answered.then(give, give);
+      answered.then(release, release);
       return answered;
     } catch (error) {
-      give();
+      release();
       throw error;
     }
   }

@@ -124,12 +124,12 @@ export class MessageReader {
   #inOrder(view: Buffer, isZipped: boolean): void {
     // A client can send them faster than they are unzipped, so even an empty one counts.
     const bytes = UNCOUNTED_BYTES + view.length;
-    if (!this.#memory.take(bytes)) return this.#fail(noMemory());
+    if (!this.#memory.hold(bytes)) return this.#fail(noMemory());
     const message = Buffer.from(view);
     const done = (this.#unzipping ?? Promise.resolve())
       .then(() => (isZipped ? this.#unzip(message) : this.#onMessage(message)))
       .finally(() => {
-        this.#memory.give(bytes);
+        this.#memory.release(bytes);
         if (this.#unzipping === done) this.#unzipping = null;
       });
     this.#unzipping = done;

@@ -99,3 +99,14 @@ it('leaves small requests their memory where a large one grows in small steps', 
   while (room?.grow(1_000) === true);
   expect(memory.taken).toBeLessThanOrEqual(3 * MIB);
 });
+
+it('counts requests that wait towards the total, and lets large ones arrive beside them while bulk work gives way', () => {
+  const MIB = 1_048_576;
+  const clock = new VirtualClock();
+  const memory = new RequestMemory(clock, 64 * MIB, { defer: (run) => clock.defer(run), share: 0.01 });
+  expect([memory.hold(48 * MIB), memory.hold(MIB), memory.take(4 * MIB)]).toEqual([true, false, true]);
+  while (memory.take(65_536));
+  expect([memory.taken, memory.hold(1)]).toEqual([64 * MIB, false]);
+  memory.release(48 * MIB);
+  expect(memory.taken).toBe(16 * MIB);
+});

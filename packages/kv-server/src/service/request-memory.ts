@@ -28,6 +28,8 @@ export class RequestMemory {
   /** Each tries to get its memory and says whether that is settled. */
   #waiting: (() => boolean)[] = [];
   #taken = 0;
+  /** See {@link hold}. */
+  #held = 0;
   #isLooking = false;
 
   constructor(clock: Clock, total: number, backlog: Backlog = clock) {
@@ -38,7 +40,7 @@ export class RequestMemory {
   }
 
   get taken(): number {
-    return this.#taken;
+    return this.#taken + this.#held;
   }
 
   /** What requests of one connection may take. */
@@ -57,7 +59,27 @@ export class RequestMemory {
   hasRoom(bytes: number, had = 0): boolean {
     // Where large ones give way, fewer are let in: it is better to be refused at once than to wait for long.
     const share = had + bytes > SMALL_BYTES ? SHARE_OF_LARGE * Math.sqrt(this.#backlog.share ?? 1) : 1;
-    return this.#taken === had || this.#taken + bytes <= this.total * share;
+    if (this.taken === had) return true;
+    return (
+      (this.#taken === had || this.#taken + bytes <= this.total * share) && this.taken + bytes <= this.total
+    );
+  }
+
+  /**
+   * Takes memory for a request that has arrived and waits for its turn, until {@link release}. It counts towards the total, but not
+   * towards the share that shrinks when bulk work gives way: clients of etcd do not ask again, so their requests wait instead.
+   */
+  hold(bytes: number): boolean {
+    const share = bytes > SMALL_BYTES ? SHARE_OF_LARGE : 1;
+    const fits = this.#held + bytes <= this.total * share && this.taken + bytes <= this.total;
+    if (!fits && this.taken > 0) return false;
+    this.#held += bytes;
+    return true;
+  }
+
+  release(bytes: number): void {
+    this.#held -= bytes;
+    this.give(0);
   }
 
   give(bytes: number): void {
