@@ -127,6 +127,17 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     ],
   },
   {
+    id: 'rights-judged-on-arrival',
+    what: 'a write is judged when it arrives, and not again when it is applied',
+    edits: [
+      {
+        file: 'kv-server/src/machine/access/admit.ts',
+        find: 'sender === null ? null : replyOf(whyDenied(state, sender, command))',
+        replace: 'null',
+      },
+    ],
+  },
+  {
     id: 'watch-ends-with-login',
     what: "a watch of etcd's clients ends when their login expires",
     edits: [

@@ -4,6 +4,7 @@ import type { FeatureEvent } from '../plan.ts';
 import { GUEST_RIGHTS } from './accounts.ts';
 import type { Checks } from './checks.ts';
 import { attempt, type Host } from './host.ts';
+import { raceForLease } from './lease-race.ts';
 import type { Rebuilder } from './rebuilder.ts';
 import type { RunContext } from './run-context.ts';
 import { HELD_PREFIX, NOTICE_KEY } from './store-client.ts';
@@ -105,10 +106,12 @@ export class Operator {
   }
 
   async #grant(): Promise<void> {
-    const { checks, root } = this.#options;
+    const { run, checks, root, connectGuest } = this.#options;
     checks.watches.revokedAtMs = null;
     const error = await attempt(root.access.setRole('guest', GUEST_RIGHTS));
     this.#isGrantPending ||= isSeaworthyError(error) && error.outcome === 'unknown';
+    await using guest = connectGuest();
+    await raceForLease(run, root, guest);
   }
 }
 

@@ -12,6 +12,7 @@ export const FEATURE_PROPERTIES = {
   'watch-not-silent': 'a watch delivers an acknowledged change in time, or ends with an error',
   'watch-accepted': 'a watch from the revision of a read is accepted, and ends only for a reason',
   'watch-rights': 'a watch delivers no change that was made after its user lost the right to read',
+  'lease-rights': 'revoking a lease deletes no key that the user may not write',
 } as const;
 
 export type FeatureProperty = keyof typeof FEATURE_PROPERTIES;

@@ -1,0 +1,30 @@
+import { isSeaworthyError, type Client } from '@seaworthy/client';
+
+import { attempt } from './host.ts';
+import type { RunContext } from './run-context.ts';
+
+const ROUNDS = 3;
+const LEASE_MS = 2_000;
+/** Only root may write it. */
+const KEY = 'private/leased';
+
+/**
+ * Root puts a key on a lease while a guest, who may write no key, revokes that lease. Whichever comes first in the log, the other one
+ * must be refused. A server that judges the guest only on arrival finds the lease still empty.
+ */
+export async function raceForLease(run: RunContext, root: Client, guest: Client): Promise<void> {
+  for (let round = 0; round < ROUNDS; round++) {
+    const granted = await attempt(root.transaction({ then: [{ grant: LEASE_MS }] }));
+    if (isSeaworthyError(granted)) return;
+    const [result] = granted.results;
+    if (result === undefined || !('lease' in result))
+      throw new TypeError('a grant was answered without a lease');
+    const { lease } = result;
+    const outcomes = await Promise.all([
+      attempt(root.put(KEY, 'secret', { lease })),
+      attempt(guest.transaction({ then: [{ revoke: lease }] })),
+    ]);
+    if (!outcomes.some(isSeaworthyError))
+      run.violate('lease-rights', `a guest has revoked lease ${lease}, and with it deleted ${KEY}`);
+  }
+}
