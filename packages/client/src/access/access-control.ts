@@ -68,7 +68,7 @@ export interface Token {
 
 /**
  * Who may do what in a cluster. Everything but {@link status} needs the role `root` once access control is on, apart from
- * changing one's own password.
+ * changing one's own password, for which the old one must be shown.
  */
 export class AccessControl {
   readonly #api: JsonApi;
