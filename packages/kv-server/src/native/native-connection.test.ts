@@ -9,7 +9,7 @@ import {
   replyBytes,
   type Request,
 } from '@seaworthy/client/wire';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
@@ -125,4 +125,15 @@ it('what a client does not take is not even made ready, and follows when it does
   }
   expect(socket.replies).toBe(51);
   expect(socket.isRead).toBe(true);
+});
+
+it('ends the connection, and throws nothing, if a frame of replies cannot be made', () => {
+  const { clock, socket } = connect();
+  const close = vi.spyOn(socket, 'close').mockReturnValue();
+  vi.spyOn(socket, 'send').mockImplementation(() => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  socket.ask({ op: 'put', key, value: key });
+  clock.runDeferred();
+  expect(close).toHaveBeenCalledExactlyOnceWith(1011, expect.stringContaining('allocation failed'));
 });

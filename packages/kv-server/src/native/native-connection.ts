@@ -37,6 +37,7 @@ export const CLOSE = {
   protocolError: 1002,
   unsupported: 1003,
   policy: 1008,
+  internalError: 1011,
   /** Of the registry that the RFC points to. */
   tryAgainLater: 1013,
 } as const;
@@ -92,7 +93,7 @@ export interface NativeConnectionOptions {
   readonly passOn: boolean;
   /** Called when the client was sent to the leader. */
   readonly onSentAway: () => void;
-  /** Called when this side ends the connection because of what the client did. */
+  /** Called when this side ends the connection because of what the client did, or because it cannot answer. */
   readonly onOffence: (code: number, reason: string) => void;
   readonly onClose: () => void;
 }
@@ -383,8 +384,7 @@ export class NativeConnection {
     while (start < replies.length && bytes < maxBytes && !this.#closing) {
       const [end, length] = endOfFrame(replies, start, frameBytes);
       const some = start === 0 && end === replies.length ? replies : replies.slice(start, end);
-      if (socket.sendReplies === undefined) socket.send(encodeReplies(some));
-      else socket.sendReplies(some);
+      this.#send(some);
       bytes += length;
       start = end;
     }
@@ -398,6 +398,17 @@ export class NativeConnection {
     } else if (this.#pausedSince === null) {
       socket.pause();
       this.#pausedSince = this.#options.clock.monotonicNow();
+    }
+  }
+
+  /** A frame that cannot be encoded ends this connection alone. Its client asks again, and its session keeps writes from being repeated. */
+  #send(replies: readonly OutgoingReply[]): void {
+    const { socket } = this.#options;
+    try {
+      if (socket.sendReplies === undefined) socket.send(encodeReplies(replies));
+      else socket.sendReplies(replies);
+    } catch (error) {
+      this.#offence(CLOSE.internalError, `replies could not be sent: ${String(error)}`);
     }
   }
 

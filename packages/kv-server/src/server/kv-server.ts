@@ -99,6 +99,7 @@ export class KvServer {
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
+    const others = (): ReturnType<typeof factsOfOthers> => factsOfOthers(this.#node, this.#transport);
     this.#service = new KvService({
       stateMachine,
       clock,
@@ -113,12 +114,9 @@ export class KvServer {
       fitSettings:
         stateMemory === null
           ? undefined
-          : (given) =>
-              fitToMembers(given, {
-                stateMemory,
-                others: factsOfOthers(this.#node, this.#transport),
-                current: stateMachine.settings,
-              }),
+          : (given) => fitToMembers(given, { stateMemory, others: others(), current: stateMachine.settings }),
+      onInternal: (error) =>
+        options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
       findUrl,
       passOn: options.forwardProposals,
       memberLevel: () => commonLevel(this.#node, this.#transport),

@@ -89,7 +89,7 @@ export class KvService {
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.#logTime = new LogTime(options.clock);
     this.#agreement = new Agreement({ memberLevel: () => NEWEST_LEVEL, ...options });
-    this.#watches = new Watches(options.clock, options.stateMachine);
+    this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
     this.#stalls = new StallDetector({
       clock: options.clock,
       applied: () => options.stateMachine.lastIndex,
@@ -432,7 +432,7 @@ export class KvService {
   }
 
   #answer(read: Read): void {
-    answerRead(read, this.#options.stateMachine, this.#guard, this.#tally);
+    answerRead(read, this.#options, this.#guard, this.#tally);
   }
 
   #write(

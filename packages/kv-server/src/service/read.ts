@@ -1,10 +1,9 @@
-import type { Refusal } from '@seaworthy/client/wire';
+import type { Refusal, Reply } from '@seaworthy/client/wire';
 
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { AccessGuard } from './access-guard.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
-import { refusal } from './refusals.ts';
-import type { Settle } from './service-options.ts';
+import { INTERNAL, refusal } from './refusals.ts';
+import type { KvServiceOptions, Settle } from './service-options.ts';
 import type { Tally } from './tally.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -22,13 +21,16 @@ export interface Read {
   readonly encoded: Uint8Array;
 }
 
+type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal'>;
+
 /** Answers a read from the state as it is now, if its visitor may have it. */
-export function answerRead(read: Read, machine: KvStateMachine, guard: AccessGuard, tally: Tally): void {
-  const { key, isQuery, settle, inTurn = atOnce, visitor, encoded } = read;
-  if (!isQuery && !guard.isOn) return settle({ ok: true, answer: machine.get(key) });
+export function answerRead(read: Read, source: Source, guard: AccessGuard, tally: Tally): void {
+  const { stateMachine: machine } = source;
+  const { isQuery, settle, inTurn = atOnce, visitor, encoded } = read;
+  if (!isQuery && !guard.isOn) return settle(replyTo(read, source, tally));
   const answer = (why: Refusal | null): void => {
     if (why !== null) settle(tally.replied({ ok: false, refusal: why }));
-    else settle(isQuery ? tally.replied(machine.query(key)) : { ok: true, answer: machine.get(key) });
+    else settle(replyTo(read, source, tally));
   };
   if (!isQuery) return guard.judge(visitor, encoded, answer);
   guard.judge(visitor, encoded, (why) => {
@@ -41,4 +43,14 @@ export function answerRead(read: Read, machine: KvStateMachine, guard: AccessGua
       else guard.judge(visitor, encoded, answer);
     });
   });
+}
+
+/** A read changes nothing, so the node can go on after one that fails. */
+function replyTo({ key, isQuery }: Read, { stateMachine, onInternal }: Source, tally: Tally): Reply {
+  try {
+    return isQuery ? tally.replied(stateMachine.query(key)) : { ok: true, answer: stateMachine.get(key) };
+  } catch (error) {
+    onInternal?.(error);
+    return tally.replied({ ok: false, refusal: INTERNAL });
+  }
 }

@@ -8,6 +8,9 @@ export function refusal(code: ErrorCode, message: string): Refusal {
   return { code, message, leader: null, leaderUrl: null };
 }
 
+/** The client hears no more of a fault of the server: its text may quote what the client may not read. */
+export const INTERNAL: Refusal = refusal('internal', 'internal server error; see the log of the server');
+
 /** It passes as soon as those are done. */
 export const TOO_MANY_WRITES: Refusal = refusal('busy', 'too many writes are waiting');
 

@@ -30,6 +30,8 @@ export interface KvServiceOptions {
   readonly takesCertificates?: () => boolean;
   /** Writes down who asks for what. Default: nobody does. */
   readonly audit?: AuditOptions | undefined;
+  /** Hears why the answer to a read or a watch could not be made. Its client gets `internal`. Default: nobody does. */
+  readonly onInternal?: (error: unknown) => void;
   /** Records what becomes of requests. Default: nobody does. */
   readonly tracer?: Tracer | undefined;
   /** Requests of all connections that may wait for their answers. Default 131,072. */

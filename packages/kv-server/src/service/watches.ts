@@ -7,7 +7,7 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { MAX_REVISION_BYTES, readChanges } from '../machine/transactions/changes.ts';
 import { compacted } from '../machine/transactions/transactions.ts';
 import { atOnce, type InTurn } from './in-turn.ts';
-import { refusal } from './refusals.ts';
+import { INTERNAL, refusal } from './refusals.ts';
 import { Scans } from './scans.ts';
 import { ToldPages, type ToldPage } from './told-pages.ts';
 
@@ -65,6 +65,7 @@ const NOTHING = new Uint8Array(0);
 export class Watches {
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
+  readonly #onInternal: (error: unknown) => void;
   readonly #scans: Scans;
   readonly #groups = new Map<string, Group>();
   /** Groups that watch a single key, by the key. */
@@ -80,7 +81,9 @@ export class Watches {
   #isCutOff = false;
   #isStalled = false;
 
-  constructor(clock: Clock, machine: KvStateMachine) {
+  /** `onInternal` hears why changes could not be encoded. That ends only the watches that want them. */
+  constructor(clock: Clock, machine: KvStateMachine, onInternal: (error: unknown) => void = () => undefined) {
+    this.#onInternal = onInternal;
     this.#clock = clock;
     this.#machine = machine;
     // They give way to nobody: history would be gone before they have caught up.
@@ -281,7 +284,13 @@ export class Watches {
     const { store, revision } = this.#machine;
     const { since } = waiter;
     if (since <= store.changesAfter) return this.#end(group, waiter, historyLost(since, store.changesAfter));
-    const page = this.#told.find(group, since, revision) ?? this.#read(group, since);
+    let page: ToldPage | null;
+    try {
+      page = this.#told.find(group, since, revision) ?? this.#read(group, since);
+    } catch (error) {
+      this.#onInternal(error);
+      return this.#end(group, waiter, { ok: false, refusal: INTERNAL });
+    }
     if (page === null) return this.#end(group, waiter, tooLarge(since));
     waiter.since = page.through + 1;
     // Only what it does not want to hear of may have changed.

@@ -1,0 +1,39 @@
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+
+import { startAlone } from '../etcd/etcd-server.test.support.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { ToldPages } from '../service/told-pages.ts';
+
+let server: Awaited<ReturnType<typeof startAlone>>;
+
+beforeAll(async () => {
+  server = await startAlone();
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => server.end());
+
+const fail = (): never => {
+  throw new RangeError('cannot be encoded');
+};
+const put = (): Promise<Response> =>
+  fetch(`${server.clientUrl}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' });
+
+it.each([
+  ['get', '/v1/kv/a', undefined],
+  ['query', '/v3/kv/range', { method: 'POST', body: '{"key":"YQ=="}' }],
+] as const)('a %s whose answer cannot be made fails alone', async (method, path, init) => {
+  await put();
+  vi.spyOn(KvStateMachine.prototype, method).mockImplementationOnce(fail);
+  expect((await fetch(`${server.clientUrl}${path}`, init)).status).toBe(500);
+  expect((await fetch(`${server.clientUrl}${path}`, init)).status).toBe(200);
+});
+
+it('a watch whose changes cannot be read ends alone', async () => {
+  const events = await fetch(`${server.clientUrl}/v1/watch?key=a`);
+  await expect.poll(() => server.service.watching).toBe(1);
+  vi.spyOn(ToldPages.prototype, 'add').mockImplementationOnce(fail);
+  expect((await put()).status).toBe(200);
+  expect(await events.text()).not.toContain('changes');
+  expect(server.service.refusals.get('internal')).toBeGreaterThan(0);
+  expect(server.service.watching).toBe(0);
+});
