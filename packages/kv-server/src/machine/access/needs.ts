@@ -18,7 +18,7 @@ export type Need =
 export function missingFor(rights: Rights, command: CommandReader, leases: Leases): Need | null {
   if (rights.isRoot) return null;
   // The most frequent command does without the generators.
-  if (command.op === 'put' && rights.has('write', single(command.key))) return null;
+  if (command.op === 'put' && rights.hasKey('write', command.key)) return null;
   // The keys of a lease are looked at once, however often a transaction names it.
   const seen = new Set<string>();
   for (const need of needsOf(command)) {

@@ -17,6 +17,9 @@ interface Interval {
   readonly to: string | null;
 }
 
+/** As bytes, or with one character per byte. */
+type Key = Uint8Array | string;
+
 /** What a user may do. Every replica asks for each write, so a check is a binary search. */
 export class Rights {
   /** Whether everything is allowed. */
@@ -33,18 +36,18 @@ export class Rights {
 
   /** Whether the right holds for every key of the range, those included that do not exist. */
   has(right: Right, range: KeyRange): boolean {
-    if (range.end === null) return this.hasKey(right, keyToString(range.key));
+    if (range.end === null) return this.hasKey(right, range.key);
     if (this.isRoot) return true;
     const { from, to } = intervalOf(range);
     const allowed = lastFrom(this.#intervals[right], from);
     return allowed !== undefined && !endsBefore(allowed, to);
   }
 
-  /** {@link has} for a single key, with one character per byte. */
-  hasKey(right: Right, key: string): boolean {
+  /** {@link has} for a single key. */
+  hasKey(right: Right, key: Key): boolean {
     if (this.isRoot) return true;
     const allowed = lastFrom(this.#intervals[right], key);
-    return allowed !== undefined && (allowed.to === null || key < allowed.to);
+    return allowed !== undefined && (allowed.to === null || !isAtMost(allowed.to, key));
   }
 }
 
@@ -59,13 +62,24 @@ function endsBefore({ to }: Interval, end: string | null): boolean {
   return to !== null && (end === null || to < end);
 }
 
+/** To make a string of the key would cost half as much as the put itself. */
+function isAtMost(bound: string, key: Key): boolean {
+  if (typeof key === 'string') return bound <= key;
+  const common = Math.min(bound.length, key.length);
+  for (let at = 0; at < common; at++) {
+    const difference = bound.charCodeAt(at) - (key[at] as number);
+    if (difference !== 0) return difference < 0;
+  }
+  return bound.length <= key.length;
+}
+
 /** The last interval that begins at or before `key`. */
-function lastFrom(intervals: readonly Interval[], key: string): Interval | undefined {
+function lastFrom(intervals: readonly Interval[], key: Key): Interval | undefined {
   let low = 0;
   let high = intervals.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((intervals[middle] as Interval).from <= key) low = middle + 1;
+    if (isAtMost((intervals[middle] as Interval).from, key)) low = middle + 1;
     else high = middle;
   }
   return low === 0 ? undefined : intervals[low - 1];
