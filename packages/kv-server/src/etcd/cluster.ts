@@ -2,7 +2,7 @@ import { isAddress } from '@seaworthy/transport-ws';
 
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { unary, type Caller, type Method } from '../grpc/method.ts';
-import { GrpcError } from '../grpc/status.ts';
+import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { MembershipError, type ChangeRefusal } from '../members/errors.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
@@ -45,7 +45,7 @@ export class EtcdMembers {
     const what = `member-${change.type}`;
     await this.requireRoot(caller, what);
     const done = await this.#store.onceLed(
-      () => this.#ask(change),
+      unlessGivenUp(caller, () => this.#ask(change)),
       (error) => error instanceof GrpcError && error.reason === 'not_leader' && !caller.needsLeader,
     );
     this.#store.service.privileges.noteDone(caller.visitor, what, 'id' in change ? change.id : '');
@@ -69,10 +69,18 @@ export async function asEtcd<Result>(
   run: () => Promise<Result>,
 ): Promise<Result> {
   try {
-    return await store.onceLed(run, (error) => isRefusal(error) && isPassing(error.code, caller));
+    return await store.onceLed(
+      unlessGivenUp(caller, run),
+      (error) => isRefusal(error) && isPassing(error.code, caller),
+    );
   } catch (error) {
     throw isRefusal(error) ? errorOf(error, caller.visitor.authorization !== undefined) : error;
   }
+}
+
+/** An attempt that waits for a leader must not be made after the client's deadline. */
+function unlessGivenUp<Result>({ hasGivenUp }: Caller, run: () => Promise<Result>): () => Promise<Result> {
+  return () => (hasGivenUp?.() === true ? Promise.reject(deadlineExceeded()) : run());
 }
 
 function memberError({ code, message }: MembershipError): GrpcError {

@@ -1,12 +1,13 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { peekOperation, type Reply } from '@seaworthy/client/wire';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import type { Caller } from '../grpc/method.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { atOnce } from '../service/in-turn.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { refusal, TOO_MANY_WRITES } from '../service/refusals.ts';
+import { asEtcd } from './cluster.ts';
 import { EtcdStore } from './store.ts';
 
 const ANSWER: Reply = { ok: true, answer: { succeeded: true, revision: 5, current: null, session: 0 } };
@@ -56,6 +57,16 @@ it('does not try again when the client has given up', async () => {
   );
   const hasGivenUp = (): boolean => clock.monotonicNow() > 100;
   expect(await until(store.ask(put, { ...caller, hasGivenUp }))).toMatchObject({ code: 'deadlineExceeded' });
+});
+
+it('does not change users or members when a leader is found after the deadline', async () => {
+  const { clock, store, until } = setUp();
+  const hasGivenUp = (): boolean => clock.monotonicNow() > 100;
+  const change = vi.fn<() => Promise<string>>(() => Promise.resolve('done'));
+  for (let count = 0; count < 10; count++) change.mockRejectedValueOnce(refusal('not_leader', 'no leader'));
+  expect(await until(asEtcd(store, { ...caller, hasGivenUp }, change))).toMatchObject({
+    code: 'deadlineExceeded',
+  });
 });
 
 it('waits where wide transactions have no room', async () => {

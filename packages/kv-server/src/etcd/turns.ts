@@ -25,7 +25,7 @@ export interface Turn {
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.length - 1; at >= 0; at--) {
     const byte = prefix[at] as number;
-    if (byte < 255) return Uint8Array.from([...prefix.subarray(0, at), byte + 1]);
+    if (byte < 255) return Buffer.concat([prefix.subarray(0, at), Buffer.of(byte + 1)]);
   }
   return Buffer.alloc(1);
 }

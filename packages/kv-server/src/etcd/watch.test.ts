@@ -167,3 +167,22 @@ describe('a client that requires a leader', () => {
     expect(await login).toMatchObject({ token: 'id.secret' });
   });
 });
+
+it('answers a thousand requests for progress that come together once', async () => {
+  const { store, settle } = setUp();
+  const heard = outgoing<WatchResponse>();
+  const stream = new WatchStream(store, heard, ANYBODY);
+  for (let count = 0; count < 1_000; count++)
+    stream.onMessage(watchRequest.complete({ progress_request: {} }));
+  await settle();
+  expect(heard.send).toHaveBeenCalledOnce();
+});
+
+it('refuses a watch on a key that is too long before it keeps it', () => {
+  const heard = outgoing<WatchResponse>();
+  const create_request = { key: Buffer.alloc(DEFAULT_LIMITS.keyBytes + 1) };
+  new WatchStream(setUp().store, heard, ANYBODY).onMessage(watchRequest.complete({ create_request }));
+  expect(heard.send.mock.calls).toMatchObject([
+    [{ canceled: true, cancel_reason: 'etcdserver: request is too large' }],
+  ]);
+});

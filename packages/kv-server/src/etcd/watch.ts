@@ -78,7 +78,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id);
     else if (progress_request !== undefined && !this.#progressWanted) {
       this.#progressWanted = true;
-      this.#tellProgress();
+      // One answer for all requests of a turn: each takes a pass over the watchers, and a frame holds thousands.
+      this.#store.clock.defer(() => this.#tellProgress());
     }
   }
 
