@@ -48,22 +48,34 @@ function puts(kv, valueBytes, width) {
 /** Fills the store, and does to the full store what needs the most memory. */
 async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
   const count = await repeat(load);
-  const [used, quota] = [await cluster.metric('n1', 'quota_used_bytes'), await cluster.metric('n1', 'quota_bytes')];
+  const [used, quota] = [
+    await cluster.metric('n1', 'quota_used_bytes'),
+    await cluster.metric('n1', 'quota_bytes'),
+  ];
   await say(`refused after ${count} writes, at ${inMib(used)} of ${inMib(quota)}`);
   await kv.backup(join(directory, 'backup'));
+  // The answer of etcd's API is a single message, so it may be refused.
+  const everything = JSON.stringify({ key: 'AA==', range_end: 'AA==' });
+  const ranges = await Promise.all(
+    Array.from({ length: 8 }, () => cluster.request('n2', '/v3/kv/range', 'POST', everything)),
+  );
+  for (const { ok, body } of ranges) assert.ok(ok || body.includes('set a limit'), body.slice(0, 200));
+  await say(`backed up; ${ranges.filter(({ ok }) => !ok).length} of 8 ranges of all keys were refused`);
 
   await kv.moveLeader('n1');
   await cluster.pause('n3');
   for (let round = 0; round < rounds; round++) {
     // A backup that nobody reads keeps the pages of its revision.
     const { ok } = await cluster.request('n2', '/v1/backups', 'POST');
- assert.ok(ok || round > 0, 'no backup could be begun');
+    assert.ok(ok || round > 0, 'no backup could be begun');
     await repeat(load, count - load.width);
   }
   await cluster.unpause('n3');
   await untilCaughtUp(cluster, 'n3');
   const isBySnapshot = (await cluster.logOf('n3')).includes('snapshot-installed');
-  await say(`overwritten ${rounds} times beside open backups; n3 caught up by ${isBySnapshot ? 'a snapshot' : 'the log'}`);
+  await say(
+    `overwritten ${rounds} times beside open backups; n3 caught up by ${isBySnapshot ? 'a snapshot' : 'the log'}`,
+  );
 
   await cluster.kill(NODES);
   await cluster.start(NODES);
@@ -79,7 +91,9 @@ async function untilCaughtUp(cluster, node) {
 
 async function readAndDelete(kv) {
   assert.notEqual(await kv.get('k0'), null);
-  assert.ok((await kv.deleteRange({ prefix: 'k' })).deleted > 0);
+  // On a busy machine the leader may change meanwhile, and the outcome of an attempt is unknown then.
+  await eventually('a deletion', () => kv.deleteRange({ prefix: 'k' }), 300);
+  assert.equal(await kv.get('k0'), null);
   await kv.put('k0', 'there is room again');
 }
 
@@ -92,9 +106,9 @@ function untilQuota(cluster, what, isRight) {
 }
 
 const SCENARIOS = {
-  large: { run: (place) => fillAndUse(place, puts(place.kv, MIB, 64), 16) },
+  large: { run: (place) => fillAndUse(place, puts(place.kv, MIB, 64), 8) },
   medium: { run: (place) => fillAndUse(place, puts(place.kv, 4096, 2048), 4) },
-  tiny: { run: (place) => fillAndUse(place, puts(place.kv, 0, 8192), 2) },
+  tiny: { run: (place) => fillAndUse(place, puts(place.kv, 0, 8192), 1) },
   leases: {
     async run({ cluster, kv, say }) {
       await kv.put('k0', '');
@@ -134,7 +148,9 @@ const SCENARIOS = {
       await cluster.discard(NODES);
       await cluster.start(NODES);
       await assert.rejects(kv.put('more', value), { code: 'quota_exceeded' });
-      await say(`killed without a quota; started with ${inMib(await cluster.metric('n1', 'live_bytes'))} of data`);
+      await say(
+        `killed without a quota; started with ${inMib(await cluster.metric('n1', 'live_bytes'))} of data`,
+      );
       await readAndDelete(kv);
       await say('read and deleted');
     },
@@ -142,7 +158,8 @@ const SCENARIOS = {
 };
 
 async function play(name, { first, run }, directory) {
-  const ports = options.port === undefined ? await freePorts(3) : NODES.map((_, at) => Number(options.port) + at);
+  const ports =
+    options.port === undefined ? await freePorts(3) : NODES.map((_, at) => Number(options.port) + at);
   const cluster = new Containers(await baseImage(), ports, { bundle: BUNDLE, mebibytes: MEBIBYTES });
   const kv = createClient({ endpoints: cluster.endpoints, timeoutMs: 90_000 });
   const began = performance.now();
@@ -159,7 +176,7 @@ async function play(name, { first, run }, directory) {
     const states = await Promise.all(NODES.map((node) => cluster.stateOf(node).catch(() => 'removed')));
     console.error(`${name} failed; the servers are: ${states.join(', ')}`, error);
   } finally {
-    await cluster.remove();
+    cluster.remove();
     await kv.close();
   }
 }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -47,6 +47,7 @@ export class Containers {
   }
 
   async create(options) {
+    process.once('exit', this.remove);
     await docker('network', 'create', this.#name);
     await this.start(NODES, options);
   }
@@ -99,18 +100,23 @@ export class Containers {
   }
 
   /** Not by `fetch`, which may never settle when Docker's proxy closes a connection at once. */
-  async request(node, path, method = 'GET') {
+  async request(node, path, method = 'GET', body = '') {
     const options = { method, agent: false, signal: AbortSignal.timeout(30_000) };
-    const [response] = await once(request(`http://${this.endpointOf(node)}${path}`, options).end(), 'response');
+    const [response] = await once(
+      request(`http://${this.endpointOf(node)}${path}`, options).end(body),
+      'response',
+    );
     return { ok: response.statusCode < 300, body: await text(response) };
   }
 
-  async remove() {
+  /** Removes containers, data and network. It is synchronous, so that it also works when the process exits. */
+  remove = () => {
+    process.off('exit', this.remove);
     const names = NODES.map((node) => this.#container(node));
-    await docker('rm', '-f', ...names).catch(() => undefined);
-    await docker('volume', 'rm', ...names).catch(() => undefined);
-    await docker('network', 'rm', this.#name).catch(() => undefined);
-  }
+    spawnSync('docker', ['rm', '-f', ...names]);
+    spawnSync('docker', ['volume', 'rm', ...names]);
+    spawnSync('docker', ['network', 'rm', this.#name]);
+  };
 
   #container(node) {
     return `${this.#name}-${node}`;

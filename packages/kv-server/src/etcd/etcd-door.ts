@@ -7,6 +7,7 @@ import { GrpcError } from '../grpc/status.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/accounts.ts';
 import type { Backups } from '../service/backups.ts';
+import type { Headroom } from '../service/headroom.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { authMethods } from './auth.ts';
 import { clusterMethods, EtcdMembers } from './cluster.ts';
@@ -27,6 +28,7 @@ export interface EtcdOptions {
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
+  readonly headroom?: Headroom;
 }
 
 const SERVING = 1;

@@ -14,6 +14,11 @@ type Got = Extract<Outcome, { did: 'get' }>;
 
 /** Answers are one message, and take memory until they are sent. */
 const MAX_ANSWER_BYTES = 512 * 1_048_576;
+/** Encoding an answer takes so many times its bytes again, and objects for each key. */
+const ENCODING_FACTOR = 3;
+const ENCODING_BYTES_EACH = 400;
+/** An answer that needs less memory than this is never refused for it, so that a full node still serves reads. */
+const MODEST_BYTES = 16 * 1_048_576;
 const KEYS_PER_TURN = 4_096;
 const NOTHING = new Uint8Array(0);
 
@@ -30,6 +35,8 @@ export class RangePlan {
   readonly #limit: number;
   readonly #isSorted: boolean;
   readonly #isWhole: boolean;
+  /** Reserves memory for encoding the answer. */
+  #reserve: (bytes: number) => void = () => undefined;
   /** What the store is asked first. */
   readonly action: Get;
 
@@ -68,10 +75,18 @@ export class RangePlan {
     written: readonly KeyRange[] | null = null,
   ): Promise<RangeResponse> {
     const read = first as Got;
-    const { items: found, count } =
-      read.next === null
-        ? read
-        : await store.history.during(() => this.#complete(store, caller, read, revision, written));
+    if (read.next === null) return await this.#answer(store, read);
+    return await store.headroom.during(async (reserve) => {
+      this.#reserve = reserve;
+      const all = await store.history.during(() => this.#complete(store, caller, read, revision, written));
+      return await this.#answer(store, all);
+    });
+  }
+
+  async #answer(
+    store: EtcdStore,
+    { items: found, count }: Pick<Got, 'items' | 'count'>,
+  ): Promise<RangeResponse> {
     const { keys_only, count_only } = this.#request;
     if (count_only) return { count };
     const all =
@@ -134,7 +149,7 @@ export class RangePlan {
     const items = [...first.items];
     let { count } = first;
     let next: Uint8Array | null = first.next;
-    let bytes = 0;
+    let [bytes, reserved] = [0, 0];
     while (next !== null) {
       const range = reverse ? { key, end: next } : { key: next, end };
       const left = limit - items.length;
@@ -151,6 +166,14 @@ export class RangePlan {
         throw new GrpcError(
           'resourceExhausted',
           `the answer has more than ${MAX_ANSWER_BYTES} bytes; set a limit`,
+        );
+      const needed = bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH;
+      this.#reserve(needed - reserved);
+      reserved = needed;
+      if (needed > MODEST_BYTES && store.headroom.isExhausted)
+        throw new GrpcError(
+          'resourceExhausted',
+          'this server has too little memory for the answer; set a limit',
         );
       count += got.count;
       next = got.next;

@@ -22,6 +22,7 @@ import type { Caller } from '../grpc/method.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { Headroom } from '../service/headroom.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { HeldHistory } from './held-history.ts';
@@ -37,6 +38,7 @@ export interface EtcdStoreOptions {
   readonly machine: KvStateMachine;
   readonly clock: Clock;
   readonly whereabouts: () => Whereabouts;
+  readonly headroom?: Headroom;
 }
 
 /** Which server answers, as every answer says. */
@@ -71,13 +73,15 @@ export class EtcdStore {
   readonly machine: KvStateMachine;
   readonly clock: Clock;
   readonly history: HeldHistory;
+  readonly headroom: Headroom;
   readonly #whereabouts: () => Whereabouts;
   readonly #line: WriteLine;
   readonly #marks = new WriteMarks();
   readonly #startedAt: number;
   #firstLeader: Promise<void> | null = null;
 
-  constructor({ service, machine, clock, whereabouts }: EtcdStoreOptions) {
+  constructor({ service, machine, clock, whereabouts, headroom = new Headroom() }: EtcdStoreOptions) {
+    this.headroom = headroom;
     this.service = service;
     this.machine = machine;
     this.clock = clock;

@@ -17,6 +17,7 @@ import { LineDoor } from '../lines/line-door.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { Backups } from '../service/backups.ts';
+import { Headroom } from '../service/headroom.ts';
 import type { Accounts } from '../service/accounts.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { refusal, tooFast } from '../service/refusals.ts';
@@ -50,6 +51,10 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
   const watchers = new Watchers();
   const onInternal = (error: unknown): void =>
     onWarning({ component: 'server', code: 'internal', message: 'a request could not be answered', error });
+  const headroom = new Headroom(options.memoryBytes);
+  const message =
+    'the open backups were ended, as what was overwritten since they began fills the memory. Take the backup again';
+  backups.limitBy(headroom, () => onWarning({ component: 'server', code: 'backups_ended', message }));
   const etcd = etcdMethods({
     service,
     machine,
@@ -59,6 +64,7 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     changeMembers,
     accounts,
     backups,
+    headroom,
   });
   const onOffence = (remote: string, { code, message }: Http2Error): void =>
     onWarning({ component: 'clients', code, message: `${remote}: ${message}` });

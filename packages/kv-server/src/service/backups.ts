@@ -1,7 +1,9 @@
 import { encodeCommand } from '@seaworthy/client/wire';
 import type { Cancel, Clock, Random } from '@seaworthy/core';
 
+import { every } from '../every.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { Headroom } from './headroom.ts';
 import type { KvService } from './kv-service.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -11,6 +13,8 @@ const IDLE_MS = 300_000;
 const MAX_OPEN = 2;
 /** Who has not read for so long gives way to somebody else. */
 const QUIET_MS = 10_000;
+/** Between two checks of the memory while a backup is open. */
+const CHECK_MS = 100;
 /** Larger ones would not fit into the answers that clients take. */
 const PIECE_BYTES = 524_288;
 
@@ -39,12 +43,21 @@ export class Backups {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #open = new Map<string, Backup>();
+  #headroom = new Headroom();
+  #onEnded: () => void = () => undefined;
+  #cancelCheck: Cancel | null = null;
 
   constructor(service: KvService, machine: KvStateMachine, clock: Clock, random: Random) {
     this.#service = service;
     this.#machine = machine;
     this.#clock = clock;
     this.#random = random;
+  }
+
+  /** From now on, open backups end when the pages that they keep would get the process killed; `onEnded` hears of it. */
+  limitBy(headroom: Headroom, onEnded: () => void): void {
+    this.#headroom = headroom;
+    this.#onEnded = onEnded;
   }
 
   /**
@@ -70,6 +83,7 @@ export class Backups {
       cancel: () => undefined,
     });
     this.#wait(id);
+    this.#cancelCheck ??= every(this.#clock, CHECK_MS, () => this.#checkMemory());
     this.#service.privileges.noteDone(visitor, 'backup', '');
     return { id, revision, keys, possiblyStale };
   }
@@ -97,6 +111,9 @@ export class Backups {
   end(id: string): void {
     this.#open.get(id)?.cancel();
     this.#open.delete(id);
+    if (this.#open.size > 0) return;
+    this.#cancelCheck?.();
+    this.#cancelCheck = null;
   }
 
   close(): void {
@@ -110,6 +127,12 @@ export class Backups {
       // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- doors turn refusals into errors of their own
       this.#service.handle(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal))),
     );
+  }
+
+  #checkMemory(): void {
+    if (!this.#headroom.isExhaustedBeside(this.#machine.heldBytes)) return;
+    this.close();
+    this.#onEnded();
   }
 
   #makeRoom(): boolean {

@@ -1,0 +1,18 @@
+import { expect, it, onTestFinished } from 'vitest';
+
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { startAlone } from './etcd-server.test.support.ts';
+
+it('a node without free memory refuses a long range and answers one with a limit', async () => {
+  const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };
+  // The process alone takes all of this memory.
+  const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
+  onTestFinished(() => server.end());
+  const post = (path: string, body: object): Promise<Response> =>
+    fetch(`${server.clientUrl}/v3/kv/${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const value = Buffer.alloc(1_000_000).toString('base64');
+  for (let key = 1; key <= 10; key++) await post('put', { key: Buffer.of(key).toString('base64'), value });
+  const everything = { key: 'AA==', range_end: 'AA==' };
+  expect(await (await post('range', everything)).text()).toContain('too little memory for the answer');
+  expect(await (await post('range', { ...everything, limit: 3 })).json()).toMatchObject({ count: '10' });
+});

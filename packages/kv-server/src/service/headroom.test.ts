@@ -1,0 +1,48 @@
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { expect, it } from 'vitest';
+
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { Backups } from './backups.ts';
+import { FakeNode } from './fake-node.test.support.ts';
+import { Headroom } from './headroom.ts';
+import { KvService } from './kv-service.ts';
+
+const MIB = 1_048_576;
+
+it('counts what all work under way has reserved, until it ends or fails', async () => {
+  const headroom = new Headroom(512 * MIB, () => 200 * MIB);
+  await headroom.during(async (reserve) => {
+    reserve(150 * MIB);
+    const other = headroom.during((reserveMore) => {
+      reserveMore(150 * MIB);
+      return Promise.reject(new Error(String(headroom.isExhausted)));
+    });
+    await expect(other).rejects.toThrow('true');
+    expect(headroom.isExhausted).toBe(false);
+  });
+});
+
+it('allows a backup of a store that fills the memory by itself', () => {
+  const headroom = new Headroom(512 * MIB, () => 450 * MIB);
+  expect([400, 200].map((store) => headroom.isExhaustedBeside(store * MIB))).toEqual([false, true]);
+});
+
+it('ends open backups when memory runs out, and says so once', async () => {
+  const clock = new VirtualClock();
+  const stateMachine = new KvStateMachine();
+  const options = { stateMachine, clock, limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS };
+  const service = new KvService({ ...options, findUrl: () => null });
+  service.attach(new FakeNode(stateMachine, clock));
+  const backups = new Backups(service, stateMachine, clock, new SeededRandom(1));
+  let [used, ends] = [100 * MIB, 0];
+  backups.limitBy(new Headroom(512 * MIB, () => used), () => ends++);
+  clock.advance(1_000);
+  const id = (await backups.begin({ door: 'http', from: '127.0.0.1:1' }, true))?.id ?? '';
+  clock.advance(1_000);
+  expect(await backups.read(id, 0)).toBeInstanceOf(Uint8Array);
+  used = 450 * MIB;
+  clock.advance(1_000);
+  expect([await backups.read(id, 0), ends]).toEqual([undefined, 1]);
+});
