@@ -114,6 +114,7 @@ spec:
             timeoutSeconds: 2
           resources:
             requests: { cpu: 500m, memory: 512Mi }
+            # The quota follows from this limit: 548 MiB. Request as much as the limit if the store will fill.
             limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false

@@ -33,7 +33,8 @@ async function repeat({ write, width }, count = Infinity) {
       for (; !isOver && next < count; done++) await write(next++);
     } catch (error) {
       isOver = true;
-      if (error.code !== 'quota_exceeded') throw error;
+      // After a change of the leader, the refusal is the cause of an unknown outcome.
+      if (![error.code, error.cause?.code].includes('quota_exceeded')) throw error;
     }
   };
   await Promise.all(Array.from({ length: width }, work));
@@ -106,7 +107,11 @@ function untilQuota(cluster, what, isRight) {
 }
 
 const SCENARIOS = {
-  large: { run: (place) => fillAndUse(place, puts(place.kv, MIB, 64), 8) },
+  large: {
+    // So few entries would all stay in the log, and n3 would need no snapshot.
+    first: { flags: ['--keep-entries', '10'] },
+    run: (place) => fillAndUse(place, puts(place.kv, MIB, 16), 6),
+  },
   medium: { run: (place) => fillAndUse(place, puts(place.kv, 4096, 2048), 4) },
   tiny: { run: (place) => fillAndUse(place, puts(place.kv, 0, 8192), 1) },
   leases: {

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+
 import { describe, expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS, parseSettings, type Settings } from '../machine/entries/settings.ts';
@@ -16,6 +18,19 @@ describe('the budget of a node', () => {
       const { quotaBytes = 0 } = parseSettings(settingsWithin(stateMemoryOf(bytes, {}), INITIAL_SETTINGS));
       expect(quotaBytes).toBeGreaterThanOrEqual(before);
       before = quotaBytes;
+    }
+  });
+
+  it('is what the README says', () => {
+    const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+    const rows = [...readme.matchAll(/^\| +([\d,]+) MiB \| +([\d,]+) MiB \| +([\d,]+) MiB \|$/gm)];
+    expect(rows).toHaveLength(6);
+    for (const row of rows) {
+      const [memory = 0, quota = 0, answers = 0] = row.slice(1).map((text) => Number(text.replace(',', '')));
+      expect(settingsWithin(stateOf(memory), INITIAL_SETTINGS)).toMatchObject({
+        quotaBytes: quota * MIB,
+        maxAnswerMemoryBytes: answers * MIB,
+      });
     }
   });
 

@@ -3,7 +3,7 @@
  * and parts of snapshots used that came with it.
  *
  * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single grants, logins, bounded lists of leases.
- * 5: succession, watches from the compacted revision, expired logins that still renew leases.
+ * 5: succession, watches from the compacted revision, expired logins that still renew leases, overhead in the quota, a limit for answers.
  */
 export const NEWEST_LEVEL = 5;
 
