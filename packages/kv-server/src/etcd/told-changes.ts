@@ -1,6 +1,7 @@
 import { decodeChanges, type KeyChange } from '@seaworthy/client/wire';
 
 import { SharedFields } from '../grpc/message-type.ts';
+import { itemBytes } from '../machine/transactions/ranges.ts';
 import { watchResponse, type Event, type Header } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
@@ -53,7 +54,7 @@ function partsOf(changes: readonly KeyChange[]): readonly (readonly KeyChange[])
   const parts: KeyChange[][] = [[]];
   let bytes = 0;
   for (const change of changes) {
-    const more = change.item.value.length + (change.previous?.value.length ?? 0);
+    const more = itemBytes(change.item) + (change.previous === null ? 0 : itemBytes(change.previous));
     if (bytes > 0 && bytes + more > FRAGMENT_BYTES) {
       parts.push([]);
       bytes = 0;

@@ -239,6 +239,14 @@ describe('a transaction over HTTP', () => {
     ],
     ['an empty key', 400, 'invalid_request', /at least one byte/, { then: [{ put: '', value: '' }] }],
     ['everything deleted', 400, 'invalid_request', /all keys/, { else: [{ then: [{ delete: {} }] }] }],
+    ['an empty end', 400, 'invalid_request', /`to` is empty/, { then: [{ delete: { from: 'a', to: '' } }] }],
+    [
+      'base64 beyond ASCII',
+      400,
+      'invalid_request',
+      /not valid/,
+      { encoding: 'base64', then: [{ put: 'a', value: 'ŁŁŁŁ' }] },
+    ],
     [
       'bad base64',
       400,

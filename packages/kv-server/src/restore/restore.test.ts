@@ -6,6 +6,7 @@ import { BackupWriter } from '@seaworthy/client/backup';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { EXIT } from '../daemon/exit-codes.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import { restore } from './restore.ts';
 
@@ -141,4 +142,20 @@ it('writes nothing of a backup that is not whole', async () => {
     told: expect.stringMatching(/--node-id/) as string,
   });
   expect(await readdir(directory)).toEqual(['backup']);
+});
+
+it.each([
+  ['whose header names another revision', 5, 7, EXIT.data],
+  ['whose revisions would soon stop being exact', 2 ** 53 - 9, 2 ** 53 - 9, EXIT.configuration],
+])('refuses a backup %s', async (_, actual, revision, code) => {
+  const [file, machine] = [join(directory, 'backup'), new KvStateMachine()];
+  machine.store.skipTo(actual);
+  const writer = await BackupWriter.create(
+    file,
+    { cluster: 'c', createdAt: 0, revision, keys: 0, release: '' },
+    null,
+  );
+  for await (const chunk of machine.snapshot()) await writer.add(chunk);
+  await writer.finish();
+  expect(await run(file, '--verify')).toMatchObject({ code });
 });

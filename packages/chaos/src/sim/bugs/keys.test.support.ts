@@ -163,8 +163,8 @@ const RANGE_BUGS: readonly PlantedBug[] = [
     'pagination',
     edit(
       'ranges',
-      'next: store.keyAt(reverse ? last : newest) }',
-      'next: reverse ? store.keyAt(last) : Buffer.concat([store.keyAt(newest), Buffer.alloc(1)]) }',
+      'next === null ? null : store.keyAt(next) }',
+      'next === null ? null : Buffer.concat([store.keyAt(next), Buffer.alloc(reverse ? 0 : 1)]) }',
     ),
   ),
   bug(
@@ -177,11 +177,7 @@ const RANGE_BUGS: readonly PlantedBug[] = [
     'past-is-present',
     'a range of the past is read as it is now',
     'etcd, reads at a revision',
-    edit(
-      'ranges',
-      '  const at = revision === 0 ? Infinity : revision;',
-      '  const at = revision === 0 ? Infinity : Infinity;',
-    ),
+    edit('ranges', '  const at = revision === 0 ? NOW : revision;', '  const at = NOW;'),
   ),
   bug(
     'forgotten-too-far',

@@ -138,6 +138,16 @@ describe('leases', () => {
     expect(replica.machine.keys).toBe(0);
   });
 
+  it('whose ids clients chose are passed over once, however many transactions are refused', () => {
+    const replica = new Replica(5);
+    for (let first = 1; first < 11_000; first += 1_000)
+      replica.do(...times(1_000, (at): Action => ({ do: 'grant', lease: first + at, ttlMs: 5 })));
+    expect(replica.do({ do: 'grant', lease: 0, ttlMs: 5 }, { do: 'revoke', lease: 0 })).toBe(
+      'lease_not_found',
+    );
+    expect(replica.machine.leasedKeys.chosen).toBe(11_001);
+  });
+
   it('are refused beyond their limit', () => {
     const size = vi.spyOn(Leases.prototype, 'size', 'get').mockReturnValue(MAX_LEASES);
     const grant = { do: 'grant', lease: 0, ttlMs: 5 } as const;

@@ -80,6 +80,7 @@ export class Transactions {
     this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
     this.#copiedBytes = 0;
     this.#compactTo = 0;
+    const { chosen } = this.#leases;
     this.#store.begin();
     try {
       const result = this.#choose(transaction);
@@ -88,6 +89,8 @@ export class Transactions {
       return result;
     } catch (error) {
       this.#store.rollback();
+      // After a long search for a free lease id, the ids stay used up: every refused transaction would repeat the search.
+      if (level < WORK_LIMITS_LEVEL || this.#leases.chosen - chosen <= MAX_KEYS) this.#leases.take(chosen);
       throw error;
     }
   }
@@ -285,14 +288,10 @@ export class Transactions {
     if (leases.get(wanted) !== undefined) throw new Refused('lease_exists', `lease ${wanted} exists already`);
     if (this.#store.exceedsQuota(0, LEASE_OVERHEAD_BYTES)) throw quotaExceeded(this.#store);
     if (leases.size >= MAX_LEASES && this.#level >= WORK_LIMITS_LEVEL) throw tooManyLeases();
-    const { chosen } = leases;
     const id = wanted === 0 ? leases.choose() : wanted;
     if (wanted === 0) leases.take(id);
     const lease = leases.add(id, ttlMs, this.#now, alias);
-    this.#store.onUndo(() => {
-      leases.remove(lease);
-      leases.take(chosen);
-    });
+    this.#store.onUndo(() => leases.remove(lease));
     return this.#describe(lease, id, false);
   }
 
