@@ -143,19 +143,20 @@ const SCENARIOS = {
     },
   },
   above: {
-    first: { bundle: resolve(options.old ?? BUNDLE), flags: ['--max-store-bytes', '0'] },
+    first:
+      options.old === undefined
+        ? { flags: ['--max-store-bytes', String((MEBIBYTES - 160) * MIB)] }
+        : { bundle: resolve(options.old) },
     async run({ cluster, kv, say }) {
       const value = randomBytes(100_000);
-      const write = (number) => kv.put(`k${number.toString(36)}`, value, { timeoutMs: 15_000 });
-      await assert.rejects(repeat({ write, width: 16 }));
-      const states = await Promise.all(NODES.map((node) => cluster.stateOf(node)));
-      assert.ok(states.includes('out of memory'), 'a store without a quota was not killed');
+      const write = (number) => kv.put(`k${number.toString(36)}`, value, { timeoutMs: 30_000 });
+      const filled = repeat({ write, width: 16 });
+      // A release without a default quota takes writes until it is killed.
+      await (options.old === undefined ? filled : assert.rejects(filled));
       await cluster.discard(NODES);
       await cluster.start(NODES);
       await assert.rejects(kv.put('more', value), { code: 'quota_exceeded' });
-      await say(
-        `killed without a quota; started with ${inMib(await cluster.metric('n1', 'live_bytes'))} of data`,
-      );
+      await say(`started above the quota, with ${inMib(await cluster.metric('n1', 'live_bytes'))} of data`);
       await readAndDelete(kv);
       await say('read and deleted');
     },

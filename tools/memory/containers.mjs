@@ -24,7 +24,7 @@ export function baseImage() {
 
 /** Three servers in containers that have a memory limit and no swap. */
 export class Containers {
-  /** The most resident memory that a server had, in bytes. */
+  /** The most resident memory that a server had, in bytes. It includes the code of Node.js, which the container may not be charged for. */
   peakBytes = 0;
   #name = `seaworthy-memory-${process.pid}`;
   #image;
