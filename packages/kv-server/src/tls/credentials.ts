@@ -1,4 +1,4 @@
-import type { X509Certificate } from 'node:crypto';
+import { constants, type X509Certificate } from 'node:crypto';
 import {
   checkServerIdentity,
   type DetailedPeerCertificate,
@@ -38,7 +38,8 @@ export async function loadCredentials(
   const revocations = await revocationsIn(files.crl ?? '');
   return {
     files,
-    context,
+    // A resumed session holds the certificate without its chain, so a revoked intermediate authority would go unnoticed.
+    context: revocations === null ? context : { ...context, secureOptions: constants.SSL_OP_NO_TICKET },
     certificate: own[0],
     expiry: firstExpiry(own, authorities),
     revocationsEndAt: revocations?.endsAt ?? Infinity,

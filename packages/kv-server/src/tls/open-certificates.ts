@@ -11,6 +11,11 @@ export async function openClientCertificates(options: CompleteOptions): Promise<
   const warn = (code: string, message: string): void => onWarning({ component: 'clients', code, message });
   if (tls.requireCertificate === true && certificates.current.context.ca === undefined)
     warn('certificates_unusable', 'clients are not asked for certificates, as no authority (ca) was given');
+  if (tls.requireCertificate === true && tls.isOptional === true)
+    warn(
+      'certificates_unusable',
+      'clients that come without TLS need no certificate. Restart without --tls-optional once all of them use TLS',
+    );
   if (advertiseClients !== undefined && advertisedUrl(advertiseClients, options) !== advertiseClients)
     warn(
       'advertised_url',

@@ -1,8 +1,8 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { request, type RequestOptions } from 'node:https';
-import { request as requestPlain } from 'node:http';
+import { Agent, request, type RequestOptions } from 'node:https';
+import { request as requestPlain, type IncomingMessage } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +17,7 @@ import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
 import type { CertificateFiles } from './files.ts';
+import { AUTHORITY, CLIENT, hasOpenssl, issue, revoke } from './openssl.test.support.ts';
 
 const CLI = fileURLToPath(new URL('../../../client/bin/seaworthy.js', import.meta.url));
 const DAY_MS = 86_400_000;
@@ -100,6 +101,32 @@ describe('a server with TLS', () => {
     expect(await put(server.clientUrl)).not.toBe(200);
     const { cert, key } = forClient('alice');
     expect(await put(server.clientUrl, { cert, key })).toBe(200);
+  });
+
+  it.skipIf(!hasOpenssl)('refuses a client of a revoked authority that resumes its TLS session', async () => {
+    const root = issue('root', AUTHORITY, null);
+    const intermediate = issue('intermediate', AUTHORITY, root);
+    const { certificate, key } = issue('alice', CLIENT, intermediate);
+    const files = { ...forServer('n1'), ca: root.certificate, crl: revoke(root, intermediate) };
+    const server = await start('n1', { tls: { read: () => files } });
+    await server.ready();
+    const post = async (path: string, body: object, options: RequestOptions): Promise<unknown> => {
+      const headers = { 'content-type': 'application/json' };
+      const sent = request(server.clientUrl + path, { method: 'POST', headers, ...options });
+      const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage];
+      return response.resume().statusCode;
+    };
+    await post('/v1/users', { name: 'alice', roles: ['root'] }, { ca: authority.certificate });
+    await post('/v1/access', { enabled: true }, { ca: authority.certificate });
+    const client = { agent: new Agent(), cert: certificate + intermediate.certificate, key };
+    expect([await put(server.clientUrl, client), await put(server.clientUrl, client)]).toEqual([401, 401]);
+  });
+
+  it('warns that clients need no certificate while TLS is optional', async () => {
+    const messages: string[] = [];
+    const tls = { read: () => forServer('n1'), requireCertificate: true, isOptional: true };
+    await start('n1', { tls, onWarning: ({ message }) => messages.push(message) });
+    expect(messages).toEqual([expect.stringContaining('--tls-optional')]);
   });
 
   it('advertises https, and warns if it was told otherwise', async () => {
