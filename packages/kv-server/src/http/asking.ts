@@ -96,7 +96,13 @@ function passesOn(service: KvService, { req }: Context): boolean {
       `expected true or false for Seaworthy-Pass-On, found ${JSON.stringify(wish)}`,
     );
   if (service.leads) return false;
-  return wish === undefined ? !service.isAdvertised(req.header('host')) : wish === 'true';
+  if (wish !== undefined) return wish === 'true';
+  return !service.isAdvertised(req.header('host')) || isDowngrade(req.url, service.leaderUrl);
+}
+
+/** Whether a client that came by TLS would send its request again in clear if it were redirected. */
+function isDowngrade(url: string, leaderUrl: string | null): boolean {
+  return url.startsWith('https:') && leaderUrl?.startsWith('https:') === false;
 }
 
 /** Throws {@link HttpError} where the sender may not do everything. */
@@ -123,7 +129,7 @@ export function refusalError({ code, message, leader, leaderUrl, since }: Refusa
 function redirected(refusal: Refusal, url: string): HttpError {
   const { code, message, leaderUrl } = refusal;
   const error = refusalError(refusal);
-  if (code !== 'not_leader' || leaderUrl === null) return error;
+  if (code !== 'not_leader' || leaderUrl === null || isDowngrade(url, leaderUrl)) return error;
   const { pathname, search } = new URL(url);
   const location = new URL(`${pathname}${search}`, leaderUrl).href;
   return new HttpError(code, message, { details: error.details, status: 307, headers: { location } });

@@ -27,8 +27,8 @@ function setUp() {
   addKvRoutes(api, service);
   addSessionRoutes(api, service);
   api.finish(() => undefined);
-  const append = async (headers: Record<string, string>): Promise<Response> =>
-    await api.app.request('/v1/kv/a/append', {
+  const append = async (headers: Record<string, string>, origin = ''): Promise<Response> =>
+    await api.app.request(`${origin}/v1/kv/a/append`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers },
       body: '{"value":"x"}',
@@ -50,6 +50,14 @@ describe('a follower asked over HTTP', () => {
     const response = await append(headers);
     expect([response.status, machine.revision]).toEqual([status, status === 200 ? 1 : 0]);
     if (status === 307) expect(response.headers.get('location')).toBe('http://n2:7400/v1/kv/a/append');
+  });
+
+  it.each<[number, Record<string, string>]>([
+    [200, {}],
+    [503, { 'seaworthy-pass-on': 'false' }],
+  ])('redirects no client with TLS to an address without it, but answers %i', async (status, headers) => {
+    const response = await setUp().append({ host: 'n1:7400', ...headers }, 'https://n1:7400');
+    expect([response.status, response.headers.get('location')]).toEqual([status, null]);
   });
 
   it('opens sessions by way of the leader, too, and does a write of theirs once', async () => {
