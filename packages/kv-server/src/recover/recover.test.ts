@@ -172,7 +172,10 @@ describe('a cluster whose root cannot log in', () => {
 
     const data = join(directory, 'n1');
     expect((await run(data, '--disable-access')).out).toContain('--yes --disable-access');
-    expect((await run(data, '--yes', '--disable-access')).out).toContain('Access control is off');
+    const { out } = await run(data, '--yes', '--disable-access');
+    expect(out).toContain('Access control is off');
+    // Without --password, a user that exists keeps the forgotten one.
+    expect(out).toContain('seaworthy user set NAME --role root --password');
     const after = await cluster.boot('n1');
     expect(await get(after, 'a')).toBe('1');
     const users: unknown = await (await fetch(`${after.clientUrl}/v1/users`)).json();

@@ -116,7 +116,7 @@ function afterwards(best: Survivor, survivors: readonly Survivor[], disablesAcce
     },
     {
       what: 'Give a root a password, turn access control on, and restart the node with its previous flags',
-      commands: ['seaworthy user set NAME --role root', 'seaworthy access on'],
+      commands: ['seaworthy user set NAME --role root --password', 'seaworthy access on'],
     },
   ];
   return [
