@@ -102,6 +102,20 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(await renewed).toBe(next.key);
   });
 
+  it('stay for clients if the new tls.crt lacks its intermediate authority', async () => {
+    const { certificates, change } = await open('clients', files);
+    await change({ cert: pem(node) });
+    expect(certificates.trouble).toMatch(/old ones stay.*intermediate authorities behind it/);
+    expect(certificates.current.files.cert).toBe(files.cert);
+  });
+
+  it('are renewed for clients where ca.crt is only the authority of clients', async () => {
+    const { certificates, change } = await open('clients', { ...files, ca: pem(stranger) });
+    const next = issue('node', NODE, middle);
+    await change(own(next));
+    expect([certificates.trouble, certificates.current.files.key]).toEqual([null, next.key]);
+  });
+
   it.each<[string, () => Partial<CertificateFiles>, RegExp]>([
     ['an empty tls.crt', () => ({ cert: '' }), /tls.crt holds no certificate/],
     ['an empty tls.key', () => ({ key: '' }), /tls.key is empty/],

@@ -31,8 +31,8 @@ export interface CertificatesOptions {
   readonly use: 'clients' | 'peers';
   readonly clock: Clock;
   readonly read: () => CertificateFiles;
-  /** Why connections would fail with these credentials; null if they would not. */
-  readonly trial: (credentials: Credentials) => Promise<string | null>;
+  /** Why connections would fail with these credentials; null if they would not. `before`: those that they are to replace. */
+  readonly trial: (credentials: Credentials, before?: Credentials) => Promise<string | null>;
   readonly onWarning: (message: string) => void;
 }
 
@@ -129,7 +129,7 @@ export class Certificates {
     if (typeof files.crl === 'string' && isBlank(files.crl) && !isBlank(before.crl))
       throw new Error('ca.crl is empty. Put the list back, or remove the file');
     if (!areSame(files, this.#candidate.files)) this.#candidate = await loadCredentials(files, clock);
-    const failure = await trial(this.#candidate);
+    const failure = await trial(this.#candidate, this.#current);
     // Files with the defect that the server started with are no worse, and the old ones will expire.
     if (failure !== null && failure !== this.#defect) throw new Error(failure);
     this.#current = this.#candidate;

@@ -23,12 +23,23 @@ const CAUSES: Readonly<Record<string, string>> = {
     'the key usages of tls.crt or of one of its authorities do not allow this use. Have it issued with digitalSignature and serverAuth, for nodes also with clientAuth',
 };
 
-/** Why clients could not connect to a server with these files; null if they can. */
-export async function tryForClients({ context, certificate }: Credentials): Promise<string | null> {
+/** Why clients could not connect to a server with these files; null if they can. `before`: the files that they are to replace. */
+export async function tryForClients(next: Credentials, before?: Credentials): Promise<string | null> {
   // The server does not know which authorities and names its clients expect.
-  const trust = { ca: certificate.toString(), allowPartialTrustChain: true };
+  const failure = await tryTrusting(next, next.certificate.toString());
+  if (failure !== null || before?.context.ca === undefined) return failure;
+  // If ca.crt has vouched for the server so far, its clients probably rely on that.
+  if ((await tryTrusting(before, before.context.ca)) !== null) return null;
+  const why = await tryTrusting(next, next.context.ca);
+  if (why === null || (await tryTrusting(next, undefined)) === null) return null;
+  return `${why}. If clients trust it as it is, restart the server`;
+}
+
+/** A handshake with a client that trusts `ca`, or else the public authorities. */
+function tryTrusting({ context }: Credentials, ca: ConnectionOptions['ca']): Promise<string | null> {
+  const trust = { ca, allowPartialTrustChain: true };
   const client = { ...trust, ciphers: context.ciphers, checkServerIdentity: () => undefined };
-  return await handshake(context, client, () => null);
+  return handshake(context, client, () => null);
 }
 
 /** Why two nodes with these files could not connect; null if they can. `host`: the name that the others expect, where it is known. */
