@@ -103,8 +103,14 @@ export function resolveOptions(options: ClientOptions): Settings {
   const scheme = options.tls === undefined ? 'http' : 'https';
   const security = securityOf(options);
   const requestJson = jsonRequests(security);
+  const endpoints = parseEndpoints(options.endpoints, scheme);
+  const plain = scheme === 'https' ? endpoints.filter((it) => it.startsWith('http:')) : [];
+  if (plain.length > 0)
+    process.emitWarning(`TLS is not used for ${plain.join(', ')}; leave out http:// to use it`, {
+      code: 'SEAWORTHY_NO_TLS',
+    });
   return {
-    endpoints: parseEndpoints(options.endpoints, scheme),
+    endpoints,
     scheme,
     timeoutMs: checkTimeout(options.timeoutMs ?? 5000),
     attemptTimeoutMs: checkMs('attemptTimeoutMs', options.attemptTimeoutMs ?? 1000),
