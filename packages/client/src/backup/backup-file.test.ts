@@ -109,6 +109,12 @@ it('uses every byte of a binary key, and text from a file as that text', async (
   expect(await read(KEY)).toContain('first');
 });
 
+it('opens a backup with the binary key file that a program has read as text', async () => {
+  await write(Buffer.from(BINARY_KEY).toString('utf8'));
+  expect(await read(BINARY_KEY)).toContain('first');
+  expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
+});
+
 it('opens a backup that release 0.1.0 encrypted with a binary key, and does not go on with it', async () => {
   const released =
     'c2Vhd29ydGh5LWJhY2t1cCAxCnsiY2x1c3RlciI6ImMiLCJjcmVhdGVkQXQiOjAsInJldmlzaW9uIjo3LCJrZXlzIjoyLCJyZWxlYXNlIjoiMC4xLjAiLCJzYWx0IjoiSDJLazFubnhmL2I2Z0RVcWtOMHo2Zz09In0KFQAAAJUBmjE09Wmsf1GJXcrr2NO7Sg2PgDAAAID78CzFY5K364V97FzXKCC3jyI/srloAZGUcoeUXiyPAxHzLioL4uq/3On/qTkxowg=';

@@ -53,14 +53,14 @@ class Frames {
   constructor(line: Buffer, passphrase: BackupKey | null) {
     const {
       header: { salt },
-      hasChecksum,
+      hasBinaryKey,
     } = headerIn(line);
     this.#header = line;
     if (salt !== null && passphrase === null)
       throw new BackupError('the backup is encrypted, and no key was given');
     if (salt === null && passphrase !== null)
       throw new BackupError('the backup is not encrypted, but a key was given');
-    this.#key = salt === null || passphrase === null ? null : cipherKeyOf(passphrase, salt, hasChecksum);
+    this.#key = salt === null || passphrase === null ? null : cipherKeyOf(passphrase, salt, hasBinaryKey);
   }
 
   close(bytes: Uint8Array): Buffer {
@@ -121,7 +121,7 @@ export class BackupWriter {
     if (passphrase !== null) checkKey(passphrase);
     const salt = passphrase === null ? null : randomBytes(SALT_BYTES).toString('base64');
     const header: BackupHeader = { ...about, salt };
-    const line = headerLine(header);
+    const line = headerLine(header, isBinary(passphrase));
     const frames = new Frames(line, passphrase);
     const file = await open(path, 'w', 0o600);
     await file.writeFile(Buffer.concat([Buffer.from(MAGIC), line]));
@@ -204,9 +204,9 @@ class BackupReader {
     this.#line = line;
     this.#passphrase = passphrase;
     this.position = position;
-    const { header, hasChecksum } = headerIn(line);
+    const { header, hasBinaryKey } = headerIn(line);
     this.header = header;
-    this.hasWeakKey = !hasChecksum && isBinary(passphrase);
+    this.hasWeakKey = !hasBinaryKey && isBinary(passphrase);
     this.#frames = new Frames(line, passphrase);
   }
 
@@ -251,7 +251,7 @@ class BackupReader {
 /** A backup that is read from the beginning to the end. */
 export interface OpenBackup {
   readonly header: BackupHeader;
-  /** True where release 0.1.0 encrypted it with a binary key, which it read as text: other keys may open it too. */
+  /** True where it was encrypted with a binary key that was read as text, as release 0.1.0 did: other keys may open it too. */
   readonly hasWeakKey: boolean;
   /** The state of the cluster. Fails with {@link BackupError} where it is damaged, or not whole: what came before is of no use then. */
   readonly chunks: AsyncGenerator<Uint8Array, void, undefined>;

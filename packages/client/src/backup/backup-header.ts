@@ -22,8 +22,8 @@ export interface BackupHeader {
 /** A header as it was read. */
 export interface ReadHeader {
   readonly header: BackupHeader;
-  /** False for a backup of release 0.1.0, whose header has no checksum and whose key was read as UTF-8 even if it was binary. */
-  readonly hasChecksum: boolean;
+  /** False where the key was text, or was read as UTF-8 though it was binary: release 0.1.0 did that, and programs may. */
+  readonly hasBinaryKey: boolean;
 }
 
 /** The checksum is the last field of the JSON line, so that release 0.1.0 reads the line too. It is the SHA-256 of what precedes it. */
@@ -39,8 +39,8 @@ const FIELDS: ReadonlySet<string> = new Set<keyof BackupHeader>([
   'salt',
 ]);
 
-export function headerLine(header: BackupHeader): Buffer {
-  const fields = JSON.stringify(header).slice(0, -1);
+export function headerLine(header: BackupHeader, hasBinaryKey = false): Buffer {
+  const fields = JSON.stringify(hasBinaryKey ? { ...header, binaryKey: true } : header).slice(0, -1);
   return Buffer.from(`${fields},"checksum":"${checksumOf(Buffer.from(fields))}"}\n`);
 }
 
@@ -53,9 +53,9 @@ export function headerIn(line: Buffer): ReadHeader {
     found === null
       ? Object.keys(fields).every((name) => FIELDS.has(name))
       : found[1] === checksumOf(line.subarray(0, found.index));
-  const { checksum: _checksum, ...header } = fields;
+  const { checksum: _checksum, binaryKey, ...header } = fields;
   if (!isIntact || !isHeader(header)) throw new BackupError('the header of the backup is damaged');
-  return { header, hasChecksum: found !== null };
+  return { header, hasBinaryKey: binaryKey === true };
 }
 
 function checksumOf(bytes: Uint8Array): string {

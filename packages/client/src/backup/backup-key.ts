@@ -23,7 +23,7 @@ export function checkKey(key: BackupKey): void {
     throw new BackupError(`expected a key of at least ${MIN_KEY_LENGTH} characters or bytes`);
 }
 
-/** The key for AES-256. `takesBytes` is false for a backup of release 0.1.0, which read every key as text. */
+/** The key for AES-256. `takesBytes` is false for a backup whose key was read as text. */
 export function cipherKeyOf(key: BackupKey, salt: string, takesBytes: boolean): Buffer {
   return scryptSync(secretOf(key, takesBytes), Buffer.from(salt, 'base64'), 32, KEY_COST);
 }

@@ -16,7 +16,7 @@ import { timeParser } from './times.ts';
 
 const KEY_FILE = 'file with a secret of at least 16 characters or bytes that encrypts the backup';
 const WEAK_KEY =
-  'release 0.1.0 read this binary key as text, so other keys may open this backup too; take a new one';
+  'release 0.1.0 or a program read this binary key as text, so other keys may open this backup too; take a new one';
 const MIB = 1_048_576;
 
 interface BackupFlags {
