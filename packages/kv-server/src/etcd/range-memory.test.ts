@@ -15,4 +15,7 @@ it('a node without free memory refuses a long range and answers one with a limit
   const everything = { key: 'AA==', range_end: 'AA==' };
   expect(await (await post('range', everything)).text()).toContain('too little memory for the answer');
   expect(await (await post('range', { ...everything, limit: 3 })).json()).toMatchObject({ count: '10' });
+
+  const success = [{ request_put: { key: 'AQ==' } }, { request_range: everything }];
+  expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
 });

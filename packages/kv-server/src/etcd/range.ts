@@ -17,8 +17,9 @@ const MAX_ANSWER_BYTES = 512 * 1_048_576;
 /** Encoding an answer takes so many times its bytes again, and objects for each key. */
 const ENCODING_FACTOR = 3;
 const ENCODING_BYTES_EACH = 400;
-/** An answer that needs less memory than this is never refused for it, so that a full node still serves reads. */
+/** An answer of several pages reserves this much before it begins. It is not refused within that, so that a full node serves reads. */
 const MODEST_BYTES = 16 * 1_048_576;
+const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer';
 const KEYS_PER_TURN = 4_096;
 const NOTHING = new Uint8Array(0);
 
@@ -37,6 +38,8 @@ export class RangePlan {
   readonly #isWhole: boolean;
   /** Reserves memory for encoding the answer. */
   #reserve: (bytes: number) => void = () => undefined;
+  /** Whether the transaction of this range has changed keys. */
+  #hasChanged = false;
   /** What the store is asked first. */
   readonly action: Get;
 
@@ -76,11 +79,23 @@ export class RangePlan {
   ): Promise<RangeResponse> {
     const read = first as Got;
     if (read.next === null) return await this.#answer(store, read);
-    return await store.headroom.during(async (reserve) => {
+    this.#hasChanged = written !== null;
+    const readRest = async (reserve: (bytes: number) => void): Promise<RangeResponse> => {
       this.#reserve = reserve;
-      const all = await store.history.during(() => this.#complete(store, caller, read, revision, written));
-      return await this.#answer(store, all);
-    });
+      return await this.#answer(store, await this.#complete(store, caller, read, revision, written));
+    };
+    const { want, limit } = this.action;
+    // The remaining keys are only counted, which takes no memory.
+    const isCounting = written === null && (want === 'count' || (limit > 0 && read.items.length >= limit));
+    if (isCounting) return await store.history.during(() => readRest(() => undefined));
+    if (store.headroom.isOverrun) throw this.#refusal(TOO_LITTLE_MEMORY);
+    return await store.history.during(() => store.headroom.inTurn(MODEST_BYTES, readRest));
+  }
+
+  /** A client must not take the refusal of an answer for that of its writes. */
+  #refusal(why: string): GrpcError {
+    const done = this.#hasChanged ? 'the transaction was carried out, but ' : '';
+    return new GrpcError('resourceExhausted', `${done}${why}; set a limit`);
   }
 
   async #answer(
@@ -149,7 +164,7 @@ export class RangePlan {
     const items = [...first.items];
     let { count } = first;
     let next: Uint8Array | null = first.next;
-    let [bytes, reserved] = [0, 0];
+    let [bytes, reserved] = [0, MODEST_BYTES];
     while (next !== null) {
       const range = reverse ? { key, end: next } : { key: next, end };
       const left = limit - items.length;
@@ -162,19 +177,11 @@ export class RangePlan {
         bytes += item.key.length + item.value.length;
         items.push(item);
       }
-      if (bytes > MAX_ANSWER_BYTES)
-        throw new GrpcError(
-          'resourceExhausted',
-          `the answer has more than ${MAX_ANSWER_BYTES} bytes; set a limit`,
-        );
-      const needed = bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH;
+      if (bytes > MAX_ANSWER_BYTES) throw this.#refusal(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
+      const needed = Math.max(MODEST_BYTES, bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH);
       this.#reserve(needed - reserved);
       reserved = needed;
-      if (needed > MODEST_BYTES && store.headroom.isExhausted)
-        throw new GrpcError(
-          'resourceExhausted',
-          'this server has too little memory for the answer; set a limit',
-        );
+      if (needed > MODEST_BYTES && store.headroom.isExhausted) throw this.#refusal(TOO_LITTLE_MEMORY);
       count += got.count;
       next = got.next;
       caller.onProgress?.();

@@ -24,6 +24,23 @@ it('counts what all work under way has reserved, until it ends or fails', async 
   });
 });
 
+it('begins as much work as memory allows, the rest in order, and always one', async () => {
+  let used = 100 * MIB;
+  const headroom = new Headroom(512 * MIB, () => used);
+  const ends: (() => void)[] = [];
+  const work = (): Promise<void> => new Promise((resolve) => ends.push(resolve));
+  const all = Array.from({ length: 30 }, () => headroom.inTurn(100 * MIB, work));
+  expect([ends.length, headroom.isOverrun]).toEqual([2, false]);
+  used = 450 * MIB;
+  expect(headroom.isOverrun).toBe(true);
+  for (const [at, each] of all.entries()) {
+    expect(ends.length).toBe(Math.max(2, at + 1));
+    ends[at]?.();
+    await each;
+  }
+  expect(headroom.isOverrun).toBe(false);
+});
+
 it('allows a backup of a store that fills the memory by itself', () => {
   const headroom = new Headroom(512 * MIB, () => 450 * MIB);
   expect([400, 200].map((store) => headroom.isExhaustedBeside(store * MIB))).toEqual([false, true]);

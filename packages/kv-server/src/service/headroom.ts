@@ -4,12 +4,20 @@ import { usedBytes } from '../used-bytes.ts';
 const UNCOUNTED_BYTES = 64 * 1_048_576;
 /** The allocator wastes some of the rest, and memory grows between two checks. */
 const USABLE_SHARE = 0.9;
+/** Further work begins only below this share of the usable memory, so that work under way has room to grow. */
+const BEGINNING_SHARE = 0.75;
+/** So many may wait even if memory has run out: a store that fills the memory must still serve reads. */
+const FEW_WAITING = 16;
+
+type Work<T> = (reserve: (bytes: number) => void) => Promise<T>;
 
 /** The memory that is left for work whose size no option limits: long answers and open backups. */
 export class Headroom {
   readonly #usableBytes: number;
   readonly #used: () => number;
   #reserved = 0;
+  /** The oldest first. */
+  readonly #waiting: { readonly bytes: number; readonly begin: () => void }[] = [];
 
   /** `memoryBytes`: what the server may use; without it there is always room. `used` is given by tests. */
   constructor(memoryBytes = Infinity, used: () => number = usedBytes) {
@@ -27,8 +35,35 @@ export class Headroom {
     return this.isExhausted && this.#used() - storeBytes > this.#usableBytes / 4;
   }
 
+  /** Whether memory has run out while many wait for their turn, so that no more should. */
+  get isOverrun(): boolean {
+    return this.#waiting.length >= FEW_WAITING && this.isExhausted;
+  }
+
+  /** Like {@link during}, with `bytes` reserved from the start. Waits until there is room for them, or no other work is under way. */
+  async inTurn<T>(bytes: number, work: Work<T>): Promise<T> {
+    if (this.#waiting.length > 0 || !this.#tryReserve(bytes))
+      await new Promise<void>((begin) => this.#waiting.push({ bytes, begin }));
+    try {
+      return await this.during(work);
+    } finally {
+      this.#reserved -= bytes;
+      while (this.#waiting[0] !== undefined && this.#tryReserve(this.#waiting[0].bytes))
+        this.#waiting.shift()?.begin();
+    }
+  }
+
+  #tryReserve(bytes: number): boolean {
+    const fits =
+      this.#reserved === 0 ||
+      this.#usableBytes === Infinity ||
+      this.#used() + this.#reserved + bytes <= this.#usableBytes * BEGINNING_SHARE;
+    if (fits) this.#reserved += bytes;
+    return fits;
+  }
+
   /** Runs `work`, which says through `reserve` how many more bytes it is going to need. They are free again when it ends. */
-  async during<T>(work: (reserve: (bytes: number) => void) => Promise<T>): Promise<T> {
+  async during<T>(work: Work<T>): Promise<T> {
     let own = 0;
     try {
       return await work((bytes) => {
