@@ -88,8 +88,9 @@ export class RangePlan {
     // The remaining keys are only counted, which takes no memory.
     const isCounting = written === null && (want === 'count' || (limit > 0 && read.items.length >= limit));
     if (isCounting) return await store.history.during(() => readRest(() => undefined));
-    if (store.headroom.isOverrun) throw this.#refusal(TOO_LITTLE_MEMORY);
-    return await store.history.during(() => store.headroom.inTurn(MODEST_BYTES, readRest));
+    const answer = await store.history.during(() => store.headroom.inTurn(MODEST_BYTES, readRest));
+    if (answer === null) throw this.#refusal(TOO_LITTLE_MEMORY);
+    return answer;
   }
 
   /** A client must not take the refusal of an answer for that of its writes. */

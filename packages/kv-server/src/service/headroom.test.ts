@@ -24,21 +24,22 @@ it('counts what all work under way has reserved, until it ends or fails', async 
   });
 });
 
-it('begins as much work as memory allows, the rest in order, and always one', async () => {
+it('begins as much work as memory allows, and once it has run out only the last few that wait, one by one', async () => {
   let used = 100 * MIB;
   const headroom = new Headroom(512 * MIB, () => used);
-  const ends: (() => void)[] = [];
-  const work = (): Promise<void> => new Promise((resolve) => ends.push(resolve));
-  const all = Array.from({ length: 30 }, () => headroom.inTurn(100 * MIB, work));
-  expect([ends.length, headroom.isOverrun]).toEqual([2, false]);
+  let [running, most] = [0, 0];
+  const work = async (): Promise<string> => {
+    most = Math.max(most, ++running);
+    await Promise.resolve();
+    running--;
+    return 'done';
+  };
+  const ask = (): Promise<string | null> => headroom.inTurn(100 * MIB, work);
+  const early = Array.from({ length: 30 }, ask);
   used = 450 * MIB;
-  expect(headroom.isOverrun).toBe(true);
-  for (const [at, each] of all.entries()) {
-    expect(ends.length).toBe(Math.max(2, at + 1));
-    ends[at]?.();
-    await each;
-  }
-  expect(headroom.isOverrun).toBe(false);
+  const late = ask();
+  const expected = Array.from({ length: 31 }, (_, at) => (at < 2 || (at >= 14 && at < 30) ? 'done' : null));
+  expect([await Promise.all([...early, late]), most]).toEqual([expected, 2]);
 });
 
 it('allows a backup of a store that fills the memory by itself', () => {

@@ -36,16 +36,20 @@ export class Headroom {
   }
 
   /** Whether memory has run out while many wait for their turn, so that no more should. */
-  get isOverrun(): boolean {
+  get #isOverrun(): boolean {
     return this.#waiting.length >= FEW_WAITING && this.isExhausted;
   }
 
-  /** Like {@link during}, with `bytes` reserved from the start. Waits until there is room for them, or no other work is under way. */
-  async inTurn<T>(bytes: number, work: Work<T>): Promise<T> {
+  /**
+   * Like {@link during}, with `bytes` reserved from the start. Waits until there is room for them, or no other work is under way.
+   * Returns null without running `work` if memory has run out and many wait: finished answers may not have been sent yet.
+   */
+  async inTurn<T>(bytes: number, work: Work<T>): Promise<T | null> {
+    if (this.#isOverrun) return null;
     if (this.#waiting.length > 0 || !this.#tryReserve(bytes))
       await new Promise<void>((begin) => this.#waiting.push({ bytes, begin }));
     try {
-      return await this.during(work);
+      return this.#isOverrun ? null : await this.during(work);
     } finally {
       this.#reserved -= bytes;
       while (this.#waiting[0] !== undefined && this.#tryReserve(this.#waiting[0].bytes))
