@@ -19,3 +19,18 @@ it('a node without free memory refuses a long range and answers one with a limit
   const success = [{ request_put: { key: 'AQ==' } }, { request_range: everything }];
   expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
 });
+
+it('a node without free memory stops giving long pages, and goes on with short ones', async () => {
+  const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };
+  const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
+  onTestFinished(() => server.end());
+  const headers = { 'content-type': 'application/octet-stream' };
+  await fetch(`${server.clientUrl}/v1/kv/a`, { method: 'PUT', headers, body: 'x'.repeat(1_000_000) });
+  const list = async (query = ''): Promise<number> => {
+    const response = await fetch(`${server.clientUrl}/v1/kv?prefix=a${query}`);
+    await response.arrayBuffer();
+    return response.status;
+  };
+  const statuses = await Promise.all(Array.from({ length: 20 }, () => list()));
+  expect([statuses.filter((it) => it === 503).length, await list('&keysOnly=true')]).toEqual([4, 200]);
+});

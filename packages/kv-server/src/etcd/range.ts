@@ -173,7 +173,17 @@ export class RangePlan {
       const page = isCounting
         ? ({ ...this.action, range, limit: 0, revision, want: 'count' } as const)
         : { ...this.action, range, limit: limit === 0 ? 0 : left, revision, want };
-      const got = await readPage(store, page, caller);
+      const got = await readPage(store, page, caller).catch((error: unknown) => {
+        // A bare "too many requests" would hide that a transaction has changed keys.
+        const isBusy = error instanceof GrpcError && error.reason === 'busy';
+        throw isBusy
+          ? this.#refusal(
+              store.headroom.isExhausted
+                ? TOO_LITTLE_MEMORY
+                : 'the server is too busy for the rest of the answer',
+            )
+          : error;
+      });
       for (const item of got.items) {
         bytes += item.key.length + item.value.length;
         items.push(item);

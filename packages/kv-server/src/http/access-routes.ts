@@ -168,6 +168,12 @@ function permissionIn({ access, keyEncoding, key, ...parts }: Permission): Permi
       'invalid_request',
       'a permission needs `key`, `prefix`, `from` or `to`; the prefix "" is every key',
     );
+  // In a range, an empty end stands for none: a variable that was not set would grant every key.
+  if (to === '')
+    throw new HttpError(
+      'invalid_request',
+      'a permission has an empty `to`; leave it out for all keys from `from` on',
+    );
   const bytes = (name: string, text: string | undefined): Uint8Array | undefined =>
     text === undefined ? undefined : toBytes(name, text, keyEncoding);
   const single = bytes('key', key);

@@ -26,6 +26,7 @@ import { Backups } from '../service/backups.ts';
 import { Accounts } from '../service/accounts.ts';
 import { KvService } from '../service/kv-service.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
+import { Headroom } from '../service/headroom.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from '../tls/open-certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
@@ -105,6 +106,7 @@ export class KvServer {
       clock,
       limits,
       maxRequestMemoryBytes,
+      headroom: new Headroom(options.memoryBytes),
       maxQueueDelayMs: options.maxQueueDelayMs,
       rates: options.rates,
       audit: options.audit,

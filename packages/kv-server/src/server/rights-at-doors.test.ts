@@ -487,3 +487,8 @@ describe("etcd's API", () => {
 function codeIn(code: string | undefined): Code {
   return code === 'unauthenticated' || code === 'permission_denied' ? code : 'ok';
 }
+
+it('refuses a permission with an empty end, which would grant every key', async () => {
+  const role = { name: 'unset', permissions: [{ to: '', access: 'read' }] };
+  expect(await call('POST', '/v1/roles', role, basic('root'))).toBe(400);
+});

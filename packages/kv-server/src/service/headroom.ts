@@ -8,6 +8,9 @@ const USABLE_SHARE = 0.9;
 const BEGINNING_SHARE = 0.75;
 /** So many may wait even if memory has run out: a store that fills the memory must still serve reads. */
 const FEW_WAITING = 16;
+/** Shorter answers are always given, and so many bytes of longer ones after memory has become short, so that reads under way can end. */
+const LONG_ANSWER_BYTES = 65_536;
+const GRACE_BYTES = 16 * 1_048_576;
 
 type Work<T> = (reserve: (bytes: number) => void) => Promise<T>;
 
@@ -16,6 +19,8 @@ export class Headroom {
   readonly #usableBytes: number;
   readonly #used: () => number;
   #reserved = 0;
+  /** Bytes of the long answers since memory became short. */
+  #overdrawn = 0;
   /** The oldest first. */
   readonly #waiting: { readonly bytes: number; readonly begin: () => void }[] = [];
 
@@ -33,6 +38,16 @@ export class Headroom {
   /** Whether memory has run out, and not for the `storeBytes` alone: a store that fills the memory must still allow a backup. */
   isExhaustedBeside(storeBytes: number): boolean {
     return this.isExhausted && this.#used() - storeBytes > this.#usableBytes / 4;
+  }
+
+  /** Whether a read may keep an answer of so many `bytes` until its client takes it. Each connection has a limit, but not their sum. */
+  admitsAnswer(bytes: number, store: { readonly heldBytes: number }): boolean {
+    if (bytes < LONG_ANSWER_BYTES || this.#usableBytes === Infinity) return true;
+    const used = this.#used();
+    const isShort =
+      used > this.#usableBytes * BEGINNING_SHARE && used - store.heldBytes > this.#usableBytes / 2;
+    this.#overdrawn = isShort ? this.#overdrawn + bytes : 0;
+    return this.#overdrawn <= GRACE_BYTES;
   }
 
   /** Whether memory has run out while many wait for their turn, so that no more should. */

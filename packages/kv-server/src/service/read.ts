@@ -21,7 +21,7 @@ export interface Read {
   readonly encoded: Uint8Array;
 }
 
-type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal'>;
+type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal' | 'headroom'>;
 
 /** Answers a read from the state as it is now, if its visitor may have it. */
 export function answerRead(read: Read, source: Source, guard: AccessGuard, tally: Tally): void {
@@ -46,9 +46,21 @@ export function answerRead(read: Read, source: Source, guard: AccessGuard, tally
 }
 
 /** A read changes nothing, so the node can go on after one that fails. */
-function replyTo({ key, isQuery }: Read, { stateMachine, onInternal }: Source, tally: Tally): Reply {
+function replyTo(
+  { key, isQuery }: Read,
+  { stateMachine, onInternal, headroom }: Source,
+  tally: Tally,
+): Reply {
   try {
-    return isQuery ? tally.replied(stateMachine.query(key)) : { ok: true, answer: stateMachine.get(key) };
+    if (!isQuery) return { ok: true, answer: stateMachine.get(key) };
+    const reply = stateMachine.query(key);
+    const bytes = reply.ok ? (reply.answer.result?.length ?? 0) : 0;
+    if (headroom?.admitsAnswer(bytes, stateMachine) !== false) return tally.replied(reply);
+    const why = refusal(
+      'busy',
+      'the server has too little memory for the answer; try again, or ask for fewer keys',
+    );
+    return tally.replied({ ok: false, refusal: why });
   } catch (error) {
     onInternal?.(error);
     return tally.replied({ ok: false, refusal: INTERNAL });

@@ -5,6 +5,7 @@ import type { Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { AuditOptions } from './audit.ts';
+import type { Headroom } from './headroom.ts';
 import type { RateLimits } from './rate-limiter.ts';
 import type { FindUrl } from './refusals.ts';
 
@@ -38,6 +39,8 @@ export interface KvServiceOptions {
   readonly maxInFlight?: number;
   /** Bytes that they may take, those that are still arriving among them. Default 64 MiB. */
   readonly maxRequestMemoryBytes?: number;
+  /** @internal The memory that is left for long answers. Default: there is always enough. */
+  readonly headroom?: Headroom;
   /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
   readonly maxQueueDelayMs?: number | undefined;
   /** What callers may send per second. Default: as much as they like. */
