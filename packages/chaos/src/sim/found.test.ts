@@ -202,6 +202,11 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
       ],
     },
   ],
+  [
+    'a node that joined a recovered cluster gave a watch the changes of the old one while it replayed them',
+    50_596,
+    {},
+  ],
 ];
 
 describe('the simulation finds no more that', () => {

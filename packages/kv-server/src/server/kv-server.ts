@@ -35,7 +35,7 @@ import { within } from './deadline.ts';
 import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from './disk-watch.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
 import { factsOfOthers, fitToMembers, tellingOfMemory } from './member-memory.ts';
-import { membershipOptions } from './membership-options.ts';
+import { membershipOptions, membersIn } from './membership-options.ts';
 import { Metrics } from './metrics.ts';
 import { Observer } from './observer.ts';
 import { openDirectory } from './open-directory.ts';
@@ -91,8 +91,7 @@ export class KvServer {
     const { stateMemory, tracing } = options;
     this.#options = options;
     this.#peerAddress = () => options.listenPeers;
-    const members = options.members ?? new Map([[id, options.listenPeers]]);
-    this.#members = new Map([...members].map(([name, address]) => [nodeId(name), address]));
+    this.#members = membersIn(options);
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
@@ -119,6 +118,7 @@ export class KvServer {
           : (given) => fitToMembers(given, { stateMemory, others: others(), current: stateMachine.settings }),
       onInternal: (error) =>
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
+      isReplaying: () => (this.#node?.status().applied ?? 0) < (this.#membership?.place?.since ?? 0),
       findUrl,
       passOn: options.forwardProposals,
       memberLevel: () => commonLevel(this.#node, this.#transport),

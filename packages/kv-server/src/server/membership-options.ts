@@ -1,9 +1,15 @@
-import type { NodeId } from '@seaworthy/core';
+import { nodeId, type NodeId } from '@seaworthy/core';
 
 import { formatAddress, isWildcard, type Address } from '../address.ts';
 import type { MembershipOptions } from '../members/membership.ts';
 import type { Party } from '../members/search.ts';
 import type { CompleteOptions } from './server-options.ts';
+
+/** The members that the options name; without any, this node alone. */
+export function membersIn({ members, id, listenPeers }: CompleteOptions): ReadonlyMap<NodeId, Address> {
+  if (members === undefined) return new Map([[id, listenPeers]]);
+  return new Map([...members].map(([name, address]) => [nodeId(name), address]));
+}
 
 /** What the node's place in a cluster depends on, as its options say it. `listening`: where it does listen for its peers. */
 export function membershipOptions(

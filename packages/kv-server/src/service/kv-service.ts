@@ -90,6 +90,7 @@ export class KvService {
     this.#logTime = new LogTime(options.clock);
     this.#agreement = new Agreement({ memberLevel: () => NEWEST_LEVEL, ...options });
     this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
+    if (options.isReplaying !== undefined) this.#watches.isReplaying = options.isReplaying;
     this.#stalls = new StallDetector({
       clock: options.clock,
       applied: () => options.stateMachine.lastIndex,

@@ -41,6 +41,8 @@ export interface KvServiceOptions {
   readonly maxRequestMemoryBytes?: number;
   /** @internal The memory that is left for long answers. Default: there is always enough. */
   readonly headroom?: Headroom;
+  /** @internal Whether this node has yet to apply the entry that made it a member. Default: it has. */
+  readonly isReplaying?: () => boolean;
   /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
   readonly maxQueueDelayMs?: number | undefined;
   /** What callers may send per second. Default: as much as they like. */

@@ -56,6 +56,7 @@ const FAR_BEHIND = 256;
 const LEADERLESS_MS = 2_000;
 const CUT_OFF = 'this server has no leader, and may be cut off';
 const STALLED = 'this server does not keep up with its leader; watch on another one';
+const REPLAYING = 'this server has not yet applied the log up to its own admission; watch on another one';
 const NOTHING = new Uint8Array(0);
 
 /**
@@ -80,6 +81,11 @@ export class Watches {
   #cancelCutOff: Cancel | null = null;
   #isCutOff = false;
   #isStalled = false;
+  /**
+   * Whether this node still applies entries from before it became a member. They may be those of a cluster that was recovered since,
+   * whose last revisions never counted.
+   */
+  isReplaying: () => boolean = () => false;
 
   /** `onInternal` hears why changes could not be encoded. That ends only the watches that want them. */
   constructor(clock: Clock, machine: KvStateMachine, onInternal: (error: unknown) => void = () => undefined) {
@@ -104,8 +110,9 @@ export class Watches {
   watch(request: WatchRequest, onChanges: OnChanges, inTurn: InTurn = atOnce): OpenWatch {
     const { range, since, waitMs, previous, only, stays = false } = request;
     const { revision } = this.#machine;
-    if (this.#isCutOff || this.#isStalled) {
-      onChanges(goElsewhere(this.#isCutOff ? CUT_OFF : STALLED), false);
+    const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : this.isReplaying() ? REPLAYING : null;
+    if (why !== null) {
+      onChanges(goElsewhere(why), false);
       return { end: () => undefined, told: null };
     }
     if (this.#waiting === 0) this.#seen = Math.max(this.#seen, revision);
