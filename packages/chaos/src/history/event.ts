@@ -67,6 +67,8 @@ export interface FaultRecord {
   /** `installed`: probed and seen to work. `skipped`: cannot be injected here. `indeterminate`: injected, but the probe could not tell. */
   readonly status: 'installed' | 'skipped' | 'indeterminate';
   readonly reason?: string;
+  /** What was seen at the system under test, in one sentence: "all 3 processes of n2 were stopped". */
+  readonly evidence?: string;
   /** What was measured: offsets in milliseconds, blocked links, … */
   readonly measured?: Readonly<Record<string, number | string | boolean>>;
 }

@@ -29,6 +29,7 @@ const faultRecord = z.looseObject({
   description: z.string(),
   status: z.enum(['installed', 'skipped', 'indeterminate']),
   reason: z.string().optional(),
+  evidence: z.string().optional(),
   measured: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])).optional(),
 });
 

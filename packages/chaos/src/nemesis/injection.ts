@@ -4,9 +4,11 @@ import type { FaultRecord } from '../history/event.ts';
 export type Measured = Record<string, number | string | boolean>;
 
 /** Whether a fault was seen to be in force. */
-export type Evidence =
-  | { readonly status: 'installed'; readonly measured: Measured }
-  | { readonly status: 'indeterminate'; readonly reason: string; readonly measured: Measured };
+export type Evidence = {
+  /** What was seen at the system under test, in one sentence. */
+  readonly evidence?: string;
+  readonly measured: Measured;
+} & ({ readonly status: 'installed' } | { readonly status: 'indeterminate'; readonly reason: string });
 
 /** A fault whose victims are known, ready to be injected. */
 export interface Injection {

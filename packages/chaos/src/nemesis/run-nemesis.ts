@@ -170,9 +170,10 @@ class Nemesis {
     await injection.undo().catch(() => injection.undo());
     this.#lasting.delete(id);
     const undoMs = Math.round(performance.now() - begin);
-    const { reason, ...rest } = { ...record, ...late };
-    const doubt = rest.status === 'installed' || reason === undefined ? {} : { reason };
-    sink.stopFault({ ...rest, ...doubt, measured: { ...record.measured, ...late?.measured, undoMs } });
+    const { kind, nodes, description } = record;
+    // The later look replaces the earlier one, with its reason and its evidence.
+    const seen = late === undefined ? record : { id, kind, nodes, description, ...late };
+    sink.stopFault({ ...seen, measured: { ...record.measured, ...late?.measured, undoMs } });
     const leftOver = await injection.leftOver?.().catch(messageOf);
     if (leftOver === undefined) return;
     sink.note({ kind: 'phase', description: `after the end of ${record.kind}: ${leftOver}` });
