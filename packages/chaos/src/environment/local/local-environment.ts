@@ -36,7 +36,6 @@ import { NodeProcess } from './node-process.ts';
 const preloaded = (name: string): string =>
   fileURLToPath(new URL(`../../../src/environment/local/${name}`, import.meta.url));
 const PRELOADED = [preloaded('orphan-guard.cjs'), preloaded('peer-routes.cjs'), preloaded('disk-faults.cjs')];
-const PROBE_MS = 700;
 const CLOCK_MS = 1000;
 
 /** A name with all that belongs to it, whoever has the name. */
@@ -159,7 +158,7 @@ class LocalEnvironment implements Environment, NodePool {
   async probe(link: Link): Promise<boolean | undefined> {
     const target = this.#node(link.to).process;
     if (!target.running || target.paused) return undefined;
-    return await this.#network.probe(link, PROBE_MS);
+    return this.#network.passes(link);
   }
 
   async add(node: string, through: readonly string[]): Promise<void> {

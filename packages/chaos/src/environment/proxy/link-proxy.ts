@@ -1,210 +1,112 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
-import type { Carried } from '../environment.ts';
-import { UnitScanner } from './unit-scanner.ts';
+import { Connection, reset, type Channels } from './connection.ts';
 
 export interface HostPort {
   readonly host: string;
   readonly port: number;
 }
 
-/** Whether each direction of a link is whole now. */
-export interface LinkState {
-  /** What the dialling node sends arrives. */
-  readonly forward: () => boolean;
-  /** What the dialled node answers arrives. */
-  readonly backward: () => boolean;
+/** The node behind a proxy; all proxies that lead to it share this record. */
+export interface Destination extends HostPort {
+  /** Whether it has ever accepted a connection. */
+  hasListened: boolean;
 }
 
+/** What a packet filter counts for a lost attempt to connect. */
+const SYN_BYTES = 60;
+const STARTUP_MS = 3000;
+const REDIAL_MS = 20;
+
 /**
- * The address at which one node finds another. Each connection through it is a prefix of what was sent: once a unit of
- * a direction was lost, so is all that follows on that connection, as TCP delivers no stream with a gap in it. When
- * the link is whole again, such connections are reset, and the nodes dial anew.
+ * The address at which one node finds another. It knows no protocol, and connects to its destination only on behalf
+ * of a node.
+ *
+ * A proxy cannot refuse a connection that the kernel has accepted for it. The dialling node takes itself for
+ * connected and may have written already, so its connection waits for a destination that is still starting. If the
+ * destination has listened before, it is down, and the connection is reset at once.
  */
 export class LinkProxy {
-  readonly #target: HostPort;
-  readonly #state: LinkState;
+  readonly #destination: Destination;
+  readonly #channels: Channels;
   readonly #server: Server;
   readonly #connections = new Set<Connection>();
+  /** Accepted while the link was cut. */
   readonly #held = new Set<Socket>();
-  readonly #probes = new Map<string, () => void>();
-  /** What the nodes themselves sent, by who dialled. */
-  readonly #forward = { arrived: 0, lost: 0 };
-  readonly #backward = { arrived: 0, lost: 0 };
+  /** Every open socket, on either side. */
+  readonly #sockets = new Set<Socket>();
 
-  constructor(target: HostPort, state: LinkState) {
-    this.#target = target;
-    this.#state = state;
-    // Half-open, because one direction may end while the other is cut off and cannot know.
-    this.#server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) =>
-      this.#accept(socket),
+  constructor(destination: Destination, channels: Channels) {
+    this.#destination = destination;
+    this.#channels = channels;
+    // Half-open, because either direction of a connection may end before the other.
+    this.#server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (socket) =>
+      this.#dial(this.#track(socket)),
     );
   }
 
-  /** Listens on a free port of the loopback and answers with it. */
-  async listen(): Promise<number> {
+  /** Listens on a free port of the loopback. */
+  async listen(): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
       this.#server.listen(0, '127.0.0.1', resolve);
     });
-    return this.port;
   }
 
   get port(): number {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  get connections(): number {
-    return this.#connections.size;
-  }
-
-  /** Bytes that the dialling node sent, and the dialled one answered, since the last change; probes do not count. */
-  get carried(): { readonly forward: Carried; readonly backward: Carried } {
-    return { forward: { ...this.#forward }, backward: { ...this.#backward } };
-  }
-
-  /** To be called after the state of the link has changed. */
+  /** To be called after a channel was opened or closed. */
   changed(): void {
-    for (const count of [this.#forward, this.#backward]) count.arrived = count.lost = 0;
-    for (const connection of this.#connections) connection.resetIfTorn();
-    if (!this.#state.forward()) return;
-    for (const socket of this.#held) {
-      this.#held.delete(socket);
-      this.#open(socket);
-    }
-  }
-
-  /**
-   * Sends a request through this proxy, as the dialling node would, and resolves with whether the dialled one was
-   * heard to answer; its answer counts even if it is cut off on its way back.
-   */
-  async probe(timeoutMs: number): Promise<boolean> {
-    const name = `/probe-${Math.trunc(performance.now() * 1000)}-${this.#probes.size}`;
-    const opening = `GET ${name} HTTP/1.1\r\n`;
-    const socket = connect({ host: '127.0.0.1', port: this.port });
-    socket.on('error', () => undefined);
-    try {
-      return await new Promise<boolean>((resolve) => {
-        const timer = setTimeout(() => resolve(false), timeoutMs);
-        this.#probes.set(name, () => {
-          clearTimeout(timer);
-          resolve(true);
-        });
-        socket.write(`${opening}Host: probe\r\nConnection: close\r\n\r\n`);
-      });
-    } finally {
-      this.#probes.delete(name);
-      socket.destroy();
-    }
+    for (const connection of this.#connections) connection.resetIfHealed();
+    if (!this.#channels.forward.isOpen()) return;
+    const held = [...this.#held];
+    this.#held.clear();
+    for (const socket of held) this.#dial(socket);
   }
 
   async close(): Promise<void> {
-    for (const socket of this.#held) socket.destroy();
     for (const connection of this.#connections) connection.reset();
+    for (const socket of this.#sockets) socket.destroy();
     await new Promise((resolve) => this.#server.close(resolve));
   }
 
-  #accept(socket: Socket): void {
+  #track(socket: Socket): Socket {
+    this.#sockets.add(socket);
+    // An error is followed by 'close', which is where it is handled.
     socket.on('error', () => undefined);
-    socket.setNoDelay(true);
-    if (this.#state.forward()) return this.#open(socket);
-    // The dialling node's first packet is lost and sent again: it gets through once the link is whole.
-    this.#forward.lost++;
-    this.#held.add(socket);
-    socket.once('close', () => this.#held.delete(socket));
-  }
-
-  #open(socket: Socket): void {
-    if (socket.destroyed) return;
-    const upstream = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
-    const connection: Connection = new Connection(socket, upstream, this.#state, {
-      closed: () => this.#connections.delete(connection),
-      answered: (opening) => this.#probes.get(opening.split(' ', 2)[1] ?? '')?.(),
-      carried: (isForward, bytes, hasArrived) => {
-        const count = isForward ? this.#forward : this.#backward;
-        if (hasArrived) count.arrived += bytes;
-        else count.lost += bytes;
-      },
+    return socket.once('close', () => {
+      this.#sockets.delete(socket);
+      this.#held.delete(socket);
     });
-    this.#connections.add(connection);
-  }
-}
-
-interface ConnectionEvents {
-  closed(): void;
-  /** The dialled node sent its first bytes, on a connection that began with `opening`. */
-  answered(opening: string): void;
-  carried(isForward: boolean, bytes: number, hasArrived: boolean): void;
-}
-
-const PROBE = 'GET /probe-';
-
-interface Direction {
-  readonly from: Socket;
-  readonly to: Socket;
-  readonly open: () => boolean;
-  /** Something was lost on the way. */
-  torn: boolean;
-}
-
-class Connection {
-  readonly #directions: readonly Direction[];
-  readonly #events: ConnectionEvents;
-  #opening = '';
-
-  constructor(downstream: Socket, upstream: Socket, state: LinkState, events: ConnectionEvents) {
-    this.#events = events;
-    const forward: Direction = { from: downstream, to: upstream, open: state.forward, torn: false };
-    const backward: Direction = { from: upstream, to: downstream, open: state.backward, torn: false };
-    this.#directions = [forward, backward];
-    downstream.once('data', (chunk: Buffer) => {
-      this.#opening = chunk.toString('latin1', 0, 64);
-    });
-    upstream.once('data', () => events.answered(this.#opening));
-    for (const direction of this.#directions) this.#relay(direction);
-    downstream.resume();
   }
 
-  resetIfTorn(): void {
-    if (this.#directions.some(({ torn, open }) => torn && open())) this.reset();
-  }
-
-  reset(): void {
-    for (const { from } of this.#directions) {
-      // Node 20 spins at its exit if a socket is reset while its shutdown is pending.
-      if (from.writableEnded) from.destroy();
-      else from.resetAndDestroy();
+  #dial(dialling: Socket, giveUpAtMs = performance.now() + STARTUP_MS): void {
+    if (dialling.destroyed) return;
+    const { forward, backward } = this.#channels;
+    if (!forward.isOpen()) {
+      // TCP repeats a lost SYN, so the connection comes about when the link heals.
+      forward.carried.lost += SYN_BYTES;
+      this.#held.add(dialling);
+      return;
     }
-  }
-
-  #relay(direction: Direction): void {
-    const { from, to } = direction;
-    const passes = (): boolean => {
-      direction.torn ||= !direction.open();
-      return !direction.torn;
+    const { host, port, hasListened } = this.#destination;
+    const dialled = this.#track(connect({ host, port, allowHalfOpen: true, noDelay: true }));
+    const refused = (): void => {
+      if (!backward.isOpen()) this.#held.add(dialling);
+      else if (hasListened || performance.now() > giveUpAtMs) reset(dialling);
+      else setTimeout(() => this.#dial(dialling, giveUpAtMs), REDIAL_MS).unref();
     };
-    const scanner = new UnitScanner(passes);
-    from.on('data', (chunk: Buffer) => {
-      const parts = scanner.push(chunk);
-      if (!this.#opening.startsWith(PROBE))
-        this.#events.carried(direction === this.#directions[0], chunk.length, parts.length > 0);
-      if (parts.length === 0 || to.destroyed) return;
-      to.cork();
-      for (const part of parts) to.write(part);
-      to.uncork();
-      if (to.writableNeedDrain) {
-        from.pause();
-        to.once('drain', () => from.resume());
-      }
-    });
-    from.on('end', () => {
-      if (passes()) to.end();
-    });
-    from.on('error', () => undefined);
-    from.on('close', () => {
-      // A node that is cut off does not learn of the other's end.
-      if (passes()) to.destroy();
-      if (this.#directions.every((each) => each.from.destroyed)) this.#events.closed();
+    dialled.once('error', refused);
+    dialled.once('connect', () => {
+      dialled.off('error', refused);
+      this.#destination.hasListened = true;
+      if (dialling.destroyed) return reset(dialled);
+      const connection: Connection = new Connection(dialling, dialled, this.#channels, () =>
+        this.#connections.delete(connection),
+      );
+      this.#connections.add(connection);
     });
   }
 }

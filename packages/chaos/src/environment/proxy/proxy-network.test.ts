@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import type { AddressInfo } from 'node:net';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
@@ -53,12 +53,8 @@ describe('a network of proxies', () => {
   beforeEach(async () => {
     [a, b, sockets, network] = [new Peer(), new Peer(), [], new ProxyNetwork()];
     await Promise.all([a, b].map((peer) => once(peer.server, 'listening')));
-    await network.start(
-      new Map([
-        ['a', { host: '127.0.0.1', port: a.port }],
-        ['b', { host: '127.0.0.1', port: b.port }],
-      ]),
-    );
+    await network.add('a', { host: '127.0.0.1', port: a.port });
+    await network.add('b', { host: '127.0.0.1', port: b.port });
   });
   afterEach(async () => {
     for (const socket of sockets) socket.terminate();
@@ -81,10 +77,8 @@ describe('a network of proxies', () => {
     await once(socket, 'open');
     return socket;
   };
-  /** Resolves when everything that was sent before has gone through, or has been lost. */
-  const flush = async (link = AB): Promise<void> => {
-    expect(await network.probe(link, 1000)).toBe(true);
-  };
+  const loss = (link: string): Promise<boolean> =>
+    until(`a loss on ${link}`, async () => (network.witness().get(link)?.lost ?? 0) > 0);
 
   it('carries messages, pings and large frames unchanged', async () => {
     const socket = await open();
@@ -105,7 +99,7 @@ describe('a network of proxies', () => {
     network.cut([AB]);
     socket.send('lost');
     socket.ping();
-    await flush(BA);
+    await loss('a>b');
     const closed = ended(socket);
     network.cut([]);
     await closed;
@@ -123,9 +117,8 @@ describe('a network of proxies', () => {
     socket.send('heard');
     socket.ping('too');
     await until('both at the other side', async () => b.received.length === 1 && b.pings.length === 1);
+    await loss('b>a');
     expect(socket.heard).toEqual([]);
-    expect(await network.probe(AB, 1000)).toBe(true);
-    expect(await network.probe(BA, 100)).toBe(false);
     const closed = ended(socket);
     network.cut([]);
     await closed;
@@ -143,7 +136,7 @@ describe('a network of proxies', () => {
   it('lets nobody dial over a cut, and through once it heals', async () => {
     network.cut([AB]);
     const socket = dial();
-    await flush(BA);
+    await loss('a>b');
     expect(b.connections).toBe(0);
     expect(socket.readyState).toBe(WebSocket.CONNECTING);
     network.cut([]);
@@ -156,19 +149,20 @@ describe('a network of proxies', () => {
     network.cut([AB]);
     socket.terminate();
     await ended(socket);
-    await flush(BA);
+    // A handshake in the other direction gives the end time to arrive.
+    dial(BA);
+    await until('a to be dialled', async () => a.connections === 1);
     expect(b.closed).toBe(0);
     network.cut([]);
     await until('the other side to learn of it', async () => b.closed === 1);
   });
 
-  it('tells by a probe whether a link is whole, and a node that is there', async () => {
-    expect(await network.probe(AB, 1000)).toBe(true);
+  it('tells whether a link is whole', () => {
     network.cut([AB]);
-    expect(await network.probe(AB, 100)).toBe(false);
-    expect(await network.probe(BA, 1000)).toBe(true);
+    expect([network.passes(AB), network.passes(BA)]).toEqual([false, true]);
     network.cut([]);
-    expect(await network.probe(AB, 1000)).toBe(true);
+    expect(network.passes(AB)).toBe(true);
+    expect(() => network.cut([{ from: 'a', to: 'c' }])).toThrow(/a>c/);
   });
 
   it('ends a connection whose node has gone', async () => {
@@ -178,27 +172,5 @@ describe('a network of proxies', () => {
     await closed;
     const refused = dial();
     await ended(refused);
-  });
-});
-
-describe('a proxy for something else than WebSockets', () => {
-  let server: Server;
-  afterEach(() => server.close());
-
-  it('carries it too', async () => {
-    server = createServer((socket) => socket.on('error', () => undefined).pipe(socket));
-    server.listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const { port } = server.address() as AddressInfo;
-    const network = new ProxyNetwork();
-    await network.start(
-      new Map([
-        ['a', { host: '127.0.0.1', port: 9 }],
-        ['b', { host: '127.0.0.1', port }],
-      ]),
-    );
-    expect(await network.probe({ from: 'a', to: 'b' }, 1000)).toBe(true);
-    expect(() => network.cut([{ from: 'a', to: 'c' }])).toThrow(/a>c/);
-    await network.stop();
   });
 });

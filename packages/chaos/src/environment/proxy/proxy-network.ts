@@ -1,5 +1,6 @@
 import type { Carried, Link } from '../environment.ts';
-import { LinkProxy, type HostPort } from './link-proxy.ts';
+import type { Channel } from './connection.ts';
+import { LinkProxy, type Destination, type HostPort } from './link-proxy.ts';
 
 const keyOf = ({ from, to }: Link): string => `${from}>${to}`;
 
@@ -9,22 +10,19 @@ const keyOf = ({ from, to }: Link): string => `${from}>${to}`;
  * messages to a still arrive though a's acknowledgements do not reach b.
  */
 export class ProxyNetwork {
-  readonly #targets = new Map<string, HostPort>();
+  readonly #destinations = new Map<string, Destination>();
+  readonly #channels = new Map<string, Channel>();
   readonly #proxies = new Map<string, LinkProxy>();
   #cut: ReadonlySet<string> = new Set();
 
-  /** Listens for every pair of nodes, given where each of them listens. */
-  async start(nodes: ReadonlyMap<string, HostPort>): Promise<void> {
-    for (const [node, target] of nodes) await this.add(node, target);
-  }
-
   /** Listens for every pair of a new node and one that is there. */
   async add(node: string, target: HostPort): Promise<void> {
-    for (const [other, where] of this.#targets) {
+    const destination = { ...target, hasListened: false };
+    for (const [other, where] of this.#destinations) {
       await this.#listen({ from: node, to: other }, where);
-      await this.#listen({ from: other, to: node }, target);
+      await this.#listen({ from: other, to: node }, destination);
     }
-    this.#targets.set(node, target);
+    this.#destinations.set(node, destination);
   }
 
   /** Where `from` finds `to`. */
@@ -41,26 +39,19 @@ export class ProxyNetwork {
   cut(links: readonly Link[]): void {
     for (const link of links) this.#proxy(link);
     this.#cut = new Set(links.map(keyOf));
+    for (const { carried } of this.#channels.values()) carried.arrived = carried.lost = 0;
     for (const proxy of this.#proxies.values()) proxy.changed();
   }
 
   /** What the nodes themselves have sent each other since the last cut, whoever dialled. */
   witness(): ReadonlyMap<string, Carried> {
-    const carried = new Map<string, Carried>();
-    for (const from of this.#targets.keys()) {
-      for (const to of this.#targets.keys()) {
-        if (from === to) continue;
-        const { forward } = this.#proxy({ from, to }).carried;
-        const { backward } = this.#proxy({ from: to, to: from }).carried;
-        const sum = { arrived: forward.arrived + backward.arrived, lost: forward.lost + backward.lost };
-        carried.set(keyOf({ from, to }), sum);
-      }
-    }
-    return carried;
+    return new Map([...this.#channels].map(([key, { carried }]) => [key, { ...carried }]));
   }
 
-  probe(link: Link, timeoutMs: number): Promise<boolean> {
-    return this.#proxy(link).probe(timeoutMs);
+  /** Whether the proxies pass on what `from` sends to `to`. */
+  passes(link: Link): boolean {
+    this.#proxy(link);
+    return this.#channel(link).isOpen();
   }
 
   async stop(): Promise<void> {
@@ -68,13 +59,23 @@ export class ProxyNetwork {
     this.#proxies.clear();
   }
 
-  async #listen({ from, to }: Link, target: HostPort): Promise<void> {
-    const proxy = new LinkProxy(target, {
-      forward: () => !this.#cut.has(keyOf({ from, to })),
-      backward: () => !this.#cut.has(keyOf({ from: to, to: from })),
+  async #listen({ from, to }: Link, destination: Destination): Promise<void> {
+    const proxy = new LinkProxy(destination, {
+      forward: this.#channel({ from, to }),
+      backward: this.#channel({ from: to, to: from }),
     });
     await proxy.listen();
     this.#proxies.set(keyOf({ from, to }), proxy);
+  }
+
+  #channel(link: Link): Channel {
+    const key = keyOf(link);
+    const channel = this.#channels.get(key) ?? {
+      isOpen: () => !this.#cut.has(key),
+      carried: { arrived: 0, lost: 0 },
+    };
+    this.#channels.set(key, channel);
+    return channel;
   }
 
   #proxy(link: Link): LinkProxy {
