@@ -76,24 +76,44 @@ const NOTICED: ReadonlySet<string> = new Set([
   'wrong_cluster',
 ]);
 
+/** Each with the number of runs, of 300, in which the log must at least be found corrupt. */
+const HARMS: readonly [string, (fileSystem: SimulatedFileSystem, random: SeededRandom) => void, number][] = [
+  ['tears a write', (fileSystem, random) => fileSystem.tearNext({ random, path: '.wal' }), 200],
+  [
+    'sends a write elsewhere',
+    (fileSystem, random) => fileSystem.misdirectNext({ random, path: '.wal' }),
+    200,
+  ],
+  ['rots', (fileSystem, random) => void fileSystem.rot({ random, path: '/data' }), 50],
+];
+
 describe('a disk that says it did what it was told', () => {
-  it.each([
-    ['tears a write', (fileSystem, random) => fileSystem.tearNext({ random, path: '.wal' }), 200],
-    [
-      'sends a write elsewhere',
-      (fileSystem, random) => fileSystem.misdirectNext({ random, path: '.wal' }),
-      200,
-    ],
-    ['rots', (fileSystem, random) => void fileSystem.rot({ random, path: '/data' }), 50],
-  ] as readonly [string, (fileSystem: SimulatedFileSystem, random: SeededRandom) => void, number][])(
-    'is found out when it %s, or has done no harm',
-    async (_, harm, least) => {
-      const { counts, damaged } = await outcomes(harm);
-      expect(damaged).toBe(300);
-      for (const found of counts.keys()) expect(NOTICED).toContain(found);
-      expect(counts.get('corrupt_log')).toBeGreaterThan(least);
-      // What nothing was written behind cannot be told from a torn tail: at most the very last write is lost in silence.
-      expect(counts.get('shorter') ?? 0).toBeLessThan(20);
-    },
-  );
+  it.each(HARMS)('is found out when it %s, or has done no harm', async (_, harm, least) => {
+    const { counts, damaged } = await outcomes(harm);
+    expect(damaged).toBe(300);
+    for (const found of counts.keys()) expect(NOTICED).toContain(found);
+    expect(counts.get('corrupt_log')).toBeGreaterThan(least);
+    // What nothing was written behind cannot be told from a torn tail: at most the very last write is lost in silence.
+    expect(counts.get('shorter') ?? 0).toBeLessThan(20);
+  });
+
+  it.each(HARMS)('leaves no repaired log that understates where it ended when it %s', async (_, harm) => {
+    const ends = new Set<number | undefined>();
+    for (let seed = 1; seed <= 100; seed++) {
+      const random = new SeededRandom(seed);
+      const fileSystem = new SimulatedFileSystem();
+      // Mostly empty, so that a misdirected write is likely to land behind the end of the log.
+      const { logStore } = await load(fileSystem, { segmentBytes: 16_384 });
+      // Never the last write: a disk can lose that one without a trace.
+      const moment = 1 + random.below(9);
+      for (let index = 1; index <= 10; index++) {
+        if (index === moment) harm(fileSystem, random);
+        await logStore.append(write(entry(index, 1, dataOf(index))));
+      }
+      fileSystem.crash();
+      if ((await outcome(fileSystem.copy())) !== 'corrupt_log') continue;
+      ends.add((await load(fileSystem, { repair: true })).log.lost?.last?.index);
+    }
+    expect([...ends].filter((end) => end !== undefined)).toEqual([10]);
+  });
 });

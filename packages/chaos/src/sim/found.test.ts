@@ -207,6 +207,11 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     50_596,
     {},
   ],
+  [
+    'a repaired log took a misdirected old record for its last, and the node voted for a shorter log',
+    51_898,
+    {},
+  ],
 ];
 
 describe('the simulation finds no more that', () => {

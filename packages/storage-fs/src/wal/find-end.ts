@@ -45,13 +45,18 @@ export async function skipToRecord(
   return { isBlank, next: at + (isBlank ? STEP_BYTES - RECORD_HEADER_BYTES : 8) };
 }
 
-/** Reads on behind damage; what stood there may have been an entry, until a later one tells more. */
+/**
+ * Reads on behind damage; what stood there may have been an entry, until a later one tells more. A record's checksum does not
+ * cover its offset, so a misdirected write can put an intact old record behind the newest. The durable part gives it away: it
+ * never shrinks from one write to the next.
+ */
 async function lastOf(
   reader: SegmentReader,
   header: SegmentHeader,
 ): Promise<{ readonly last: LogPosition | null; readonly end: number }> {
   let last: LogPosition | null = header.last;
   let end = HEADER_BYTES;
+  let durable = 0;
   for (let at = HEADER_BYTES; at < reader.size;) {
     const found = await recordAt(reader, at, sealOf(header));
     if (found === null) {
@@ -60,6 +65,8 @@ async function lastOf(
       at = next;
       continue;
     }
+    if (found.durable < durable) return { last: null, end };
+    durable = found.durable;
     if (at > end) last = null;
     const { record } = found;
     if (record.type === 'entry') last = { index: record.index, term: record.term };

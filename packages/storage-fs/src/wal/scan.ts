@@ -129,19 +129,19 @@ function corrupt(reader: SegmentReader, at: number, what: string): StorageError 
   return new StorageError('corrupt_log', `${path} is corrupt: the record at byte ${at} ${what}`, { path });
 }
 
-/** The record at `at`, and how many bytes it takes; null where none is good there. */
+/** The record at `at`, its size, and how much was durable when it was written, in bytes; null where none is good there. */
 export async function recordAt(
   reader: SegmentReader,
   at: number,
   seal: SegmentSeal,
-): Promise<{ readonly record: LogRecord; readonly bytes: number } | null> {
+): Promise<{ readonly record: LogRecord; readonly bytes: number; readonly durable: number } | null> {
   let record: LogRecord | null = null;
   const scan = new SegmentScan(reader, seal, { from: at, chain: null });
   await scan.run((found) => {
     record = found;
     scan.stop();
   });
-  return record === null ? null : { record, bytes: scan.end - at };
+  return record === null ? null : { record, bytes: scan.end - at, durable: scan.proven };
 }
 
 /** What lies behind the last good record of the last segment. */
