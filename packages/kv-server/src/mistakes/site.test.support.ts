@@ -133,10 +133,19 @@ export class Machine {
     await rm(this.directory, { recursive: true });
   }
 
-  /** Copies the directory, as it is at the moment. */
+  /** Copies the directory as it is at one moment, like a snapshot of the volume: a running node is paused meanwhile. */
   async copyTo(directory: string): Promise<void> {
-    await rm(directory, { recursive: true, force: true });
-    await cp(this.directory, directory, { recursive: true });
+    const copy = async (): Promise<void> => {
+      await rm(directory, { recursive: true, force: true });
+      await cp(this.directory, directory, { recursive: true });
+    };
+    this.#program?.child.kill('SIGSTOP');
+    try {
+      // A rename that the node had begun may still finish, and take away a file that was listed.
+      await copy().catch(copy);
+    } finally {
+      this.#program?.child.kill('SIGCONT');
+    }
   }
 
   /** Puts a copy in the place of the directory. */
