@@ -5,6 +5,7 @@
  * - `unreadable_file`: a file that was named cannot be read.
  * - `bad_history`: a history does not have the form it must have; see {@link HistoryFormatError}.
  * - `bad_run_folder`: a folder is not one that a run has left behind.
+ * - `bad_client`: the client of the test lacks a method, or returned what cannot be recorded. It says nothing about the system.
  * - `no_leader`: the cluster came up, but nobody led it within the time allowed.
  * - `interrupted`: somebody asked for an end.
  * - `environment_unavailable`: there is no such place to run a cluster here, such as no Docker engine that answers.
@@ -17,6 +18,7 @@ export type ChaosErrorCode =
   | 'unreadable_file'
   | 'bad_history'
   | 'bad_run_folder'
+  | 'bad_client'
   | 'no_leader'
   | 'interrupted'
   | 'environment_unavailable'
