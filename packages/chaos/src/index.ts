@@ -24,6 +24,7 @@ export type {
   Link,
   NodeAddress,
   NodePool,
+  ProcessCount,
 } from './environment/environment.ts';
 export {
   chooseEnvironment,

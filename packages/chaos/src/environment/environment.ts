@@ -62,6 +62,13 @@ export interface Fate {
   readonly exitCode?: number;
 }
 
+/** The processes of a node, as the kernel lists them. */
+export interface ProcessCount {
+  /** Those that are not stopped, whether they compute or wait. */
+  readonly running: number;
+  readonly stopped: number;
+}
+
 /** What an environment can do where nodes come and go. A node is known by its name, whoever had it before. */
 export interface NodePool {
   /** All nodes that there ever were, in the order in which they came. */
@@ -112,7 +119,7 @@ export interface Environment {
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */
   start(): Promise<void>;
   capability(fault: FaultClass): Capability;
-  /** SIGKILL; resolves when the process is gone. */
+  /** SIGKILL for every process of the node; resolves when all are gone. */
   kill(node: string): Promise<void>;
   /** Starts a killed node again on its old data; resolves when its process runs. */
   restart(node: string): Promise<void>;
@@ -123,6 +130,8 @@ export interface Environment {
   replace?(node: string): Promise<void>;
   pause(node: string): Promise<void>;
   resume(node: string): Promise<void>;
+  /** The evidence for kills and pauses. Missing or undefined where processes cannot be listed: then only `status` is asked. */
+  processes?(node: string): Promise<ProcessCount | undefined>;
   /** Cuts exactly these links between nodes; all others are whole. An empty list heals. */
   cut(links: readonly Link[]): Promise<void>;
   /**

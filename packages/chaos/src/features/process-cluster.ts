@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
@@ -14,7 +13,6 @@ import { attempt } from '../sim/features/host.ts';
 import type { Rebuilds } from '../sim/features/operator.ts';
 import type { RunContext } from '../sim/features/run-context.ts';
 
-const ORPHAN_GUARD = fileURLToPath(new URL('../../src/environment/local/orphan-guard.cjs', import.meta.url));
 const NAMES = ['n1', 'n2', 'n3'] as const;
 const BACKUP_MS = 20_000;
 const COMMAND_MS = 60_000;
@@ -140,10 +138,6 @@ export class ProcessCluster {
         ...['--listen-clients', node.clients, '--listen-peers', node.peers],
         ...['--election-timeout-ms', String(this.#run.plan.electionTimeoutMs), '--log-format', 'json'],
       ],
-      env: {
-        NODE_OPTIONS: `--require ${JSON.stringify(ORPHAN_GUARD)}`,
-        SEAWORTHY_PARENT: String(process.pid),
-      },
     };
   }
 }

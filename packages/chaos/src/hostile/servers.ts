@@ -1,6 +1,5 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import { freePorts } from '../environment/local/free-ports.ts';
 import { NodeProcess } from '../environment/local/node-process.ts';
@@ -18,7 +17,6 @@ const FLAGS = [
   ...['--max-log-memory-bytes', String(16 * MIB)],
   ...['--snapshot-every-entries', '50000'],
 ];
-const ORPHAN_GUARD = fileURLToPath(new URL('../../src/environment/local/orphan-guard.cjs', import.meta.url));
 
 /** A server of the group: a process of this computer. */
 export interface Server {
@@ -35,9 +33,6 @@ export interface Server {
 export class ServerGroup {
   readonly servers: readonly Server[];
   readonly #dataDirectory: string;
-  readonly #killAll = (): void => {
-    for (const server of this.servers) server.process.killNow();
-  };
 
   private constructor(servers: readonly Server[], dataDirectory: string) {
     this.servers = servers;
@@ -69,7 +64,6 @@ export class ServerGroup {
       return { ...place, logFile, process: new NodeProcess(place.id, limited(command), logFile) };
     });
     const group = new ServerGroup(servers, join(directory, 'data'));
-    process.once('exit', group.#killAll);
     await Promise.all(servers.map((server) => server.process.start()));
     return group;
   }
@@ -77,7 +71,6 @@ export class ServerGroup {
   /** Ends all, and deletes what they stored; their logs remain. */
   async stop(): Promise<void> {
     await Promise.all(this.servers.map((server) => server.process.kill()));
-    process.removeListener('exit', this.#killAll);
     await rm(this.#dataDirectory, { recursive: true, force: true });
   }
 }
@@ -86,10 +79,6 @@ export class ServerGroup {
 function limited({ argv, env }: NodeCommand): NodeCommand {
   return {
     argv: ['/bin/sh', '-c', 'ulimit -n "$0" && exec "$@"', String(LIMITS.descriptors), ...argv],
-    env: {
-      ...env,
-      NODE_OPTIONS: `--max-old-space-size=${LIMITS.heapMib} --require ${JSON.stringify(ORPHAN_GUARD)}`,
-      SEAWORTHY_PARENT: String(process.pid),
-    },
+    env: { ...env, NODE_OPTIONS: `--max-old-space-size=${LIMITS.heapMib}` },
   };
 }

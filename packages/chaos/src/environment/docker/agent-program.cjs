@@ -8,6 +8,8 @@ const { createInterface } = require('node:readline');
 const { clearTimeout, setTimeout } = require('node:timers');
 
 const CHAIN = 'SEAWORTHY';
+const PAUSE_MS = 3000;
+const SIGSTOP_BIT = 1 << 18;
 const heard = new Map();
 let restore;
 
@@ -56,22 +58,68 @@ function count() {
   }));
 }
 
-/** Signals what the container's init has started. */
-function signal({ name }) {
-  let found = 0;
-  for (const entry of readdirSync('/proc')) {
-    if (!/^\d+$/.test(entry)) continue;
-    try {
-      const stat = readFileSync(`/proc/${entry}/stat`, 'utf8');
-      // After the name of the program, which may hold anything: state, then parent.
-      if (stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1] !== '1') continue;
-    } catch {
-      continue;
-    }
-    process.kill(Number(entry), name);
-    found += 1;
+/** Empty if the process has ended. */
+function readProc(path, read = (file) => readFileSync(file, 'latin1')) {
+  try {
+    return read(`/proc/${path}`);
+  } catch {
+    return '';
   }
-  if (found === 0) throw new Error('the node does not run');
+}
+
+/** The fields after the name of the program, which may contain anything: state, parent, and so on. */
+function statFields(path) {
+  const stat = readProc(`${path}/stat`);
+  return stat === '' ? ['X'] : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
+
+const threadStates = (pid) =>
+  [...readProc(`${pid}/task`, readdirSync)].map((thread) => statFields(`${pid}/task/${thread}`)[0]);
+
+/** The processes of the node, parents first: all that descend from the init, which adopts orphans. This program does not. */
+function members() {
+  const all = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
+  const parents = all.map((pid) => statFields(pid)[1]);
+  const tree = ['1'];
+  for (const parent of tree) tree.push(...all.filter((_, at) => parents[at] === parent));
+  return tree.slice(1).filter((pid) => threadStates(pid).some((state) => !'ZX'.includes(state)));
+}
+
+/** As `isStopped` of `process-table.ts`. */
+function isStopped(pid) {
+  const states = threadStates(pid);
+  if (!states.every((state) => 'TtDZX'.includes(state))) return false;
+  const pending = /^ShdPnd:\s*\w*(\w{8})$/m.exec(readProc(`${pid}/status`))?.[1] ?? '0';
+  return states.some((state) => 'Tt'.includes(state)) || (Number.parseInt(pending, 16) & SIGSTOP_BIT) !== 0;
+}
+
+function signal(pids, name) {
+  for (const pid of pids) {
+    try {
+      process.kill(Number(pid), name);
+    } catch {
+      // It has ended.
+    }
+  }
+}
+
+/** A process may fork until it has stopped, so this repeats until all are stopped and no new one has appeared. */
+async function pause() {
+  for (let waitedMs = 0; waitedMs < PAUSE_MS; waitedMs += 10) {
+    const pids = members();
+    signal(pids, 'SIGSTOP');
+    if (pids.every(isStopped) && members().join() === pids.join()) return;
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  }
+}
+
+/** Children first: `su` and `runuser` stop themselves again if they find their child stopped. */
+const resume = () => signal(members().reverse(), 'SIGCONT');
+
+function processes() {
+  const pids = members();
+  const stopped = pids.filter(isStopped).length;
+  return { running: pids.length - stopped, stopped };
 }
 
 function write({ path, text }) {
@@ -101,7 +149,7 @@ function send({ name, host, port }) {
 }
 
 const exists = ({ paths }) => paths.some((path) => existsSync(path));
-const operations = { filter, count, signal, write, hear, send, exists };
+const operations = { filter, count, pause, resume, processes, write, hear, send, exists };
 
 async function answer(line) {
   const { id, op, ...args } = JSON.parse(line);

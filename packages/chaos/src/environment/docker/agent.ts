@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
+import type { ProcessCount } from '../environment.ts';
 
 const PROGRAM = readFileSync(
   new URL('../../../src/environment/docker/agent-program.cjs', import.meta.url),
@@ -21,6 +22,8 @@ const answerSchema = z.object({
 
 const countsSchema = z.array(z.object({ source: z.string(), packets: z.number(), lost: z.boolean() }));
 export type Count = z.infer<typeof countsSchema>[number];
+
+const processesSchema = z.object({ running: z.int(), stopped: z.int() });
 
 interface Waiting {
   resolve(value: unknown): void;
@@ -78,9 +81,17 @@ export class Agent {
     return countsSchema.parse(await this.#call({ op: 'count' }));
   }
 
-  /** Signals the node under test. */
-  async signal(name: 'SIGSTOP' | 'SIGCONT'): Promise<void> {
-    await this.#call({ op: 'signal', name });
+  /** Stops every process of the node under test. */
+  async pause(): Promise<void> {
+    await this.#call({ op: 'pause' });
+  }
+
+  async resume(): Promise<void> {
+    await this.#call({ op: 'resume' });
+  }
+
+  async processes(): Promise<ProcessCount> {
+    return processesSchema.parse(await this.#call({ op: 'processes' }));
   }
 
   async write(path: string, text: string): Promise<void> {

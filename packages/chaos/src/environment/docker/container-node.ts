@@ -2,7 +2,7 @@ import { appendFile } from 'node:fs/promises';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { emptiedLine } from '../emptied.ts';
-import type { Emptied, Fate } from '../environment.ts';
+import type { Emptied, Fate, ProcessCount } from '../environment.ts';
 import type { ContainerSpec, NodeCommand } from '../system.ts';
 import { Agent, type Count } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
@@ -123,6 +123,15 @@ export class ContainerNode {
     return running === 'true' ? { runs: true } : { runs: false, exitCode: Number(code) };
   }
 
+  /** The kernel ends all processes of a container with its init, so one that does not run has none. */
+  async processes(): Promise<ProcessCount> {
+    const count = await this.#live?.processes().catch(() => undefined);
+    if (count !== undefined) return count;
+    const isRunning = (await docker(['inspect', '-f', '{{.State.Running}}', this.name])) === 'true';
+    if (isRunning) throw new ChaosError('environment_failed', `the processes of ${this.id} cannot be listed`);
+    return { running: 0, stopped: 0 };
+  }
+
   /** Kills it, and deletes what it stored. */
   async empty(): Promise<Emptied> {
     await this.kill();
@@ -160,12 +169,12 @@ export class ContainerNode {
   }
 
   async pause(): Promise<void> {
-    await this.#live?.signal('SIGSTOP');
+    await this.#live?.pause();
     this.#paused = this.running;
   }
 
   async resume(): Promise<void> {
-    if (this.#paused) await this.#live?.signal('SIGCONT');
+    if (this.#paused) await this.#live?.resume();
     this.#paused = false;
   }
 

@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { chmod, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import {
   awaitSetting,
   checkClockSetting,
@@ -24,9 +24,9 @@ import type {
   FaultClass,
   Link,
   NodeAddress,
+  ProcessCount,
 } from '../environment.ts';
 import { freePorts } from '../local/free-ports.ts';
-import { atProcessEnd } from '../process-end.ts';
 import type { ContainerSpec, NodeCommand, SystemUnderTest } from '../system.ts';
 import { clockFiles, type ClockFiles } from './clock-files.ts';
 import { ContainerNode } from './container-node.ts';
@@ -92,13 +92,12 @@ class DockerEnvironment implements Environment, NodePool {
   readonly pool: NodePool = this;
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
-  readonly #tidyUp: () => void;
   #cancelTidyUp: () => void = () => undefined;
   readonly #released = new Set<string>();
   readonly #waiting = new Set<string>();
   readonly #places = new Map<string, Place>();
   /** What was asked last of each container that ends, starts or pauses it. */
-  readonly #turns = new Map<string, Promise<void>>();
+  readonly #turns = new Map<string, Promise<unknown>>();
   #sites: readonly Site[];
   #peers: Subnet | undefined;
   #nodes: readonly ContainerNode[] = [];
@@ -113,13 +112,6 @@ class DockerEnvironment implements Environment, NodePool {
     this.#options = options;
     this.#sites = options.nodes.map((id, index) => siteAt(id, index, options.ports[index] as number));
     this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
-    // The last resort, for a process that ends without having called stop.
-    this.#tidyUp = () => {
-      const names = this.#nodes.map(({ name }) => name);
-      const networks = Object.values(networkNames(options.runId));
-      spawnSync('docker', ['rm', '-f', '-v', ...names], { stdio: 'ignore', timeout: 20_000 });
-      spawnSync('docker', ['network', 'rm', ...networks], { stdio: 'ignore', timeout: 20_000 });
-    };
   }
 
   get nodes(): readonly NodeAddress[] {
@@ -134,7 +126,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   async start(): Promise<void> {
     await removeLeftovers();
-    this.#cancelTidyUp = atProcessEnd(this.#tidyUp);
+    this.#cancelTidyUp = removeAtExit({ kind: 'containers', runId: this.#options.runId });
     try {
       await this.#create();
       await Promise.all(this.#nodes.map((node) => node.start()));
@@ -184,6 +176,10 @@ class DockerEnvironment implements Environment, NodePool {
 
   async resume(node: string): Promise<void> {
     await this.#inTurn(node, (container) => container.resume());
+  }
+
+  async processes(node: string): Promise<ProcessCount> {
+    return await this.#inTurn(node, (container) => container.processes());
   }
 
   async cut(links: readonly Link[]): Promise<void> {
@@ -374,14 +370,14 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   /** Operators and faults may want something of a container at the same time. */
-  async #inTurn(id: string, act: (container: ContainerNode) => Promise<void>): Promise<void> {
+  async #inTurn<Result>(id: string, act: (container: ContainerNode) => Promise<Result>): Promise<Result> {
     const container = this.#node(id);
     const done = (this.#turns.get(id) ?? Promise.resolve()).then(() => act(container));
     this.#turns.set(
       id,
       done.catch(() => undefined),
     );
-    await done;
+    return await done;
   }
 
   #site(id: string): Site {

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { hostname } from 'node:os';
 
 import { docker, dockerQuietly, lines } from './docker-cli.ts';
@@ -17,6 +18,21 @@ export async function removeRun(runId: string): Promise<void> {
   if (containers.length > 0) await docker(['rm', '-f', '-v', ...containers]);
   const networks = lines(await docker(['network', 'ls', '-q', ...filter]));
   if (networks.length > 0) await docker(['network', 'rm', ...networks]);
+}
+
+/** Like {@link removeRun}, for a process that is about to exit. Returns whether there was anything to remove. */
+export function removeRunNow(runId: string): boolean {
+  const run = (...args: readonly string[]): string[] => {
+    const { stdout, error } = spawnSync('docker', args, { encoding: 'utf8', timeout: 20_000 });
+    if (error !== undefined) throw error;
+    return lines(stdout);
+  };
+  const filter = ['--filter', `label=${RUN}=${runId}`];
+  const containers = run('ps', '-aq', ...filter);
+  if (containers.length > 0) run('rm', '-f', '-v', ...containers);
+  const networks = run('network', 'ls', '-q', ...filter);
+  if (networks.length > 0) run('network', 'rm', ...networks);
+  return containers.length + networks.length > 0;
 }
 
 /** Removes what runs left behind whose process has gone without a chance to tidy up; answers with their ids. */

@@ -11,6 +11,7 @@ import {
   shimEnvironment,
   shimSetting,
 } from '../clock/clock-control.ts';
+import { removeFolderAtExit } from '../cleanup/remove-at-exit.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
 import type {
   Capability,
@@ -26,8 +27,8 @@ import type {
   FaultClass,
   Link,
   NodeAddress,
+  ProcessCount,
 } from '../environment.ts';
-import { atProcessEnd } from '../process-end.ts';
 import { ProxyNetwork } from '../proxy/proxy-network.ts';
 import type { NodeCommand, SystemUnderTest } from '../system.ts';
 import { freePorts } from './free-ports.ts';
@@ -35,7 +36,7 @@ import { NodeProcess } from './node-process.ts';
 
 const preloaded = (name: string): string =>
   fileURLToPath(new URL(`../../../src/environment/local/${name}`, import.meta.url));
-const PRELOADED = [preloaded('orphan-guard.cjs'), preloaded('peer-routes.cjs'), preloaded('disk-faults.cjs')];
+const PRELOADED = [preloaded('peer-routes.cjs'), preloaded('disk-faults.cjs')];
 const CLOCK_MS = 1000;
 
 /** A name with all that belongs to it, whoever has the name. */
@@ -74,10 +75,7 @@ class LocalEnvironment implements Environment, NodePool {
   readonly #network = new ProxyNetwork();
   readonly #nodes = new Map<string, LocalNode>();
   readonly #released = new Set<string>();
-  readonly #killAll = (): void => {
-    for (const { process } of this.#nodes.values()) process.killNow();
-  };
-  #cancelKill: () => void = () => undefined;
+  #cancelRemovals: readonly (() => void)[] = [];
   #clockSequence = 0;
   #stopped = false;
 
@@ -107,7 +105,7 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async start(): Promise<void> {
-    this.#cancelKill = atProcessEnd(this.#killAll);
+    this.#cancelRemovals = [...this.#cancelRemovals, ...this.#scratchFolders().map(removeFolderAtExit)];
     await Promise.all(this.names.map((node) => this.restart(node)));
   }
 
@@ -140,11 +138,15 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async pause(node: string): Promise<void> {
-    this.#node(node).process.pause();
+    await this.#node(node).process.pause();
   }
 
   async resume(node: string): Promise<void> {
     this.#node(node).process.resume();
+  }
+
+  async processes(node: string): Promise<ProcessCount | undefined> {
+    return this.#node(node).process.count();
   }
 
   async cut(links: readonly Link[]): Promise<void> {
@@ -230,12 +232,20 @@ class LocalEnvironment implements Environment, NodePool {
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
-    await Promise.all([...this.#nodes.values()].map((node) => node.process.kill()));
-    this.#cancelKill();
-    await this.#network.stop();
+    try {
+      await Promise.all([...this.#nodes.values()].map((node) => node.process.kill()));
+    } finally {
+      await this.#network.stop();
+    }
+    for (const folder of this.#scratchFolders()) await rm(folder, { recursive: true, force: true });
+    for (const cancel of this.#cancelRemovals) cancel();
+  }
+
+  /** The folders that are of no use after the run. */
+  #scratchFolders(): readonly string[] {
     const { directory, keepData } = this.#options;
-    const useless = ['clocks', 'routes', 'disks', ...(keepData === true ? [] : ['data'])];
-    for (const folder of useless) await rm(join(directory, folder), { recursive: true, force: true });
+    const names = ['clocks', 'routes', 'disks', ...(keepData === true ? [] : ['data'])];
+    return names.map((name) => join(directory, name));
   }
 
   /** Ports, files and ways for new names; those that are there learn the ways to them. */
@@ -301,10 +311,9 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   #variables({ clockFile, routesFile, diskFile }: Site): NodeCommand['env'] {
-    const parent = { SEAWORTHY_PARENT: String(process.pid) };
-    if (this.system.runtime !== 'node') return parent;
+    if (this.system.runtime !== 'node') return {};
     const files = { CHAOS_PEER_ROUTES: routesFile, CHAOS_DISK_FILE: diskFile };
-    return { ...shimEnvironment(clockFile, CLOCK_SHIM, PRELOADED), ...files, ...parent };
+    return { ...shimEnvironment(clockFile, CLOCK_SHIM, PRELOADED), ...files };
   }
 
   #addressOf(site: Site): string {

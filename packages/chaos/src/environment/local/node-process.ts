@@ -1,19 +1,41 @@
 import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 
-import { ChaosError } from '../../errors.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
+import { removeAtExit } from '../cleanup/remove-at-exit.ts';
+import type { ProcessCount } from '../environment.ts';
+import { newMarker, withMarker, type Launch } from '../processes/marker.ts';
+import { isStopped, readProcessTable } from '../processes/process-table.ts';
+import { ProcessTree, type TreeRecord } from '../processes/process-tree.ts';
 import type { NodeCommand } from '../system.ts';
 
 /** A node that has not ended by itself so long after it was asked to is killed. */
 const END_MS = 10_000;
+/** A process that waits for a disk takes a signal only afterwards. */
+const KILL_MS = 60_000;
+const PAUSE_MS = 5000;
 
-/** One node as a process that can be started again; what it prints is added to one log file. */
+/** One start of a node. */
+interface Started {
+  /** What the command started; it may end and leave a daemon. */
+  readonly child: ChildProcess;
+  readonly exited: Promise<void>;
+  readonly tree: ProcessTree;
+}
+
+/**
+ * One node with all of its processes, which can be started again; what they print is added to one log file. None of them outlives
+ * this process.
+ */
 export class NodeProcess {
   readonly #id: string;
   readonly #command: () => NodeCommand;
   readonly #logFile: string;
-  #child: ChildProcess | undefined;
-  #gone: Promise<void> = Promise.resolve();
+  /** Undefined once all of its processes are known to be gone. */
+  #started: Started | undefined;
+  #cancelRemoval: (() => void) | undefined;
+  #exitCode: number | undefined;
   #paused = false;
 
   /** A command that may change is asked for at each start. */
@@ -23,83 +45,131 @@ export class NodeProcess {
     this.#logFile = logFile;
   }
 
+  /** Whether any of its processes exists. */
   get running(): boolean {
-    return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null;
+    if (this.#started === undefined) return false;
+    const { child, tree } = this.#started;
+    return (child.exitCode === null && child.signalCode === null) || tree.members().length > 0;
   }
 
   get paused(): boolean {
     return this.#paused;
   }
 
-  /** With which code it ended by itself; undefined while it runs, and after a signal. */
+  /** With which code its command ended by itself; undefined while the node runs, and after a signal. */
   get exitCode(): number | undefined {
-    return this.#child?.exitCode ?? undefined;
+    return this.running ? undefined : this.#exitCode;
   }
 
+  /** The id of its oldest process. */
   get pid(): number | undefined {
-    return this.running ? this.#child?.pid : undefined;
+    return this.pids()[0];
+  }
+
+  /** The ids of all of its processes. */
+  pids(): readonly number[] {
+    return this.#started?.tree.members().map(({ pid }) => pid) ?? [];
+  }
+
+  /** Undefined where processes cannot be listed. */
+  count(): ProcessCount | undefined {
+    if (readProcessTable() === undefined) return undefined;
+    const members = this.#started?.tree.members() ?? [];
+    const stopped = members.filter(isStopped).length;
+    return { running: members.length - stopped, stopped };
   }
 
   /** Resolves when the process exists. */
   async start(): Promise<void> {
     if (this.running) return;
-    const command = this.#command();
-    const [program, ...args] = command.argv;
+    const { argv, env } = this.#command();
+    const [program, ...args] = argv;
     if (program === undefined) throw new RangeError(`expected a command for ${this.#id}, found an empty one`);
+    const marker = newMarker();
+    this.#exitCode = undefined;
+    this.#paused = false;
+    // Before the spawn, since the runner may be killed right after it.
+    this.#removeAtExit({ marker, since: 0, members: [] });
+    try {
+      const child = this.#spawn(withMarker({ program, args, env: { ...inherited(), ...env } }, marker));
+      if (child.pid !== undefined) this.#follow(child, child.pid, marker);
+      await once(child, 'spawn');
+    } catch (cause) {
+      this.#forget();
+      throw new ChaosError('environment_failed', `${this.#id} did not start: ${messageOf(cause)}`, { cause });
+    }
+  }
+
+  /** SIGKILL, which ends stopped processes too; resolves when all are gone. */
+  async kill(): Promise<void> {
+    if (this.#started !== undefined) await this.#kill(this.#started);
+  }
+
+  /** SIGTERM, and a while later SIGKILL; resolves when all are gone. */
+  async end(): Promise<void> {
+    const started = this.#started;
+    if (started === undefined) return;
+    started.tree.terminate();
+    await started.tree.ended(END_MS);
+    await this.#kill(started);
+  }
+
+  /** Resolves when all are stopped, or after a while: {@link NodeProcess.count} tells which. */
+  async pause(): Promise<void> {
+    this.#paused = this.running;
+    await this.#started?.tree.pause(PAUSE_MS);
+  }
+
+  resume(): void {
+    this.#started?.tree.resume();
+    this.#paused = false;
+  }
+
+  #spawn({ program, args, env }: Launch): ChildProcess {
     const log = openSync(this.#logFile, 'a');
     try {
-      // In a group of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
-      const child = spawn(program, args, {
-        stdio: ['ignore', log, log],
-        env: { ...inherited(), ...command.env },
-        detached: process.platform !== 'win32',
-        windowsHide: true,
-      });
-      this.#paused = false;
-      this.#child = child;
-      this.#gone = new Promise((resolve) => child.once('exit', () => resolve()));
-      await new Promise<void>((resolve, reject) => {
-        child.once('spawn', resolve);
-        child.once('error', (cause) => {
-          this.#child = undefined;
-          this.#gone = Promise.resolve();
-          reject(
-            new ChaosError('environment_failed', `${this.#id} did not start: ${cause.message}`, { cause }),
-          );
-        });
-      });
+      // In a session of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
+      const detached = process.platform !== 'win32';
+      return spawn(program, args, { stdio: ['ignore', log, log], env, detached, windowsHide: true });
     } finally {
       closeSync(log);
     }
   }
 
-  /** SIGKILL, which ends a stopped process too; resolves when it is gone. */
-  async kill(): Promise<void> {
-    if (this.running) this.#child?.kill('SIGKILL');
-    await this.#gone;
-    this.#paused = false;
+  #follow(child: ChildProcess, pid: number, marker: number): void {
+    const tree = ProcessTree.of(pid, marker);
+    const exited = new Promise<void>((resolve) => {
+      child.once('exit', (code) => {
+        tree.rootEnded(pid);
+        // The code of a launcher says nothing about the daemon that it left.
+        if (tree.record.members.length === 0 || code !== 0) this.#exitCode = code ?? undefined;
+        this.#removeAtExit(tree.record);
+        resolve();
+      });
+    });
+    this.#started = { child, exited, tree };
+    this.#removeAtExit(tree.record);
   }
 
-  /** SIGTERM, and a while later SIGKILL; resolves when it is gone. */
-  async end(): Promise<void> {
-    if (this.running) this.#child?.kill('SIGTERM');
-    const timer = setTimeout(() => this.killNow(), END_MS);
-    await this.#gone;
-    clearTimeout(timer);
-    this.#paused = false;
+  async #kill(started: Started): Promise<void> {
+    const { tree, exited } = started;
+    if (!(await tree.kill(KILL_MS))) {
+      const pids = tree.record.members.map(({ pid }) => pid).join(', ');
+      throw new ChaosError('environment_failed', `processes of ${this.#id} survived SIGKILL: ${pids}`);
+    }
+    await exited;
+    if (this.#started === started) this.#forget();
   }
 
-  /** Like {@link NodeProcess.kill}, without waiting: for a process that is about to exit itself. */
-  killNow(): void {
-    if (this.running) this.#child?.kill('SIGKILL');
+  #removeAtExit(tree: TreeRecord): void {
+    const cancelFormer = this.#cancelRemoval;
+    this.#cancelRemoval = removeAtExit({ kind: 'processes', tree });
+    cancelFormer?.();
   }
 
-  pause(): void {
-    if (this.running) this.#paused = this.#child?.kill('SIGSTOP') ?? false;
-  }
-
-  resume(): void {
-    if (this.running) this.#child?.kill('SIGCONT');
+  #forget(): void {
+    this.#cancelRemoval?.();
+    this.#started = this.#cancelRemoval = undefined;
     this.#paused = false;
   }
 }

@@ -1,0 +1,36 @@
+import { rmSync } from 'node:fs';
+
+import { removeRunNow } from '../docker/labels.ts';
+import { ProcessTree, type TreeRecord } from '../processes/process-tree.ts';
+
+/** Something that must not outlive the runner, as plain data, so that the watchdog can remove it too. */
+export type Resource =
+  | { readonly kind: 'processes'; readonly tree: TreeRecord }
+  | { readonly kind: 'containers'; readonly runId: string }
+  | { readonly kind: 'folder'; readonly path: string };
+
+/** Folders are last, because processes and containers write to them. */
+const ORDER: readonly Resource['kind'][] = ['processes', 'containers', 'folder'];
+
+/** Removes synchronously, for a process that is about to exit. Returns whether anything was still there or could not be removed. */
+export function removeNow(resources: readonly Resource[]): boolean {
+  const ordered = ORDER.flatMap((kind) => resources.filter((resource) => resource.kind === kind));
+  return ordered.map(remove).includes(true);
+}
+
+function remove(resource: Resource): boolean {
+  try {
+    switch (resource.kind) {
+      case 'processes':
+        return new ProcessTree(resource.tree).killNow();
+      case 'containers':
+        return removeRunNow(resource.runId);
+      case 'folder':
+        rmSync(resource.path, { recursive: true, force: true });
+        return false;
+    }
+  } catch {
+    // One failure must not keep the other resources from being removed.
+    return true;
+  }
+}

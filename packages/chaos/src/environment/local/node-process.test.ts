@@ -1,0 +1,89 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { stateOf } from '../testing/process-state.test.support.ts';
+import { until } from '../testing/stand-in.test.support.ts';
+import { NodeProcess } from './node-process.ts';
+
+/** Adds its id to the file `$PIDS`, and waits. */
+const SERVER = `sh -c 'echo $$ >> "$PIDS"; exec sleep 600'`;
+
+const SCRIPTS: Readonly<Record<string, string>> = {
+  'a server behind a shell': `${SERVER}; true`,
+  'a child in a session of its own': `setsid ${SERVER} & wait`,
+  'a daemon whose launcher exits': `(setsid ${SERVER} &)`,
+  'an orphan without the environment': `(env -i PIDS="$PIDS" ${SERVER} &); exec sleep 600`,
+  ...(existsSync('/usr/bin/prlimit')
+    ? { 'a daemon without the environment': `(setsid env -i PIDS="$PIDS" ${SERVER} &)` }
+    : {}),
+};
+
+describe.runIf(process.platform === 'linux')('the processes of a node', () => {
+  let folder: string;
+  let nodes: NodeProcess[];
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'seaworthy-tree-'));
+    nodes = [];
+  });
+
+  afterEach(async () => {
+    await Promise.all(nodes.map((node) => node.kill()));
+    rmSync(folder, { recursive: true });
+  });
+
+  async function start(script: string): Promise<{ node: NodeProcess; pids: () => number[] }> {
+    const file = join(folder, `pids-${nodes.length}`);
+    const command = { argv: ['sh', '-c', script], env: { PIDS: file } };
+    const node = new NodeProcess('n1', command, join(folder, 'log'));
+    nodes.push(node);
+    await node.start();
+    const pids = (): number[] => readFileSync(file, 'utf8').split('\n').slice(0, -1).map(Number);
+    await until('the server to start', async () => pids().length > 0);
+    return { node, pids };
+  }
+
+  it.each(Object.entries(SCRIPTS))('are paused, resumed and killed: %s', async (_, script) => {
+    const [{ node, pids }, other] = [await start(script), await start(script)];
+    const [server = 0] = pids();
+    await node.pause();
+    await until('the server to stop', async () => stateOf(server) === 'T');
+    expect(node.count()?.running).toBe(0);
+    expect(node.pids()).toContain(server);
+    node.resume();
+    expect(stateOf(server)).not.toBe('T');
+    expect(node.running).toBe(true);
+    await node.kill();
+    expect(stateOf(server)).toBe('gone');
+    expect(node.count()).toEqual({ running: 0, stopped: 0 });
+    expect(other.pids().map(stateOf)).toEqual([expect.stringMatching(/^[RSD]$/)]);
+  });
+
+  it('include those that are forked while the signal is sent', async () => {
+    const { node, pids } = await start(`for i in $(seq 300); do setsid ${SERVER} & done; wait`);
+    await node.pause();
+    expect(node.count()?.running).toBe(0);
+    node.resume();
+    await node.kill();
+    expect(new Set(pids().map(stateOf))).toEqual(new Set(['gone']));
+  });
+
+  it('all get SIGTERM, and time to end, when the node is replaced', async () => {
+    const server = `trap 'echo 0 >> "$PIDS"; exit' TERM; sleep 600 & echo $$ >> "$PIDS"; wait`;
+    const { node, pids } = await start(`(setsid sh -c '${server.replaceAll("'", `'"'"'`)}' &)`);
+    await node.end();
+    expect(pids()).toEqual([expect.any(Number), 0]);
+    expect(node.running).toBe(false);
+  });
+
+  it('are not started twice while a daemon runs', async () => {
+    const { node } = await start(`(setsid ${SERVER} &)`);
+    const daemon = await until('the launcher to exit', async () => node.pids().length === 1 && node.pids());
+    await node.start();
+    expect(node.pids()).toEqual(daemon);
+    expect(node.exitCode).toBeUndefined();
+  });
+});

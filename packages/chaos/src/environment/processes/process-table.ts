@@ -1,0 +1,87 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+
+/** A process as the kernel lists it. Its id may be reused after its end; together with `started` it is unique. */
+export interface ProcessEntry {
+  readonly pid: number;
+  /** Grows with the time of its start. */
+  readonly started: number;
+  readonly parent: number;
+  /** The id of the leader of its session; without `/proc`, of its process group. */
+  readonly session: number;
+  /** The letter that `ps` shows, such as `T` for stopped. */
+  readonly state: string;
+}
+
+export const HAS_PROC: boolean = process.platform === 'linux' && existsSync('/proc/self/stat');
+
+const SIGSTOP_BIT = 1 << 18;
+
+/** All processes of this computer that have not ended; undefined where they cannot be listed, as on Windows. */
+export function readProcessTable(): readonly ProcessEntry[] | undefined {
+  if (!HAS_PROC) return runPs();
+  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? (readEntry(Number(name)) ?? []) : []));
+}
+
+/** A file of `/proc/<pid>`; empty if the process has ended or hides it. */
+export function readProcFile(pid: number, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+/** Whether no thread of the process can run its own code before SIGCONT. */
+export function isStopped({ pid, state }: ProcessEntry): boolean {
+  if (!HAS_PROC) return state === 'T';
+  const states = threadsOf(pid).map((thread) => statFields(pid, `task/${thread}/stat`)[0] ?? 'X');
+  // A thread that waits in the kernel (D), for a disk or in vfork, stops when it returns from there.
+  if (!states.every((each) => 'TtDZX'.includes(each))) return false;
+  if (states.some((each) => 'Tt'.includes(each))) return true;
+  const pending = /^ShdPnd:\s*\w*(\w{8})$/m.exec(readProcFile(pid, 'status'))?.[1] ?? '0';
+  return (Number.parseInt(pending, 16) & SIGSTOP_BIT) !== 0;
+}
+
+/** Reads what `ps -o pid=,ppid=,pgid=,state=,lstart=` prints. */
+export function parsePs(output: string): readonly ProcessEntry[] {
+  return [...output.matchAll(/^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S)\S*\s+(.+)$/gm)]
+    .map(([, pid, parent, group, state = '', started = '']) => ({
+      pid: Number(pid),
+      started: Date.parse(`${started.trim()} UTC`),
+      parent: Number(parent),
+      session: Number(group),
+      state,
+    }))
+    .filter(({ state }) => state !== 'Z');
+}
+
+function runPs(): readonly ProcessEntry[] | undefined {
+  if (process.platform === 'win32') return undefined;
+  const columns = ['pid', 'ppid', 'pgid', 'state', 'lstart'].flatMap((name) => ['-o', `${name}=`]);
+  const env = { ...process.env, LC_ALL: 'C', TZ: 'UTC' };
+  const { status, stdout } = spawnSync('ps', ['-A', ...columns], { encoding: 'utf8', env, timeout: 10_000 });
+  return status === 0 ? parsePs(stdout) : undefined;
+}
+
+function readEntry(pid: number): ProcessEntry | undefined {
+  const fields = statFields(pid, 'stat');
+  const [state, parent, , session] = fields;
+  // The main thread is a zombie before the others have ended; until then the process keeps its ports and locks.
+  if (state === undefined || ('ZX'.includes(state) && Number(fields[17]) <= 1)) return undefined;
+  return { pid, started: Number(fields[19]), parent: Number(parent), session: Number(session), state };
+}
+
+/** The fields after the name of the program, which may contain anything; see proc_pid_stat(5). */
+function statFields(pid: number, name: string): readonly string[] {
+  const text = readProcFile(pid, name);
+  return text === '' ? [] : text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
+function threadsOf(pid: number): readonly string[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`);
+  } catch {
+    return [];
+  }
+}
