@@ -13,7 +13,9 @@ export { summarize } from './run/summary.ts';
 export type { Output } from './run/progress.ts';
 
 export type {
+  Bypass,
   Capability,
+  Carried,
   ClockReading,
   ClockSetting,
   Emptied,

@@ -6,10 +6,17 @@ export interface Link {
   readonly to: string;
 }
 
-/** What the nodes themselves sent over a link, in bytes or packets. */
+/** What the nodes themselves sent over a link, in bytes. */
 export interface Carried {
   readonly arrived: number;
   readonly lost: number;
+}
+
+/** A way from one node to another that no cut closes. */
+export interface Bypass extends Link {
+  readonly protocol: 'tcp' | 'udp';
+  /** Where one of the two listens. */
+  readonly port: number;
 }
 
 /** How a node's clocks differ from the host's. */
@@ -136,10 +143,15 @@ export interface Environment {
   cut(links: readonly Link[]): Promise<void>;
   /**
    * What the nodes themselves have sent each other since links were last cut or healed, by `from>to`. It shows whether their traffic
-   * takes the ways that are cut. Missing where that cannot be told.
+   * takes the ways that are cut. Without it, every partition is `indeterminate`.
    */
   witness?(): Promise<ReadonlyMap<string, Carried>>;
-  /** Whether what `from` sends reaches `to` now, tried by something other than the rule itself; undefined if it cannot be told. */
+  /** The ways round the cuts that the nodes have open now. Missing, or undefined, where they cannot be looked for. */
+  bypasses?(): Promise<readonly Bypass[] | undefined>;
+  /**
+   * Whether the network would carry what `from` sends to `to` now; undefined if it cannot be told, as when `to` is down. It touches no
+   * port of the system, and is no evidence that the nodes use the link.
+   */
   probe(link: Link): Promise<boolean | undefined>;
   setClock(node: string, setting: ClockSetting): Promise<void>;
   /** Both clocks as the host's again, as far as a monotonic clock can be. */

@@ -1,35 +1,149 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
-import { judgeTraffic } from './partition.ts';
+import type { FaultRecord } from '../history/event.ts';
+import { LEADER, one, play } from './play.test.support.ts';
+import type { PlannedFault } from './schedule.ts';
+import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
-const traffic = (links: Readonly<Record<string, readonly [arrived: number, lost: number]>>) =>
-  new Map(Object.entries(links).map(([link, [arrived, lost]]) => [link, { arrived, lost }]));
+const ISOLATE_LEADER = one({ kind: 'partition-leader', target: LEADER });
+/** Of three nodes, it separates n1 from the leader n3 and from n2. */
+const ISOLATE_N1 = one({ kind: 'partition-halves', order: ['n1', 'n2', 'n3'] });
+const STAR: ScriptedEnvironment['sends'] = ({ from, to }) => from === 'n3' || to === 'n3';
 
-const CUT = [
-  { from: 'n1', to: 'n2' },
-  { from: 'n2', to: 'n1' },
-];
-const BEFORE = traffic({ 'n1>n2': [9, 0], 'n1>n3': [9, 0], 'n2>n3': [0, 0] });
+function cluster(changes: Partial<ScriptedEnvironment> = {}): ScriptedEnvironment {
+  return Object.assign(new ScriptedEnvironment(), { nodes: ['n1', 'n2', 'n3'].map(addressOf) }, changes);
+}
 
-it('a partition counts when the nodes’ own messages are lost where it is, and arrive elsewhere', () => {
-  expect(judgeTraffic(CUT, BEFORE, traffic({ 'n1>n2': [0, 4], 'n1>n3': [5, 0] }))).toBeUndefined();
+/** The record with which the fault `f1` ends. */
+async function outcome(
+  environment: ScriptedEnvironment,
+  plan: readonly PlannedFault[],
+): Promise<FaultRecord> {
+  const { lines } = await play(environment, plan);
+  const stops = lines.filter(({ f }) => f === 'stop').map(({ value }) => value as FaultRecord);
+  return stops.find(({ id }) => id === 'f1') as FaultRecord;
+}
+
+const doubted = (reason: RegExp): Partial<FaultRecord> => ({
+  status: 'indeterminate',
+  reason: expect.stringMatching(reason) as string,
 });
 
-it('it does not when they go past it', () => {
-  expect(judgeTraffic(CUT, BEFORE, traffic({ 'n1>n2': [0, 0], 'n1>n3': [5, 0] }))).toMatchObject({
-    status: 'indeterminate',
-    reason: expect.stringMatching(/communicate another way/) as string,
+describe('a partition is installed', () => {
+  it('when traffic flowed on its links, was lost there, and flowed on the others', async () => {
+    expect(await outcome(cluster({ sends: STAR }), ISOLATE_N1)).toMatchObject({
+      status: 'installed',
+      evidence:
+        'n1→n3, n3→n1 carried 2.0 kB before and lost 2.0 kB during the fault; 2 other links carried 2.0 kB',
+      measured: { hitLinks: 2, bytesBefore: 2000, bytesLost: 2000, flowingLinks: 2, bytesElsewhere: 2000 },
+    });
+  });
+
+  it('when no other link is in use, as in a star that is cut at its hub', async () => {
+    expect(await outcome(cluster({ sends: STAR }), ISOLATE_LEADER)).toMatchObject({
+      status: 'installed',
+      evidence: expect.stringContaining('no other link carried traffic') as string,
+    });
+  });
+
+  it('when it is one-way and the answers stop with the requests', async () => {
+    const environment = cluster({ nodes: ['n2', 'n3'].map(addressOf) });
+    environment.sends = ({ from }) => from === 'n3' || environment.links.length === 0;
+    const mute = one({ kind: 'partition-one-way', target: LEADER, way: 'mute' });
+    expect(await outcome(environment, mute)).toMatchObject({ status: 'installed' });
+  });
+
+  it('when the other links fall silent because a node was killed meanwhile', async () => {
+    const kill = { id: 'f2', startMs: 2000, stopMs: 5000, action: { kind: 'kill', target: LEADER } } as const;
+    expect(await outcome(cluster(), [...ISOLATE_N1, kill])).toMatchObject({ status: 'installed' });
+  });
+
+  it('when its losses came before another fault reset the counters', async () => {
+    const environment = cluster();
+    let isIdle = false;
+    environment.sends = ({ from, to }) => !isIdle || (from !== 'n1' && to !== 'n1');
+    const cut = environment.cut.bind(environment);
+    environment.cut = (links) => {
+      isIdle ||= environment.links.length > 0;
+      return cut(links);
+    };
+    const kill = { id: 'f2', startMs: 2000, stopMs: 3000, action: { kind: 'kill', target: LEADER } } as const;
+    expect(await outcome(environment, [...ISOLATE_N1, kill])).toMatchObject({ status: 'installed' });
+  });
+
+  it('when a primary that never fails over is proved to be cut off', async () => {
+    const environment = cluster({ feels: false, sends: STAR, bypasses: async () => [] });
+    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject({
+      status: 'installed',
+      measured: { keepsRole: true },
+    });
   });
 });
 
-it('it does not when nothing arrives anywhere', () => {
-  expect(judgeTraffic(CUT, BEFORE, traffic({ 'n1>n2': [0, 4], 'n1>n3': [0, 0] }))).toMatchObject({
-    status: 'indeterminate',
+describe('a partition is indeterminate, whatever the probes say,', () => {
+  it('when the nodes send nothing over any link', async () => {
+    expect(await outcome(cluster({ sends: () => false }), ISOLATE_N1)).toMatchObject({
+      ...doubted(/communicate another way/),
+      measured: { blockedLinks: 4, goesPast: true },
+    });
   });
-  // Nobody misses what was never there.
-  expect(judgeTraffic(CUT, traffic({ 'n1>n2': [9, 0] }), traffic({ 'n1>n2': [0, 4] }))).toBeUndefined();
-});
 
-it('nothing is said where traffic cannot be seen', () => {
-  expect(judgeTraffic(CUT, undefined, BEFORE)).toBeUndefined();
+  it('when it separates nodes that never communicate', async () => {
+    const ring = one({ kind: 'partition-majorities-ring', order: ['n1', 'n3', 'n2'] });
+    expect(await outcome(cluster({ sends: STAR }), ring)).toMatchObject(doubted(/never used n1→n2, n2→n1/));
+  });
+
+  it.each([
+    ['its links are idle during the fault', (isCut: boolean) => !isCut, /were idle/],
+    ['its links carried nothing before', (isCut: boolean) => isCut, /nothing before/],
+  ])('when %s', async (_, sends, reason) => {
+    const environment = cluster();
+    environment.sends = ({ from, to }) =>
+      (from !== 'n1' && to !== 'n1') || sends(environment.links.length > 0);
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(reason));
+  });
+
+  it('when the intact links fall silent too', async () => {
+    const environment = cluster();
+    environment.sends = ({ from }) => from === 'n1' || environment.links.length === 0;
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/intact links either/));
+  });
+
+  it('when it cuts off a node that is down', async () => {
+    const environment = cluster();
+    environment.down.add('n1');
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/was down/));
+  });
+
+  it('when a part of the traffic bypasses a cut link, but not an intact one', async () => {
+    const direct = (from: string): ScriptedEnvironment =>
+      cluster({ bypasses: async () => [{ from, to: 'n3', protocol: 'tcp', port: 7000 }] });
+    expect(await outcome(direct('n1'), ISOLATE_N1)).toMatchObject(doubted(/connected directly at port 7000/));
+    expect(await outcome(direct('n2'), ISOLATE_N1)).toMatchObject({ status: 'installed' });
+  });
+
+  it('when the environment counts no traffic', async () => {
+    const environment = Object.assign(cluster(), { witness: undefined });
+    expect(await outcome(environment, ISOLATE_N1)).toMatchObject(doubted(/`witness`/));
+  });
+
+  it('when the leader stays, and one of its links in use lost nothing', async () => {
+    const environment = cluster({ feels: false, bypasses: async () => [] });
+    environment.sends = (link) =>
+      STAR(link) && (environment.links.length === 0 || ![link.from, link.to].includes('n1'));
+    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(doubted(/still the leader/));
+  });
+
+  it('when the leader of a system with elections is still followed', async () => {
+    const environment = cluster({ feels: false, bypasses: async () => [] });
+    const { system } = environment;
+    environment.system = {
+      ...system,
+      status: async (clientUrl, signal) => ({ ...(await system.status(clientUrl, signal)), leader: 'n3' }),
+    };
+    expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject({
+      ...doubted(/report term 0/),
+      measured: { leadsAsBefore: true },
+    });
+  });
 });

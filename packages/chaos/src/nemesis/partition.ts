@@ -1,11 +1,23 @@
-import type { Carried, Environment, FaultClass, Link } from '../environment/environment.ts';
-import type { Evidence, Injection } from './injection.ts';
+import type { Bypass, Environment, FaultClass, Link } from '../environment/environment.ts';
+import type { Evidence, Injection, Measured } from './injection.ts';
+import {
+  includes,
+  judgeTraffic,
+  keyOf,
+  nameLinks,
+  reverse,
+  sparedLinks,
+  type PartitionTraffic,
+  type Traffic,
+} from './partition-evidence.ts';
 import { findRoles } from './roles.ts';
 
-/** The links that are cut now, by all faults together. */
+/** The links that are cut now, by all faults together, and what they have carried. */
 export class Cuts {
   readonly #environment: Environment;
   readonly #byFault = new Map<string, readonly Link[]>();
+  #total: Traffic = new Map();
+  #recent: Traffic = new Map();
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -19,17 +31,41 @@ export class Cuts {
 
   /** Again, as a node that was started anew may have lost them. */
   async apply(): Promise<void> {
+    // Each cut resets the environment's counters. Counters that cannot be read must not prevent a heal.
+    const recent = (await this.#environment.witness?.().catch(() => undefined)) ?? new Map();
     await this.#environment.cut(this.links());
+    this.#recent = recent;
+    this.#total = combine(this.#total, recent, 1);
   }
 
   links(): Link[] {
     const all = [...this.#byFault.values()].flat();
-    return [...new Map(all.map((link) => [`${link.from}>${link.to}`, link])).values()];
+    return [...new Map(all.map((link) => [keyOf(link), link])).values()];
   }
 
   get any(): boolean {
     return this.#byFault.size > 0;
   }
+
+  /** The traffic up to the last change of the cuts: since the start, and since the change before that. */
+  get past(): Pick<PartitionTraffic, 'before' | 'recent'> {
+    return { before: this.#total, recent: this.#recent };
+  }
+
+  /** The traffic since {@link Cuts.past} showed `before`; undefined if the environment counts none. */
+  async since(before: Traffic): Promise<Traffic | undefined> {
+    const current = await this.#environment.witness?.();
+    return current && combine(combine(this.#total, current, 1), before, -1);
+  }
+}
+
+function combine(traffic: Traffic, other: Traffic, sign: 1 | -1): Traffic {
+  const result = new Map(traffic);
+  for (const [link, { arrived, lost }] of other) {
+    const known = result.get(link) ?? { arrived: 0, lost: 0 };
+    result.set(link, { arrived: known.arrived + sign * arrived, lost: known.lost + sign * lost });
+  }
+  return result;
 }
 
 export interface PartitionOptions {
@@ -44,98 +80,118 @@ export interface PartitionOptions {
   readonly leader?: string | undefined;
 }
 
+/** Only the nodes' own traffic can prove a partition, at its end. Probes can only disprove one. */
 export function partition(options: PartitionOptions): Injection {
   const { fault, environment, cuts, links, description, nodes, leader } = options;
-  const needs: FaultClass = isSymmetric(links) ? 'partition' : 'one-way-partition';
-  let before: Traffic;
+  const isSymmetric = links.every((link) => includes(links, reverse(link)));
+  const needs: FaultClass = isSymmetric ? 'partition' : 'one-way-partition';
+  let past: Cuts['past'] | undefined;
+  let probes: readonly Probe[] = [];
+  let earlyBypasses: readonly Bypass[] | undefined;
   return {
     needs: [needs],
     nodes,
     description,
     inject: async () => {
-      before = await witness(environment);
       await cuts.set(fault, links);
+      past = cuts.past;
     },
-    verify: () => probeAll(environment, links),
-    verifyLate: async () =>
-      judgeTraffic(links, before, await witness(environment)) ??
-      (leader === undefined ? undefined : await expectSuccession(environment, leader)),
+    verify: async () => {
+      [probes, earlyBypasses] = await Promise.all([
+        probe(environment, allLinks(environment)),
+        environment.bypasses?.(),
+      ]);
+      const reason = 'the fault ended before its traffic was counted';
+      return { status: 'indeterminate', reason, measured: countProbes(probes, links) };
+    },
+    verifyLate: async () => {
+      if (past === undefined) return undefined;
+      const leaking = probes.filter((each) => each.passes === true && includes(links, each));
+      if (leaking.length > 0) return indeterminate(`messages still pass from ${nameLinks(leaking)}`);
+      const uncut = allLinks(environment).filter((link) => !includes(cuts.links(), link));
+      const [during, bypasses, lateProbes] = await Promise.all([
+        cuts.since(past.before),
+        environment.bypasses?.(),
+        probe(environment, uncut),
+      ]);
+      if (during === undefined)
+        return indeterminate("the environment does not count the nodes' traffic; give it a `witness` method");
+      const runs = bothEndsRun([...probes, ...lateProbes]);
+      const traffic: PartitionTraffic = {
+        ...{ ...past, during, cut: links.filter(runs), intact: uncut.filter(runs) },
+        bypasses: [...(earlyBypasses ?? []), ...(bypasses ?? [])],
+      };
+      const evidence = judgeTraffic(traffic);
+      if (evidence.status !== 'installed' || leader === undefined) return evidence;
+      const isSealed = bypasses !== undefined && sparedLinks(traffic).length === 0;
+      return await judgeLeader(environment, leader, evidence, isSealed);
+    },
     undo: () => cuts.set(fault, []),
     leftOver: async () => {
-      const cutStill = cuts.links();
-      const healed = links.filter((link) => !cutStill.some((cut) => sameLink(cut, link)));
-      const answers = await Promise.all(healed.map((link) => environment.probe(link)));
-      const silent = healed.filter((_, index) => answers[index] === false);
-      return silent.length === 0 ? undefined : `still no messages from ${silent.map(show).join(', ')}`;
+      const healed = links.filter((link) => !includes(cuts.links(), link));
+      const silent = (await probe(environment, healed)).filter(({ passes }) => passes === false);
+      return silent.length === 0 ? undefined : `still no messages from ${nameLinks(silent)}`;
     },
   };
 }
 
-/** Cut links must be dead, and all others alive: a cluster that is wholly down proves no partition. */
-async function probeAll(environment: Environment, cut: readonly Link[]): Promise<Evidence> {
-  const ids = environment.nodes.map(({ id }) => id);
-  const all = ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => ({ from, to })));
-  const probed = await Promise.all(
-    all.map(async (link) => ({ link, passes: await environment.probe(link).catch(() => undefined) })),
+interface Probe extends Link {
+  readonly passes: boolean | undefined;
+}
+
+function allLinks({ nodes }: Environment): Link[] {
+  const ids = nodes.map(({ id }) => id);
+  return ids.flatMap((from) => ids.filter((to) => to !== from).map((to) => ({ from, to })));
+}
+
+function probe(environment: Environment, links: readonly Link[]): Promise<Probe[]> {
+  return Promise.all(
+    links.map(async (link) => ({ ...link, passes: await environment.probe(link).catch(() => undefined) })),
   );
-  const isCut = (link: Link): boolean => cut.some((other) => sameLink(other, link));
-  const leaking = probed.filter(({ link, passes }) => isCut(link) && passes === true);
-  const blocked = probed.filter(({ link, passes }) => isCut(link) && passes === false);
-  const broken = probed.filter(({ link, passes }) => !isCut(link) && passes === false);
-  const untold = probed.filter(({ passes }) => passes === undefined);
-  const measured = {
+}
+
+function countProbes(probes: readonly Probe[], cut: readonly Link[]): Measured {
+  const blocked = probes.filter((each) => each.passes === false && includes(cut, each));
+  const broken = probes.filter((each) => each.passes === false && !includes(cut, each));
+  const untold = probes.filter(({ passes }) => passes === undefined);
+  return {
     cutLinks: cut.length,
     blockedLinks: blocked.length,
     ...(untold.length > 0 ? { untoldLinks: untold.length } : {}),
-    ...(broken.length > 0 ? { silentLinks: broken.map(({ link }) => show(link)).join(' ') } : {}),
+    ...(broken.length > 0 ? { silentLinks: nameLinks(broken) } : {}),
   };
-  if (leaking.length > 0) {
-    const reason = `messages still pass from ${leaking.map(({ link }) => show(link)).join(', ')}`;
-    return { status: 'indeterminate', reason, measured };
-  }
-  if (blocked.length < cut.length) {
-    const reason = `only ${blocked.length} of ${cut.length} links could be probed`;
-    return { status: 'indeterminate', reason, measured };
-  }
-  return { status: 'installed', measured };
 }
 
-type Traffic = ReadonlyMap<string, Carried> | undefined;
-
-async function witness(environment: Environment): Promise<Traffic> {
-  return await environment.witness?.().catch(() => undefined);
+/** A link to a killed or paused node cannot be probed. Where no link can be, that says nothing about the nodes. */
+function bothEndsRun(probes: readonly Probe[]): (link: Link) => boolean {
+  const untold = probes.filter(({ passes }) => passes === undefined);
+  if (untold.length === probes.length) return () => true;
+  return (link) => !includes(untold, link) && !includes(untold, reverse(link));
 }
 
 /**
- * A probe shows that a way is cut, not that the nodes take it. What they tell each other must have been lost on the links that were
- * cut, and have gone on arriving on others that they used before.
+ * A leader that stays the only one may have found a way round the cut, or be a primary that never fails over. It is
+ * taken for such a primary only if `isSealed`: all its links in use lost traffic, and a search for bypasses found none.
  */
-export function judgeTraffic(cut: readonly Link[], before: Traffic, now: Traffic): Evidence | undefined {
-  if (before === undefined || now === undefined) return undefined;
-  const isCut = (link: string): boolean => cut.some(({ from, to }) => `${from}>${to}` === link);
-  const lost = cut.reduce((sum, { from, to }) => sum + (now.get(`${from}>${to}`)?.lost ?? 0), 0);
-  if (lost === 0) {
-    const reason = 'the nodes sent nothing over the blocked links; they communicate another way';
-    return { status: 'indeterminate', reason, measured: { goesPast: true } };
+async function judgeLeader(
+  environment: Environment,
+  leader: string,
+  proof: Evidence,
+  isSealed: boolean,
+): Promise<Evidence> {
+  const { leaders, followed } = await findRoles(environment);
+  if (leaders.length !== 1 || leaders[0] !== leader) return proof;
+  if (isSealed && !followed.includes(leader)) {
+    const evidence = `${proof.evidence ?? ''}; ${leader} kept its role`;
+    return { ...proof, evidence, measured: { ...proof.measured, keepsRole: true } };
   }
-  const others = [...before].filter(([link, { arrived }]) => arrived > 0 && !isCut(link));
-  if (others.length === 0 || others.some(([link]) => (now.get(link)?.arrived ?? 0) > 0)) return undefined;
-  const reason = 'no messages arrived any more, not even on the intact links';
-  return { status: 'indeterminate', reason, measured: { allSilent: true } };
+  const advice = isSealed
+    ? 'if the system has no elections, let `status` report term 0'
+    : 'if the system never fails over, run in containers, and keep all its links busy';
+  const reason = `${leader} is still the leader, so the nodes may have found a way round the cut; ${advice}`;
+  return { ...proof, status: 'indeterminate', reason, measured: { ...proof.measured, leadsAsBefore: true } };
 }
 
-/** Nodes may have found a way around the cuts. The system must have felt them. */
-async function expectSuccession(environment: Environment, leader: string): Promise<Evidence | undefined> {
-  const { leaders } = await findRoles(environment);
-  const goesOn = leaders.length === 1 && leaders[0] === leader;
-  if (!goesOn) return undefined;
-  const reason = `${leader} is still the leader, so the partition had no effect`;
-  return { status: 'indeterminate', reason, measured: { leadsAsBefore: true } };
+function indeterminate(reason: string): Evidence {
+  return { status: 'indeterminate', reason, measured: {} };
 }
-
-function isSymmetric(links: readonly Link[]): boolean {
-  return links.every(({ from, to }) => links.some((other) => other.from === to && other.to === from));
-}
-
-const sameLink = (a: Link, b: Link): boolean => a.from === b.from && a.to === b.to;
-const show = ({ from, to }: Link): string => `${from}→${to}`;

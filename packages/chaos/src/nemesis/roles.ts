@@ -8,6 +8,8 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
   leader: string | undefined;
   /** All that say they lead. */
   leaders: readonly string[];
+  /** The leaders that other nodes name, in a system with terms. */
+  followed: readonly string[];
   answering: readonly string[];
 }> {
   const statuses = await Promise.all(
@@ -23,6 +25,9 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
   return {
     leader: leader?.id,
     leaders: statuses.filter(({ status }) => status?.role === 'leader').map(({ id }) => id),
+    followed: statuses.flatMap(({ id, status }) =>
+      status?.leader !== undefined && status.leader !== id && status.term > 0 ? [status.leader] : [],
+    ),
     answering: statuses.filter(({ status }) => status !== undefined).map(({ id }) => id),
   };
 }

@@ -55,7 +55,7 @@ describe('a nemesis', () => {
     const { lines } = await play(environment, one({ kind: 'partition-leader', target: LEADER }));
     expect(lines[1]?.value).toMatchObject({
       status: 'indeterminate',
-      reason: 'n3 is still the leader, so the partition had no effect',
+      reason: expect.stringContaining('n3 is still the leader') as string,
       measured: { blockedLinks: 8, leadsAsBefore: true },
     });
   });

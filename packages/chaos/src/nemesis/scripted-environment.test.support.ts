@@ -1,5 +1,7 @@
 import type {
+  Bypass,
   Capability,
+  Carried,
   ClockReading,
   ClockSetting,
   Environment,
@@ -24,6 +26,9 @@ export class ScriptedEnvironment implements Environment {
   links: readonly Link[] = [];
   /** Cuts are made but let everything through. */
   leaky = false;
+  /** Whether the nodes use a link now. Each that they use carries 1,000 bytes between two cuts. */
+  sends: (link: Link) => boolean = () => true;
+  bypasses?: () => Promise<readonly Bypass[]>;
   /** A leader that is cut off steps down. */
   feels = true;
   /** A monotonic clock keeps what it gained. */
@@ -75,9 +80,19 @@ export class ScriptedEnvironment implements Environment {
     this.links = links;
   }
 
+  async witness(): Promise<ReadonlyMap<string, Carried>> {
+    const up = this.nodes.map(({ id }) => id).filter((id) => !this.down.has(id));
+    const used = up
+      .flatMap((from) => up.map((to) => ({ from, to })))
+      .filter((link) => link.from !== link.to && this.sends(link));
+    const carried = (link: Link): Carried =>
+      this.#passes(link) ? { arrived: 1000, lost: 0 } : { arrived: 0, lost: 1000 };
+    return new Map(used.map((link) => [`${link.from}>${link.to}`, carried(link)]));
+  }
+
   async probe(link: Link): Promise<boolean | undefined> {
     if (this.down.has(link.to)) return undefined;
-    return this.leaky || !this.links.some(({ from, to }) => from === link.from && to === link.to);
+    return this.#passes(link);
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
@@ -98,6 +113,10 @@ export class ScriptedEnvironment implements Environment {
   get isWhole(): boolean {
     const isUp = this.nodes.every(({ id }) => !this.down.has(id));
     return isUp && this.paused.size + this.skewed.size + this.links.length === 0;
+  }
+
+  #passes(link: Link): boolean {
+    return this.leaky || !this.links.some(({ from, to }) => from === link.from && to === link.to);
   }
 
   #isAlone(node: string): boolean {

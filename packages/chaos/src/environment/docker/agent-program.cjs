@@ -7,35 +7,32 @@ const { readdirSync, readFileSync, renameSync, writeFileSync, existsSync } = req
 const { createInterface } = require('node:readline');
 const { clearTimeout, setTimeout } = require('node:timers');
 
-const CHAIN = 'SEAWORTHY';
 const PAUSE_MS = 3000;
 const SIGSTOP_BIT = 1 << 18;
 const heard = new Map();
 let restore;
 
 const run = (command, args, input) => {
-  const { status, error, stderr } = spawnSync(command, args, { input, encoding: 'utf8' });
+  const { status, error, stdout, stderr } = spawnSync(command, args, { input, encoding: 'utf8' });
   if (error) throw error;
   if (status !== 0) throw new Error(stderr.trim() || `${command} ended with ${status}`);
+  return stdout;
 };
 
-/** Loses what comes from `sources`, and counts what does and what comes from `others`; nothing else is lost. One transaction. */
-function filter({ sources, others }) {
-  const rules = [
-    // What the nodes tell each other is TCP; probes are not.
-    ...sources.map((source) => `-A ${CHAIN} -s ${source} -p tcp -j DROP\n-A ${CHAIN} -s ${source} -j DROP\n`),
-    ...others.map((other) => `-A ${CHAIN} -s ${other} -p tcp\n`),
-  ].join('');
-  const table = `*filter\n:${CHAIN} - [0:0]\n${rules}COMMIT\n`;
+/** Replaces the rules, which `packet-filter.ts` writes, in one transaction. */
+function filter({ table }) {
   if (restore !== undefined) return run(`${restore}-restore`, ['--noflush'], table);
   const failures = [];
   for (const variant of ['iptables', 'iptables-legacy']) {
     try {
       run(`${variant}-restore`, ['--noflush'], table);
-      try {
-        run(variant, ['-C', 'INPUT', '-j', CHAIN]);
-      } catch {
-        run(variant, ['-I', 'INPUT', '-j', CHAIN]);
+      for (const hook of ['INPUT', 'OUTPUT']) {
+        const jump = [hook, '-j', `SEAWORTHY_${hook}`];
+        try {
+          run(variant, ['-C', ...jump]);
+        } catch {
+          run(variant, ['-I', ...jump]);
+        }
       }
       restore = variant;
       return undefined;
@@ -46,17 +43,8 @@ function filter({ sources, others }) {
   throw new Error(failures.join('; '));
 }
 
-/** Packets of TCP that came since the last filter, by where they came from; and whether they were lost. */
-function count() {
-  if (restore === undefined) return [];
-  const { stdout } = spawnSync(`${restore}-save`, ['-c', '-t', 'filter'], { encoding: 'utf8' });
-  const rule = new RegExp(`^\\[(\\d+):\\d+\\] -A ${CHAIN} -s ([\\d.]+)\\S* -p tcp(.*)$`, 'gm');
-  return [...stdout.matchAll(rule)].map(([, packets, source, rest]) => ({
-    source,
-    packets: Number(packets),
-    lost: rest.includes('DROP'),
-  }));
-}
+/** The rules with their counters. */
+const count = () => (restore === undefined ? '' : run(`${restore}-save`, ['-c', '-t', 'filter']));
 
 /** Empty if the process has ended. */
 function readProc(path, read = (file) => readFileSync(file, 'latin1')) {

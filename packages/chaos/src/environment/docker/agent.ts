@@ -6,12 +6,12 @@ import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
 import type { ProcessCount } from '../environment.ts';
+import { PROBE_PORT } from './packet-filter.ts';
 
 const PROGRAM = readFileSync(
   new URL('../../../src/environment/docker/agent-program.cjs', import.meta.url),
   'utf8',
 );
-const PROBE_PORT = 17_499;
 const ANSWER_MS = 10_000;
 
 const answerSchema = z.object({
@@ -19,9 +19,6 @@ const answerSchema = z.object({
   value: z.unknown().optional(),
   error: z.string().optional(),
 });
-
-const countsSchema = z.array(z.object({ source: z.string(), packets: z.number(), lost: z.boolean() }));
-export type Count = z.infer<typeof countsSchema>[number];
 
 const processesSchema = z.object({ running: z.int(), stopped: z.int() });
 
@@ -71,14 +68,14 @@ export class Agent {
     return agent;
   }
 
-  /** Loses all packets from these addresses, and from no others. */
-  async filter(sources: readonly string[], others: readonly string[]): Promise<void> {
-    await this.#call({ op: 'filter', sources, others });
+  /** Replaces the packet filter. `table`: the input of `iptables-restore`. */
+  async filter(table: string): Promise<void> {
+    await this.#call({ op: 'filter', table });
   }
 
-  /** What came from each address since the last filter, of what nodes tell each other. */
-  async count(): Promise<readonly Count[]> {
-    return countsSchema.parse(await this.#call({ op: 'count' }));
+  /** The packet filter with its counters, as `iptables-save -c` prints it. */
+  async count(): Promise<string> {
+    return z.string().parse(await this.#call({ op: 'count' }));
   }
 
   /** Stops every process of the node under test. */

@@ -4,7 +4,7 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import { emptiedLine } from '../emptied.ts';
 import type { Emptied, Fate, ProcessCount } from '../environment.ts';
 import type { ContainerSpec, NodeCommand } from '../system.ts';
-import { Agent, type Count } from './agent.ts';
+import { Agent } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
 import { docker, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
@@ -35,6 +35,7 @@ export class ContainerNode {
   readonly id: string;
   readonly clientUrl: string;
   readonly address: string;
+  readonly hostPort: number;
   readonly logFile: string;
   readonly name: string;
   #plan: ContainerPlan;
@@ -42,9 +43,8 @@ export class ContainerNode {
   #agent: Agent | undefined;
   /** What it printed before is in its log file. */
   #savedUntil: string | undefined;
-  #sources: readonly string[] = [];
-  /** Where the other nodes are. */
-  #others: readonly string[] = [];
+  /** Of its packet filter. */
+  #rules: string | undefined;
   readonly #unwritten = new Map<string, string>();
   #paused = false;
 
@@ -53,6 +53,7 @@ export class ContainerNode {
     this.id = plan.id;
     this.clientUrl = `http://127.0.0.1:${plan.hostPort}`;
     this.address = plan.address;
+    this.hostPort = plan.hostPort;
     this.logFile = plan.logFile;
     this.name = `seaworthy-${plan.runId}-${plan.id}`;
   }
@@ -100,7 +101,7 @@ export class ContainerNode {
       throw new ChaosError('environment_failed', message, { cause });
     });
     // A container that starts anew has a network that knows no rules.
-    if (this.#sources.length > 0) await this.#filter();
+    if (this.#rules !== undefined) await this.filter(this.#rules);
     for (const [path, text] of this.#unwritten) await this.#agent.write(path, text);
     this.#unwritten.clear();
   }
@@ -178,24 +179,25 @@ export class ContainerNode {
     this.#paused = false;
   }
 
-  /** Loses what comes from these addresses, also after a restart, and counts what comes from the `others`. */
-  async drop(sources: readonly string[], others: readonly string[]): Promise<void> {
-    this.#sources = sources;
-    this.#others = others.filter((other) => other !== this.address && !sources.includes(other));
-    await this.#filter();
-  }
-
-  /** What came from other nodes since then. */
-  async count(): Promise<readonly Count[]> {
-    return (await this.#live?.count()) ?? [];
-  }
-
-  async #filter(): Promise<void> {
-    const agent = this.#live;
-    await agent?.filter(this.#sources, this.#others).catch((cause: unknown) => {
+  /** Sets its packet filter, also for after a restart. */
+  async filter(rules: string): Promise<void> {
+    const [agent, former] = [this.#live, this.#rules];
+    this.#rules = rules;
+    await agent?.filter(rules).catch((cause: unknown) => {
       // A container that has ended meanwhile gets its rules when it starts.
+      if (agent.ended) return;
+      this.#rules = former;
+      throw cause;
+    });
+  }
+
+  /** Its packet filter with the counters; empty while it does not run. */
+  async count(): Promise<string> {
+    const agent = this.#live;
+    const saved = await agent?.count().catch((cause: unknown) => {
       if (!agent.ended) throw cause;
     });
+    return saved ?? '';
   }
 
   /** While the container does not run, this waits for it to be started. */

@@ -1,7 +1,7 @@
 import { chmod, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { ChaosError, messageOf } from '../../errors.ts';
+import { ChaosError } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import {
   awaitSetting,
@@ -12,6 +12,7 @@ import {
   shimSetting,
 } from '../clock/clock-control.ts';
 import type {
+  Bypass,
   Capability,
   Carried,
   ClockReading,
@@ -33,9 +34,9 @@ import { ContainerNode } from './container-node.ts';
 import { engineVersion } from './docker-cli.ts';
 import { prepareImage } from './image.ts';
 import { removeLeftovers, removeRun } from './labels.ts';
-import { createNetwork, type Subnet } from './networks.ts';
+import { ContainerNetwork } from './container-network.ts';
+import { networkNames } from './networks.ts';
 
-const PROBE_MS = 400;
 /** The first addresses of a network belong to the engine. */
 const FIRST_ADDRESS = 11;
 
@@ -92,6 +93,7 @@ class DockerEnvironment implements Environment, NodePool {
   readonly pool: NodePool = this;
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
+  readonly #network: ContainerNetwork;
   #cancelTidyUp: () => void = () => undefined;
   readonly #released = new Set<string>();
   readonly #waiting = new Set<string>();
@@ -99,9 +101,7 @@ class DockerEnvironment implements Environment, NodePool {
   /** What was asked last of each container that ends, starts or pauses it. */
   readonly #turns = new Map<string, Promise<unknown>>();
   #sites: readonly Site[];
-  #peers: Subnet | undefined;
   #nodes: readonly ContainerNode[] = [];
-  #links: Capability = AVAILABLE;
   #clocks: Capability = AVAILABLE;
   #clockSequence = 0;
   #ended = false;
@@ -111,6 +111,7 @@ class DockerEnvironment implements Environment, NodePool {
     this.system = options.system;
     this.#options = options;
     this.#sites = options.nodes.map((id, index) => siteAt(id, index, options.ports[index] as number));
+    this.#network = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
     this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
   }
 
@@ -141,7 +142,7 @@ class DockerEnvironment implements Environment, NodePool {
     switch (fault) {
       case 'partition':
       case 'one-way-partition':
-        return this.#links;
+        return this.#network.capability;
       case 'clock-wall':
         return this.#clocks;
       case 'clock-monotonic':
@@ -183,36 +184,20 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async cut(links: readonly Link[]): Promise<void> {
-    const cut = links.map(({ from, to }) => ({ from: this.#node(from), to: this.#node(to) }));
-    const all = this.#nodes.map(({ address }) => address);
-    await Promise.all(
-      this.#nodes.map((node) => {
-        const lost = cut.filter(({ to }) => to === node).map(({ from }) => from.address);
-        return node.drop([...new Set(lost)], all);
-      }),
-    );
+    await this.#network.cut(links.map(({ from, to }) => ({ from: this.#node(from), to: this.#node(to) })));
   }
 
   async witness(): Promise<ReadonlyMap<string, Carried>> {
-    const counts = await Promise.all(
-      this.#nodes.map(async (to) =>
-        (await to.count()).flatMap(({ source, packets, lost }) => {
-          const from = this.#nodes.find(({ address }) => address === source);
-          const carried = { arrived: lost ? 0 : packets, lost: lost ? packets : 0 };
-          return from === undefined ? [] : [[`${from.id}>${to.id}`, carried] as const];
-        }),
-      ),
-    );
-    return new Map(counts.flat());
+    return await this.#network.witness();
   }
 
-  async probe(link: Link): Promise<boolean | undefined> {
-    const [from, to] = [this.#node(link.from), this.#node(link.to)];
-    if (!from.running || !to.hears) return undefined;
-    const name = `${link.from}>${link.to} ${performance.now()}`;
-    const heard = to.hear(name, PROBE_MS);
-    await from.send(name, to);
-    return await heard;
+  /** The packet filters leave none; see `packet-filter.ts`. */
+  bypasses(): Promise<readonly Bypass[]> {
+    return Promise.resolve([]);
+  }
+
+  async probe({ from, to }: Link): Promise<boolean | undefined> {
+    return await this.#network.probe({ from: this.#node(from), to: this.#node(to) });
   }
 
   async add(node: string, join: readonly string[]): Promise<void> {
@@ -226,6 +211,7 @@ class DockerEnvironment implements Environment, NodePool {
       this.#sites = [...this.#sites, site];
       this.#nodes = [...this.#nodes, container];
       await container.create();
+      await this.#network.admit();
     } else await this.#node(node).renew(command, clockFolder);
     await rm(clockFolder, { recursive: true, force: true });
     this.#released.delete(node);
@@ -290,11 +276,7 @@ class DockerEnvironment implements Environment, NodePool {
   async #create(): Promise<void> {
     const { runId, directory } = this.#options;
     await mkdir(join(directory, 'logs'), { recursive: true });
-    const networks = networkNames(runId);
-    // Nodes shall not reach each other on the network of the clients, where nothing is ever cut.
-    const apart = ['-o', 'com.docker.network.bridge.enable_icc=false'];
-    this.#peers = await createNetwork(networks.peers, runId, ['--internal']);
-    await createNetwork(networks.clients, runId, apart);
+    await this.#network.create(runId);
     const clockFolder = await this.#stageClockFiles();
     const sites = this.#sites;
     this.#nodes = sites.map((site) => this.#container(site, this.#command(site, sites), clockFolder));
@@ -310,8 +292,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   /** Of a node, in the network of the peers. */
   #addressOf({ number }: Site): string {
-    if (this.#peers === undefined) throw new Error('there is no network yet');
-    return this.#peers.host(number);
+    return this.#network.address(number);
   }
 
   /** `join`: who takes it in, if it is none of the first. */
@@ -356,12 +337,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   /** Finds out what can be done here. */
   async #tryOut(): Promise<void> {
-    const all = this.#nodes.map(({ address }) => address);
-    try {
-      await Promise.all(this.#nodes.map((node) => node.drop([], all)));
-    } catch (error) {
-      this.#links = { available: false, reason: `packet filters do not work here: ${messageOf(error)}` };
-    }
+    await this.#network.tryOut();
     const { needs } = this.#clock;
     if (this.#options.spec.keepsClocks === true)
       this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };
@@ -395,8 +371,4 @@ class DockerEnvironment implements Environment, NodePool {
 
 function siteAt(id: string, index: number, hostPort: number): Site {
   return { id, clientUrl: `http://127.0.0.1:${hostPort}`, hostPort, number: FIRST_ADDRESS + index };
-}
-
-function networkNames(runId: string): { clients: string; peers: string } {
-  return { clients: `seaworthy-${runId}-clients`, peers: `seaworthy-${runId}-peers` };
 }

@@ -18,6 +18,10 @@ function subnet(index: number): Subnet {
   return { cidr: `${prefix}.0/24`, host: (number) => `${prefix}.${number}` };
 }
 
+export function networkNames(runId: string): { clients: string; peers: string } {
+  return { clients: `seaworthy-${runId}-clients`, peers: `seaworthy-${runId}-peers` };
+}
+
 /** Creates a network in a subnet that no other network uses. */
 export async function createNetwork(name: string, runId: string, flags: readonly string[]): Promise<Subnet> {
   const taken = new Set(await usedSubnets());

@@ -14,6 +14,7 @@ import {
 import { removeFolderAtExit } from '../cleanup/remove-at-exit.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
 import type {
+  Bypass,
   Capability,
   Carried,
   ClockReading,
@@ -31,6 +32,7 @@ import type {
 } from '../environment.ts';
 import { ProxyNetwork } from '../proxy/proxy-network.ts';
 import type { NodeCommand, SystemUnderTest } from '../system.ts';
+import { findBypasses } from './bypasses.ts';
 import { freePorts } from './free-ports.ts';
 import { NodeProcess } from './node-process.ts';
 
@@ -155,6 +157,10 @@ class LocalEnvironment implements Environment, NodePool {
 
   witness(): Promise<ReadonlyMap<string, Carried>> {
     return Promise.resolve(this.#network.witness());
+  }
+
+  async bypasses(): Promise<readonly Bypass[] | undefined> {
+    return await findBypasses(new Map([...this.#nodes].map(([id, { process }]) => [id, process.pids()])));
   }
 
   async probe(link: Link): Promise<boolean | undefined> {

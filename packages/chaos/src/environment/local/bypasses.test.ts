@@ -1,0 +1,65 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo } from 'node:net';
+
+import { afterEach, describe, expect, it } from 'vitest';
+
+import { findBypasses } from './bypasses.ts';
+
+const LISTEN = `net.createServer().listen(0, '127.0.0.1', function () { ready(this.address().port); })`;
+const dial = (port: number): string => `net.connect(${port}, '127.0.0.1', () => ready(0))`;
+const bindUdp = (then = 'ready(s.address().port)'): string =>
+  `const s = dgram.createSocket('udp4').bind(0, '127.0.0.1', () => ${then})`;
+
+describe.runIf(process.platform === 'linux')('the sockets of local nodes', () => {
+  const children = new Map<string, ChildProcess>();
+  afterEach(() => {
+    for (const child of children.values()) child.kill('SIGKILL');
+    children.clear();
+  });
+
+  /** Resolves with the port that the script passes to `ready`. */
+  async function start(node: string, script: string): Promise<number> {
+    const child = spawn(process.execPath, [
+      '-e',
+      `const ready = (port) => console.log('' + port); ${script}`,
+    ]);
+    children.set(node, child);
+    return Number(String(await once(child.stdout, 'data')));
+  }
+  const find = (): ReturnType<typeof findBypasses> =>
+    findBypasses(new Map([...children].map(([node, { pid = 0 }]) => [node, [pid]])));
+
+  it('show a direct connection, and none that leads through a proxy', async () => {
+    const port = await start('a', LISTEN);
+    const proxy = createServer((socket) => {
+      const upstream = connect(port, '127.0.0.1').on('error', () => undefined);
+      socket.on('error', () => undefined).pipe(upstream);
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    await Promise.all([start('b', dial(port)), start('c', dial((proxy.address() as AddressInfo).port))]);
+    proxy.close();
+    await expect
+      .poll(async () => new Set(await find()), { timeout: 30_000 })
+      .toEqual(
+        new Set([
+          { from: 'a', to: 'b', protocol: 'tcp', port },
+          { from: 'b', to: 'a', protocol: 'tcp', port },
+        ]),
+      );
+  });
+
+  it('show UDP sockets that can reach each other, and none that is connected elsewhere', async () => {
+    const [a, b] = await Promise.all([
+      start('a', bindUdp()),
+      start('b', bindUdp()),
+      start('c', bindUdp(`s.connect(s.address().port, '127.0.0.1', () => ready(0))`)),
+    ]);
+    expect(new Set(await find())).toEqual(
+      new Set([
+        { from: 'a', to: 'b', protocol: 'udp', port: b },
+        { from: 'b', to: 'a', protocol: 'udp', port: a },
+      ]),
+    );
+  });
+});

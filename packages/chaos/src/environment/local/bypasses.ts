@@ -1,0 +1,82 @@
+import { readdir, readFile, readlink } from 'node:fs/promises';
+
+import type { Bypass } from '../environment.ts';
+
+/** A row of a socket table in `/proc/net`; see proc_net(5). */
+interface SocketRow {
+  readonly inode: string;
+  readonly localPort: number;
+  /** 0 if it is not connected. */
+  readonly remotePort: number;
+}
+
+interface NodeSocket extends SocketRow {
+  readonly node: string;
+}
+
+/**
+ * The ways between nodes that lead through no proxy, as their open sockets show them now: TCP connections with both
+ * ends in nodes, and UDP sockets that can reach each other. Undefined where there is no `/proc`, as on all but Linux.
+ */
+export async function findBypasses(
+  pidsByNode: ReadonlyMap<string, readonly number[]>,
+): Promise<Bypass[] | undefined> {
+  const [tcp, udp, owners] = await Promise.all([readTable('tcp'), readTable('udp'), findOwners(pidsByNode)]);
+  if (tcp === undefined || udp === undefined) return undefined;
+  const ofNodes = (rows: readonly SocketRow[]): NodeSocket[] =>
+    rows.flatMap((row) => {
+      const node = owners.get(row.inode);
+      return node === undefined ? [] : [{ ...row, node }];
+    });
+  const streams = ofNodes(tcp);
+  const listening = new Set(streams.filter((row) => row.remotePort === 0).map((row) => row.localPort));
+  const connections = pairs(streams)
+    .filter(([from, to]) => from.remotePort === to.localPort && to.remotePort === from.localPort)
+    .map(([from, to]): Bypass => {
+      const port = listening.has(from.localPort) ? from.localPort : to.localPort;
+      return { from: from.node, to: to.node, protocol: 'tcp', port };
+    });
+  const datagrams = pairs(ofNodes(udp))
+    .filter(([from, to]) => admits(from, to) && admits(to, from))
+    .map(([from, to]): Bypass => ({ from: from.node, to: to.node, protocol: 'udp', port: to.localPort }));
+  return [...connections, ...datagrams];
+}
+
+/** A UDP socket that is not connected exchanges datagrams with any other. */
+function admits(socket: SocketRow, other: SocketRow): boolean {
+  return socket.remotePort === 0 || socket.remotePort === other.localPort;
+}
+
+function pairs(sockets: readonly NodeSocket[]): (readonly [from: NodeSocket, to: NodeSocket])[] {
+  return sockets.flatMap((from) =>
+    sockets.filter((to) => to.node !== from.node).map((to) => [from, to] as const),
+  );
+}
+
+async function readTable(protocol: 'tcp' | 'udp'): Promise<SocketRow[] | undefined> {
+  const read = (name: string): Promise<string | undefined> =>
+    readFile(`/proc/net/${name}`, 'latin1').catch(() => undefined);
+  const [ipv4, ipv6 = ''] = await Promise.all([read(protocol), read(`${protocol}6`)]);
+  if (ipv4 === undefined) return undefined;
+  const rows = `${ipv4}\n${ipv6}`.matchAll(/^ *\d+: \w+:(\w{4}) \w+:(\w{4})(?: +\S+){6} +(\d+)/gm);
+  return [...rows].map(([, local = '', remote = '', inode = '']) => ({
+    inode,
+    localPort: parseInt(local, 16),
+    remotePort: parseInt(remote, 16),
+  }));
+}
+
+/** The node of each socket, by inode. Processes and their files may vanish while they are read. */
+async function findOwners(pidsByNode: ReadonlyMap<string, readonly number[]>): Promise<Map<string, string>> {
+  const owners = new Map<string, string>();
+  const readProcess = async (node: string, pid: number): Promise<void> => {
+    const files = await readdir(`/proc/${pid}/fd`).catch(() => []);
+    const targets = await Promise.all(files.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => '')));
+    for (const target of targets) {
+      const inode = /^socket:\[(\d+)\]$/.exec(target)?.[1];
+      if (inode !== undefined) owners.set(inode, node);
+    }
+  };
+  await Promise.all([...pidsByNode].flatMap(([node, pids]) => pids.map((pid) => readProcess(node, pid))));
+  return owners;
+}
