@@ -30,6 +30,18 @@ export interface AdviceOptions {
   readonly options: readonly string[];
 }
 
+/**
+ * The result as a command reports it. A history in which no operation succeeded is linearizable whatever the system does,
+ * so exit code 0 would let a broken test pass.
+ *
+ * @internal
+ */
+export function requireSuccess<I, O>(result: CheckResult<I, O>): CheckResult<I, O> {
+  const { verdict, stats } = result;
+  if (verdict !== 'valid' || stats.operations > stats.optional) return result;
+  return { ...result, verdict: 'unknown', reason: 'no-success' };
+}
+
 /** What may change the verdict: options for what the history does not tell, and what would help where time ran out. */
 export function adviseOn<S, I, O>(
   result: CheckResult<I, O>,
@@ -37,6 +49,10 @@ export function adviseOn<S, I, O>(
   model: Model<S, I, O>,
   { knowsNil, knowsInitial, options }: AdviceOptions,
 ): string[] {
+  if (result.reason === 'no-success')
+    return [
+      `No operation succeeded (${history.failed.length} failed), so the history says nothing about the system. Check the client's errors.`,
+    ];
   if (result.verdict === 'unknown') return adviseOnLimits(result, model, options);
   if (result.verdict === 'valid' || !mayStartAnywhere(model)) return [];
   const invalid = result.partitions.filter(({ verdict }) => verdict === 'invalid');

@@ -71,7 +71,7 @@ export type { Place } from './history/place.ts';
 export { ArgumentError, HistoryError, ModelError, PorcupineError } from './errors.ts';
 export type { HistoryErrorCode } from './errors.ts';
 
-export { adviseOn } from './advice.ts';
+export { adviseOn, requireSuccess } from './advice.ts';
 export type { AdviceOptions } from './advice.ts';
 
 export { renderPicture } from './picture/render.ts';

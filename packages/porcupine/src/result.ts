@@ -7,9 +7,9 @@ export type Verdict = 'valid' | 'invalid' | 'unknown';
 
 /**
  * Why there is no verdict: a limit was reached, the check was aborted, or it stopped because another partition
- * had been found invalid already.
+ * had been found invalid already. Only the commands answer `no-success`: no operation of the history succeeded.
  */
-export type UnknownReason = 'time' | 'memory' | 'aborted' | 'stopped';
+export type UnknownReason = 'time' | 'memory' | 'aborted' | 'stopped' | 'no-success';
 
 /** An order of some operations that respects time and the model. */
 export interface PartialLinearization {

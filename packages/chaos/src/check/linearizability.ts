@@ -1,6 +1,13 @@
 import { performance } from 'node:perf_hooks';
 
-import { checkHistory, kv, readHistory, register, type CheckResult } from '@seaworthy/porcupine';
+import {
+  checkHistory,
+  kv,
+  readHistory,
+  register,
+  type CheckResult,
+  type UnknownReason,
+} from '@seaworthy/porcupine';
 
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
 import type { Anomaly, Results } from './results.ts';
@@ -12,12 +19,13 @@ export interface LinearizabilityOptions {
   readonly timeLimitMs?: number;
 }
 
-const REASONS = {
+export const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
   time: 'the search ran out of time',
   memory: 'the search ran out of memory',
   aborted: 'the check was aborted',
   stopped: 'the search was stopped',
-} as const;
+  'no-success': 'no operation succeeded',
+};
 
 /** Whether the history is that of one store that carries out one operation at a time. */
 export function checkLinearizability(
@@ -37,7 +45,7 @@ export function checkLinearizability(
     model,
     operations: parsed.operations.length + parsed.failed.length,
     anomalies: result.partitions.flatMap(toAnomaly),
-    ...(result.reason === undefined ? {} : { reason: REASONS[result.reason] }),
+    ...(result.reason === undefined ? {} : { reason: UNKNOWN_REASONS[result.reason] }),
     milliseconds: performance.now() - start,
   };
 }

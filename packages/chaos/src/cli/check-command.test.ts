@@ -2,25 +2,33 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { checkCommand } from './check-command.ts';
 
-it('ends as unknown when it is interrupted before the history was read', async () => {
+const READ = { process: 0, type: 'invoke', f: 'get', key: 'k' };
+
+async function check(events: readonly object[], signal: AbortSignal): Promise<[number, ...string[]]> {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-check-'));
-  try {
-    const path = join(folder, 'history.jsonl');
-    await writeFile(path, JSON.stringify({ process: 0, type: 'invoke', f: 'get', key: 'k' }));
-    const said: string[] = [];
-    const options = {
-      model: 'kv',
-      json: false,
-      timeLimitMs: 60_000,
-      print: (text: string) => void said.push(text),
-    };
-    expect(await checkCommand(path, { ...options, signal: AbortSignal.abort() })).toBe(2);
-    expect(said).toEqual(['UNKNOWN: interrupted before the history was read']);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const path = join(folder, 'history.jsonl');
+  await writeFile(path, events.map((event) => JSON.stringify(event)).join('\n'));
+  const said: string[] = [];
+  const print = (text: string): void => void said.push(text);
+  const code = await checkCommand(path, { model: 'kv', json: false, timeLimitMs: 60_000, print, signal });
+  return [code, ...said];
+}
+
+it('ends as unknown when it is interrupted before the history was read', async () => {
+  expect(await check([READ], AbortSignal.abort())).toEqual([
+    2,
+    'UNKNOWN: interrupted before the history was read',
+  ]);
+});
+
+it('ends as unknown when no operation succeeded', async () => {
+  expect(await check([READ, { ...READ, type: 'fail' }], new AbortController().signal)).toEqual([
+    2,
+    expect.stringMatching(/^UNKNOWN: no operation succeeded/),
+  ]);
 });

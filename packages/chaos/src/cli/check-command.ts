@@ -14,14 +14,15 @@ import {
   pictureTime,
   readHistoryStream,
   renderPicture,
+  requireSuccess,
   startingAt,
   type BuiltInModel,
   type CheckResult,
   type History,
   type ReadOptions,
-  type UnknownReason,
 } from '@seaworthy/porcupine';
 
+import { UNKNOWN_REASONS } from '../check/linearizability.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import { formatDuration } from '../temporal.ts';
@@ -62,11 +63,9 @@ export async function checkCommand(file: string, options: CheckCommandOptions): 
     print('UNKNOWN: interrupted before the history was read');
     return exitCodeOf('unknown');
   }
-  const result = await checkAsync(history.operations, model, {
-    failed: history.failed,
-    timeLimit: timeLimitMs,
-    signal,
-  });
+  const result = requireSuccess(
+    await checkAsync(history.operations, model, { failed: history.failed, timeLimit: timeLimitMs, signal }),
+  );
   if (html !== undefined) await draw(html, history, result, model, pictureTime(timeLimitMs, result));
   const advice = adviseOn(result, history, model, {
     knowsNil: options.nil !== undefined,
@@ -124,13 +123,6 @@ async function draw(
   }
 }
 
-const REASONS: Readonly<Record<UnknownReason, string>> = {
-  time: 'the search ran out of time',
-  memory: 'the search ran out of memory',
-  aborted: 'the check was aborted',
-  stopped: 'the search was stopped',
-};
-
 function summarize(
   { verdict, reason, partitions, stats }: AnyResult,
   model: string,
@@ -145,7 +137,7 @@ function summarize(
       const { kind, sentence, operations, minimal } = explanation;
       return [{ key, kind, sentence: `${sentence}.`, operations, minimal }];
     }),
-    ...(reason === undefined ? {} : { reason: REASONS[reason] }),
+    ...(reason === undefined ? {} : { reason: UNKNOWN_REASONS[reason] }),
     ...(advice.length > 0 ? { advice } : {}),
     milliseconds: stats.elapsed,
   };

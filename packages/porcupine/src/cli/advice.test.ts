@@ -42,6 +42,18 @@ describe('porcupine check', () => {
     ]);
   });
 
+  it.each(['fail', 'info'] as const)('gives no verdict where every operation ended as %s', async (type) => {
+    const lost = [event(0, 'invoke', 'write', 1), event(0, type, 'write', 1)];
+    const args = ['check', 'h', '--model', 'register'];
+    const { code, out } = await run(args, lost.join('\n'));
+    expect(code).toBe(2);
+    expect(out).toMatch(/^unknown \(no-success\).*\nNo operation succeeded/);
+    const json = await run([...args, '--json', '--workers', '2'], lost.join('\n'));
+    expect(JSON.parse(json.out)).toMatchObject({ verdict: 'unknown', reason: 'no-success' });
+    const one = [...lost, event(1, 'invoke', 'write', 2), event(1, 'ok', 'write', 2)];
+    expect((await run(args, one.join('\n'))).code).toBe(0);
+  });
+
   it('tells its version', async () => {
     const file = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
     const { version } = JSON.parse(file) as { readonly version: string };

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { checkAsync } from '../check.ts';
-import { adviseOn } from '../advice.ts';
+import { adviseOn, requireSuccess } from '../advice.ts';
 import { ArgumentError, HistoryError, ModelError } from '../errors.ts';
 import { readHistoryStream } from '../history/bytes.ts';
 import { printable } from '../history/event.ts';
@@ -71,7 +71,7 @@ async function run(command: CheckCommand, io: Io): Promise<number> {
     io.err('porcupine: interrupted before the history was read\n');
     return EXIT_CODES.unknown;
   }
-  const result = await checkHistory(command, loaded, history, io);
+  const result = requireSuccess(await checkHistory(command, loaded, history, io));
   const { model } = loaded;
   if (command.html !== undefined) await draw(command, command.html, loaded, history, result, io);
   const advice = adviseOn(result, history, model, {

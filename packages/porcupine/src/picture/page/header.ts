@@ -27,6 +27,7 @@ const unknownReasons: Readonly<Record<string, string>> = {
   memory: 'there was not enough memory',
   aborted: 'the check was aborted',
   stopped: 'the check stopped at a violation elsewhere',
+  'no-success': 'no operation succeeded',
 };
 
 function reason({ data, violations }: Model): string {
