@@ -32,7 +32,8 @@ export interface TestClient {
   setup(): Promise<void>;
   /**
    * Carries out an operation. `fail` is only for what certainly did not and will not happen; whoever is not sure
-   * answers `info`. A rejection counts as `info`, of a read as `fail`. Values are the strings that the system stores.
+   * answers `info`. A rejection counts as `info`, of a read as `fail`. Values are the strings that the system stores; in the
+   * workload `register`, a read may also return a number. Any other value stops the run with `bad_client`.
    */
   invoke(operation: StoreOperation, signal: AbortSignal): Promise<StoreCompletion>;
   /**

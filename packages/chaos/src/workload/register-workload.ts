@@ -50,6 +50,8 @@ export class RegisterWorkload implements Workload {
   decode(stored: string | null): Value {
     if (stored === null) return null;
     // A string that is no number was never written: as it is, it makes the history invalid.
-    return /^\d+$/.test(stored) ? Number(stored) : stored;
+    const isNumber =
+      /^\d+$/.test(stored) || (String(Number(stored)) === stored && Number.isFinite(Number(stored)));
+    return isNumber ? Number(stored) : stored;
   }
 }

@@ -3,17 +3,17 @@ import { performance } from 'node:perf_hooks';
 
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
-import type { Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
+import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
 import { withDeadline } from '../deadline.ts';
 import { pauseFor } from '../pause-for.ts';
 import {
-  toCompletion,
   toStoreOperation,
   type KeysCompletion,
   type MakeClient,
   type Routing,
   type TestClient,
 } from './client.ts';
+import { CompletionValidator } from './completion-validator.ts';
 import { completionOf } from './keys/keys-part.ts';
 import type { KeysWorkload } from './keys/keys-workload.ts';
 import { Pace } from './pace.ts';
@@ -41,6 +41,10 @@ const PATIENCE = 3;
 /** How long a client may take to get ready, and to end. */
 const READY_MS = 30_000;
 
+/** The methods that a run cannot do without; a failure of `close` is ignored. */
+const METHODS = ['open', 'setup', 'invoke', 'teardown'] as const;
+const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
+
 /** After the end, ordered keys come to rest within so long. */
 const REST_MS = 25_000;
 
@@ -51,10 +55,18 @@ const ROUTINGS: readonly Routing[] = ['follow', 'stay', 'follow', 'roam'];
 export class WorkloadRun {
   readonly #options: WorkloadRunOptions;
   readonly #clients: TestClient[] = [];
+  readonly #validator: CompletionValidator;
+  readonly #mistake = new AbortController();
   #nodes = 0;
 
   constructor(options: WorkloadRunOptions) {
     this.#options = options;
+    this.#validator = new CompletionValidator(options.workload);
+  }
+
+  /** Aborted, with a `bad_client` error as its reason, once a client has returned what cannot be recorded. The run must stop then. */
+  get mistake(): AbortSignal {
+    return this.#mistake.signal;
   }
 
   async open(nodes: readonly NodeAddress[]): Promise<void> {
@@ -62,7 +74,7 @@ export class WorkloadRun {
     this.#nodes = nodes.length;
     for (let process = 0; process < concurrency + (keys?.processes ?? 0); process++) {
       const first = process % nodes.length;
-      const client = makeClient();
+      const client = await createClient(makeClient);
       if (process >= concurrency && client.call === undefined)
         throw new ChaosError('bad_arguments', 'workloads of ordered keys need a client with the method call');
       this.#clients.push(client);
@@ -83,6 +95,7 @@ export class WorkloadRun {
   async mainPhase(end: AbortSignal, now: AbortSignal): Promise<void> {
     setMaxListeners(0, end);
     await Promise.all(this.#clients.map((client, process) => this.#runProcess(client, process, end, now)));
+    if (!now.aborted) this.#validate(() => this.#validator.expectValues());
   }
 
   /** Reads every key that was ever touched, over all processes; tells how many reads did not succeed. */
@@ -172,15 +185,12 @@ export class WorkloadRun {
   ): Promise<'ok' | 'fail' | 'info'> {
     const { recorder, workload, operationTimeoutMs } = this.#options;
     const isRead = invocation.f === 'read' || invocation.f === 'get';
-    let completion;
-    try {
-      const answer = await withDeadline(PATIENCE * operationTimeoutMs, now, (signal) =>
-        client.invoke(toStoreOperation(invocation), signal),
-      );
-      completion = toCompletion(invocation, answer, (stored) => workload.decode(stored));
-    } catch (error) {
-      completion = { type: isRead ? 'fail' : 'info', error: messageOf(error) } as const;
-    }
+    const completion: Completion = await withDeadline(PATIENCE * operationTimeoutMs, now, async (signal) =>
+      client.invoke(toStoreOperation(invocation), signal),
+    ).then(
+      (returned) => this.#validate(() => this.#validator.ofKey(invocation, returned)) ?? UNRECORDABLE,
+      (error: unknown) => ({ type: isRead ? 'fail' : 'info', error: messageOf(error) }),
+    );
     recorder.complete(process, completion);
     workload.observe(process, invocation, completion);
     return completion.type;
@@ -193,25 +203,44 @@ export class WorkloadRun {
     now: AbortSignal,
   ): Promise<'ok' | 'fail' | 'info'> {
     const { recorder, keys, operationTimeoutMs } = this.#options;
-    let completion: KeysCompletion;
-    try {
-      completion = await withDeadline(PATIENCE * operationTimeoutMs, now, async (signal) => {
-        if (client.call === undefined) throw new Error('this client has no transactions');
-        return await client.call(invocation.request, signal);
-      });
-    } catch (error) {
-      completion = { type: 'info', error: messageOf(error) };
-    }
+    const completion: KeysCompletion = await withDeadline(
+      PATIENCE * operationTimeoutMs,
+      now,
+      async (signal) => client.call?.(invocation.request, signal),
+    ).then(
+      (returned) => this.#validate(() => this.#validator.ofKeys(invocation, returned)) ?? UNRECORDABLE,
+      (error: unknown) => ({ type: 'info', error: messageOf(error) }),
+    );
     recorder.complete(process, completionOf(completion));
     keys?.workload.observe(process, invocation, completion);
     return completion.type;
   }
+
+  #validate<Result>(validate: () => Result): Result | undefined {
+    try {
+      return validate();
+    } catch (error) {
+      this.#mistake.abort(error);
+      return undefined;
+    }
+  }
 }
 
-/** One of the five functions of a client, which its author may have forgotten to let end. */
-async function inTime(name: string, act: () => Promise<void>): Promise<void> {
+async function createClient(makeClient: MakeClient): Promise<TestClient> {
+  // In JavaScript, `makeClient` may be asynchronous, or return anything.
+  const client = await inTime('makeClient', async () => makeClient() as Partial<TestClient> | undefined);
+  const missing = METHODS.filter((name) => typeof client?.[name] !== 'function');
+  if (missing.length === 0) return client as TestClient;
+  throw new ChaosError(
+    'bad_client',
+    `makeClient must return a client with the methods ${METHODS.join(', ')}; it lacks ${missing.join(', ')}`,
+  );
+}
+
+/** Calls a function of the test's client, which may never settle. */
+async function inTime<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
   try {
-    await withDeadline(READY_MS, new AbortController().signal, act);
+    return await withDeadline(READY_MS, new AbortController().signal, act);
   } catch (cause) {
     throw new ChaosError('environment_failed', `the client's ${name}() failed: ${messageOf(cause)}`, {
       cause,

@@ -1,0 +1,154 @@
+import { inspect } from 'node:util';
+
+import { ChaosError, messageOf } from '../errors.ts';
+import type { Completion, Invocation, KeysInvocation } from '../history/recorder.ts';
+import { toCompletion, type KeysCompletion, type StoreCompletion } from './client.ts';
+import { ANSWER_SCHEMAS } from './keys/answer-schema.ts';
+import type { Workload } from './workload.ts';
+
+type AnyInvocation = Invocation | KeysInvocation;
+type Fields = Readonly<Record<string, unknown>>;
+type Common = Pick<Completion, 'type' | 'node' | 'revision' | 'error'>;
+
+/** The fields that the recorder sets. A client that returns `{ ...operation, type }` must not overwrite them. */
+const RECORDED = new Set(['index', 'time', 'process', 'f', 'key', 'request']);
+const INTERPRETED = new Set(['type', 'value', 'current', 'answer', 'since', 'node', 'revision', 'error']);
+
+/**
+ * Validates what the client of a test returns. A value that the checker would misread, such as a row count in place of a boolean,
+ * would make a healthy system look broken; it fails with `bad_client` instead.
+ */
+export class CompletionValidator {
+  readonly #workload: Pick<Workload, 'model' | 'decode'>;
+  /** For reads and compare-and-set: whether any `ok` completion had a value. */
+  readonly #hadValue = new Map<string, boolean>();
+
+  constructor(workload: Pick<Workload, 'model' | 'decode'>) {
+    this.#workload = workload;
+  }
+
+  /** What `invoke` returned, as it is recorded. */
+  ofKey(invocation: Invocation, returned: unknown): Completion {
+    const common = commonFields(invocation, returned);
+    if (common.type !== 'ok') return common;
+    const fields = returned as Fields;
+    const { value, current } = fields;
+    const { f } = invocation;
+    let stored: Pick<StoreCompletion, 'value' | 'current'> = {};
+    let result = {};
+    if (f === 'read' || f === 'get') {
+      // `Map.get` and many drivers answer undefined for a missing key.
+      this.#note(f, 'value' in fields);
+      stored = { value: this.#storedValue(invocation, 'value', value ?? null) };
+    } else if (f === 'cas') {
+      if (value && value !== true)
+        throw mistake(invocation, 'value', 'true or false: whether it matched', value);
+      this.#note(f, typeof value === 'boolean');
+      const isTold = value !== true && current !== undefined;
+      stored = {
+        value: value === true,
+        ...(isTold ? { current: this.#storedValue(invocation, 'current', current) } : {}),
+      };
+    } else if (f === 'delete' && typeof value === 'boolean') stored = { value };
+    // The value of a write's completion is the written one.
+    else if (value !== undefined) result = { result: asJson(value) };
+    return {
+      ...toCompletion(invocation, { ...common, ...stored }, (text) => this.#workload.decode(text)),
+      ...result,
+    };
+  }
+
+  /** What `call` returned. */
+  ofKeys(invocation: KeysInvocation, returned: unknown): KeysCompletion {
+    const common = commonFields(invocation, returned);
+    const { answer, since } = returned as KeysCompletion;
+    if (common.type !== 'ok') return { ...common, ...(typeof since === 'number' ? { since } : {}) };
+    const [issue] = ANSWER_SCHEMAS[invocation.request.do].safeParse(answer).error?.issues ?? [];
+    if (issue === undefined && answer !== undefined) return { ...common, answer };
+    const field = ['answer', ...(issue?.path ?? [])].join('.');
+    throw mistake(invocation, field, `what the type KeysAnswer has there (${issue?.message})`, answer);
+  }
+
+  /**
+   * A client may leave the value out for a missing key or a refused compare-and-set. One that always leaves it out has forgotten it:
+   * taken at its word, it would show that the system loses every write.
+   */
+  expectValues(): void {
+    for (const [f, hadValue] of this.#hadValue) {
+      if (hadValue) continue;
+      const expected = f === 'cas' ? 'true or false: whether it matched' : 'what was read, or null';
+      throw new ChaosError(
+        'bad_client',
+        `the client never returned a value for ${f}: expected { type: 'ok', value } with ${expected}`,
+      );
+    }
+  }
+
+  #note(f: string, hasValue: boolean): void {
+    this.#hadValue.set(f, hasValue || this.#hadValue.get(f) === true);
+  }
+
+  /** As text, which {@link Workload.decode} takes. A number comes out of that as it went in. */
+  #storedValue(invocation: Invocation, field: string, value: unknown): string | null {
+    if (value === null || typeof value === 'string') return value;
+    const hasNumbers = this.#workload.model === 'register';
+    const isNumber = typeof value === 'number' || typeof value === 'bigint';
+    if (hasNumbers && isNumber && Number.isFinite(Number(value))) return String(value);
+    throw mistake(
+      invocation,
+      field,
+      `the stored ${hasNumbers ? 'number or ' : ''}string, or null for a missing key`,
+      value,
+    );
+  }
+}
+
+/** The type, the optional details, and further fields of the client's own, all in a form that the history file can hold. */
+function commonFields(invocation: AnyInvocation, returned: unknown): Common {
+  if (typeof returned !== 'object' || returned === null)
+    throw mistake(invocation, 'result', "an object such as { type: 'ok', value }", returned);
+  const { type, node, revision, error } = returned as Fields;
+  if (type !== 'ok' && type !== 'fail' && type !== 'info')
+    throw mistake(invocation, 'type', "'ok', 'fail' or 'info'", type);
+  // etcd's APIs give 64-bit numbers as strings.
+  if (revision != null && !Number.isSafeInteger(Number(revision)))
+    throw mistake(invocation, 'revision', 'a whole number', revision);
+  const own = Object.entries(returned).filter(([name]) => !RECORDED.has(name) && !INTERPRETED.has(name));
+  return {
+    ...Object.fromEntries(own.map(([name, value]) => [name, asJson(value)])),
+    type,
+    ...(node == null ? {} : { node: asText(node) }),
+    ...(revision == null ? {} : { revision: Number(revision) }),
+    ...(error == null ? {} : { error: error instanceof Error ? messageOf(error) : asText(error) }),
+  };
+}
+
+function mistake(
+  { f, key, value }: AnyInvocation,
+  field: string,
+  expected: string,
+  found: unknown,
+): ChaosError {
+  const operation = `${f} ${key}${value === null ? '' : ` ${JSON.stringify(value)}`}`;
+  return new ChaosError(
+    'bad_client',
+    `the client's ${field} of ${operation}: expected ${expected}, found ${show(found)}`,
+  );
+}
+
+/** A copy, since the client may change its object later; a description where JSON cannot hold it. */
+function asJson(value: unknown): unknown {
+  try {
+    return JSON.parse(JSON.stringify(value)) as unknown;
+  } catch {
+    return value === undefined ? undefined : show(value);
+  }
+}
+
+function asText(value: unknown): string {
+  return typeof value === 'string' ? value : show(value);
+}
+
+function show(value: unknown): string {
+  return inspect(value, { depth: 2, maxArrayLength: 8, maxStringLength: 80, breakLength: Infinity });
+}

@@ -1,0 +1,49 @@
+import { z } from 'zod';
+
+import type { KeysRequest } from '../../history/keys.ts';
+
+const number = z.number();
+const text = z.string();
+
+const item = z.object({
+  key: text,
+  value: text,
+  createRevision: number,
+  modRevision: number,
+  version: number,
+  lease: number,
+});
+
+const partResult: z.ZodType = z.discriminatedUnion('did', [
+  z.object({ did: z.literal('get'), items: z.array(item), count: number, more: z.boolean() }),
+  z.object({ did: z.literal(['put', 'append']), previous: item.nullable() }),
+  z.object({ did: z.literal('add'), value: number }),
+  z.object({ did: z.literal('delete'), deleted: number, previous: z.array(item) }),
+  z.object({ did: z.literal('choose'), succeeded: z.boolean(), results: z.array(z.lazy(() => partResult)) }),
+  z.object({ did: z.literal('lease'), lease: number, ttlMs: number, keys: z.array(text) }),
+  z.object({ did: z.literal('leases'), leases: z.array(number) }),
+  z.object({ did: z.literal('compact'), revision: number }),
+]);
+
+const transaction = z.object({
+  did: z.literal('txn'),
+  succeeded: z.boolean(),
+  revision: number.optional(),
+  results: z.array(partResult),
+});
+
+const changes = z.array(item.extend({ previous: item.nullable() }));
+
+/** The `KeysAnswer` that belongs to each kind of `KeysRequest`. */
+export const ANSWER_SCHEMAS: Readonly<Record<KeysRequest['do'], z.ZodType>> = {
+  txn: transaction,
+  read: transaction,
+  move: transaction,
+  watch: z.object({
+    did: z.literal('watch'),
+    told: z.array(z.object({ revision: number, changes })),
+    through: number,
+  }),
+  lock: z.object({ did: z.literal('lock'), key: text, token: number }),
+  unlock: z.object({ did: z.literal('unlock') }),
+};
