@@ -107,19 +107,19 @@ export class CompletionValidator {
 function commonFields(invocation: AnyInvocation, returned: unknown): Common {
   if (typeof returned !== 'object' || returned === null)
     throw mistake(invocation, 'result', "an object such as { type: 'ok', value }", returned);
-  const { type, node, revision, error } = returned as Fields;
+  const { type, node = null, revision = null, error = null } = returned as Fields;
   if (type !== 'ok' && type !== 'fail' && type !== 'info')
     throw mistake(invocation, 'type', "'ok', 'fail' or 'info'", type);
   // etcd's APIs give 64-bit numbers as strings.
-  if (revision != null && !Number.isSafeInteger(Number(revision)))
+  if (revision !== null && !Number.isSafeInteger(Number(revision)))
     throw mistake(invocation, 'revision', 'a whole number', revision);
   const own = Object.entries(returned).filter(([name]) => !RECORDED.has(name) && !INTERPRETED.has(name));
   return {
     ...Object.fromEntries(own.map(([name, value]) => [name, asJson(value)])),
     type,
-    ...(node == null ? {} : { node: asText(node) }),
-    ...(revision == null ? {} : { revision: Number(revision) }),
-    ...(error == null ? {} : { error: error instanceof Error ? messageOf(error) : asText(error) }),
+    ...(node === null ? {} : { node: asText(node) }),
+    ...(revision === null ? {} : { revision: Number(revision) }),
+    ...(error === null ? {} : { error: error instanceof Error ? messageOf(error) : asText(error) }),
   };
 }
 
