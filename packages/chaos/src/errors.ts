@@ -7,6 +7,7 @@
  * - `bad_run_folder`: a folder is not one that a run has left behind.
  * - `bad_client`: the client of the test lacks a method, or returned what cannot be recorded. It says nothing about the system.
  * - `no_leader`: the cluster came up, but nobody led it within the time allowed.
+ * - `no_answer`: a function of the test, which the message names, did not return within its deadline.
  * - `interrupted`: somebody asked for an end.
  * - `environment_unavailable`: there is no such place to run a cluster here, such as no Docker engine that answers.
  * - `environment_failed`: the place would not do what it was asked to: a process did not start, a container did not stop.
@@ -20,6 +21,7 @@ export type ChaosErrorCode =
   | 'bad_run_folder'
   | 'bad_client'
   | 'no_leader'
+  | 'no_answer'
   | 'interrupted'
   | 'environment_unavailable'
   | 'environment_failed'

@@ -49,7 +49,7 @@ export {
 } from './environment/system.ts';
 export { naiveSystem } from './systems/naive-system.ts';
 
-export { plannedNemesis } from './nemesis/planned-nemesis.ts';
+export { plannedNemesis, type PlannedNemesisOptions } from './nemesis/planned-nemesis.ts';
 export {
   FAULT_GROUPS,
   FAULT_KINDS,

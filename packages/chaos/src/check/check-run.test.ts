@@ -54,6 +54,10 @@ const good = history(
   [9, get(1, 'invoke')],
 );
 
+function joined(...parts: readonly (readonly HistoryEvent[])[]): HistoryEvent[] {
+  return parts.flat().map((event, index) => ({ ...event, index }));
+}
+
 function run(events: readonly HistoryEvent[], more: Partial<RunMaterial> = {}) {
   return checkRun({
     history: events,
@@ -126,7 +130,7 @@ describe('checkRun', () => {
     [
       'too few operations',
       { demands: { nemeses: [], minOperations: 50 } },
-      /only 2 operations completed, at least 50/,
+      /only 2 operations succeeded, at least 50/,
     ],
     ['nodes that should log and do not', { hasRaftLogs: true }, /no node logged any/],
     ['trouble', { troubles: ['the run was interrupted'] }, /interrupted/],
@@ -147,8 +151,68 @@ describe('checkRun', () => {
     );
     const results = run(skipped);
     expect(results.verdict).toBe('unknown');
-    expect(results.reasons).toEqual(['no fault had a visible effect, so the cluster was not tested']);
+    expect(results.reasons).toEqual([
+      'no fault had a visible effect, so the cluster was not tested',
+      'the requested fault partition-leader never took effect: no tools',
+    ]);
     expect(results.recoveries).toEqual([]);
+  });
+
+  it.each<[string, string[], string[]]>([
+    [
+      'a kind that never came',
+      ['partition-leader', 'kill'],
+      ['kill never took effect: it was never injected'],
+    ],
+    ['a kind that only begins like another', ['partition-one'], ['partition-one never took effect']],
+    [
+      'a misspelt kind',
+      ['puase'],
+      ['puase never took effect: no fault of this kind was recorded (the nearest known one is "pause")'],
+    ],
+    ['each kind of a group', ['membership'], ['member-remove', 'member-replace', 'member-empty']],
+    ['nothing more for a family that had a member', ['partition', 'member'], []],
+  ])('demands %s', (_, nemeses, missed) => {
+    const more = ['partition-one-way', 'member-add'].flatMap((kind) =>
+      history([10, fault('start', kind, { kind })], [11, fault('stop', kind, { kind })]),
+    );
+    const { reasons } = run(joined(good, more), { demands: { nemeses, minOperations: 0 } });
+    expect(reasons).toEqual(
+      missed.map((text) => expect.stringContaining(`requested fault ${text}`) as string),
+    );
+  });
+
+  it('takes no failure for a success, and needs one success whatever the minimum', () => {
+    const events = joined(good.slice(0, -1), history([10, get(5, 'invoke')], [11, get(5, 'fail')]));
+    expect(run(events, { demands: { nemeses: [], minOperations: 3 } }).reasons).toEqual([
+      'only 2 operations succeeded, at least 3 are needed',
+    ]);
+    expect(run([], { demands: { nemeses: [], minOperations: 0 } }).reasons).toEqual([
+      'no operation succeeded',
+    ]);
+  });
+
+  it('keeps the evidence of a fault, and drops the doubt with which it began', () => {
+    const seen = history(
+      [1, fault('start', 'f1', { status: 'indeterminate', reason: 'no effect was observed' })],
+      [2, fault('stop', 'f1', { evidence: '12 packets were dropped' })],
+    );
+    const [window] = run(seen).faults.windows;
+    expect(window).toMatchObject({ status: 'installed', evidence: '12 packets were dropped' });
+    expect(window).not.toHaveProperty('reason');
+  });
+
+  it('expects no election of a system whose primary keeps its role when it is cut off', () => {
+    const measured = { keepsRole: true };
+    const cut = history([10, fault('start', 'f1')], [11, fault('stop', 'f1', { measured })]);
+    expect(
+      run(
+        joined(
+          good.filter(({ process }) => process !== 'nemesis'),
+          cut,
+        ),
+      ).reasons,
+    ).toEqual([]);
   });
 
   it('concludes nothing when the leader was cut off and nobody took over', () => {

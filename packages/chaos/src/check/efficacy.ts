@@ -1,13 +1,20 @@
+import { expandGroup, FAULT_NAMES } from '../nemesis/schedule.ts';
+import { nearestName } from '../unknown-names.ts';
 import type { Results } from './results.ts';
 
 /** What a run was meant to do to the cluster, at the least. */
 export interface Demands {
+  /** Kinds of faults, or groups of them, each of which must have taken effect. `clock` is met by `clock-jump`, too. */
   readonly nemeses: readonly string[];
+  /** So many operations must have succeeded; one at the least. */
   readonly minOperations: number;
 }
 
 /** Faults that take the leader away for so long that another one must be elected. */
 const LEADER_FAULTS = /leader/;
+
+/** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
+const WORK_OF_OPERATORS = ['replace', 'access', 'certificates', 'backup'];
 
 /**
  * Why a run proves nothing although nothing was found: a cluster that was never hurt, or hardly used, may have any
@@ -18,23 +25,29 @@ export function findShortcomings(
   { nemeses, minOperations }: Demands,
 ): string[] {
   const reasons: string[] = [];
-  // Whoever watches is answered also where nothing is done.
-  const { watch = { ok: 0, fail: 0 } } = operations.byFunction;
-  const completed = operations.ok + operations.fail - watch.ok - watch.fail;
-  if (completed < minOperations)
-    reasons.push(`only ${completed} operations completed, at least ${minOperations} are needed`);
+  // A watch is answered also where nothing is done.
+  const succeeded = operations.ok - (operations.byFunction['watch']?.ok ?? 0);
+  if (succeeded === 0) reasons.push('no operation succeeded');
+  else if (succeeded < minOperations)
+    reasons.push(`only ${succeeded} operations succeeded, at least ${minOperations} are needed`);
   for (const [f, { ok, fail, info }] of Object.entries(operations.byFunction)) {
     if (ok === 0) reasons.push(`${f} never succeeded in ${fail + info} attempts`);
   }
   if (nemeses.length > 0 && faults.installed === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
+  for (const name of new Set(nemeses.flatMap(expandGroup))) {
+    const why = whyNoEffect(name, faults.windows);
+    if (why !== undefined) reasons.push(`the requested fault ${name} never took effect: ${why}`);
+  }
   const partitions = faults.windows.filter(
     ({ kind, status }) => /partition/.test(kind) && status !== 'skipped',
   );
   if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['goesPast'] === true))
     reasons.push('the nodes communicated around the blocked links, so there was no partition');
   const leaderHit = faults.windows.some(
-    ({ kind, status }) => LEADER_FAULTS.test(kind) && status === 'installed',
+    // A system without failover keeps its primary, however well that is cut off.
+    ({ kind, status, measured }) =>
+      LEADER_FAULTS.test(kind) && status === 'installed' && measured?.['keepsRole'] !== true,
   );
   for (const { nodes, measured } of faults.windows)
     if (measured?.['leadsAsBefore'] === true)
@@ -45,4 +58,23 @@ export function findShortcomings(
   if (leaderHit && changes < 2)
     reasons.push('the leader was partitioned away, but no other leader was elected');
   return reasons;
+}
+
+/** Undefined if a fault of that name took effect. */
+function whyNoEffect(name: string, windows: Results['faults']['windows']): string | undefined {
+  const attempts = windows.filter(({ kind }) => isOfName(kind, name));
+  if (attempts.some(({ status }) => status === 'installed')) return undefined;
+  if (attempts.length > 0)
+    return [...new Set(attempts.map(({ reason, status }) => reason ?? status))].join('; ');
+  const recorded = windows.map(({ kind }) => kind);
+  if (FAULT_NAMES.includes(name)) return 'it was never injected';
+  const nearest = nearestName(name, [...recorded, ...FAULT_NAMES]);
+  return `no fault of this kind was recorded (the nearest known one is ${JSON.stringify(nearest)})`;
+}
+
+function isOfName(kind: string, name: string): boolean {
+  if (kind === name || (name === 'operators' && WORK_OF_OPERATORS.includes(kind))) return true;
+  // `partition-one-way` is a kind of its own, not a case of `partition-one`.
+  const areBuiltIn = FAULT_NAMES.includes(kind) && FAULT_NAMES.includes(name);
+  return !areBuiltIn && kind.startsWith(`${name}-`);
 }

@@ -107,6 +107,7 @@ export interface ExperimentRecord {
   readonly model: 'kv' | 'register';
   /** Workloads of ordered keys that ran beside it. */
   readonly besides?: readonly string[];
+  /** The kinds of faults that must take effect. */
   readonly nemeses: readonly string[];
   readonly seed: number;
   readonly timeLimitSeconds: number;
@@ -117,12 +118,14 @@ export interface ExperimentRecord {
   readonly version: string;
   /** An operation without an answer is given up after so long. */
   readonly operationTimeoutMs?: number;
-  /** With fewer completed operations the run proves nothing. */
+  /** With fewer successful operations the run proves nothing. */
   readonly minOperations?: number;
   /** Whether the nodes log the events of Raft. */
   readonly hasRaftLogs?: boolean;
   /** Why the run did not go as it should have, if so. */
   readonly troubles?: readonly string[];
+  /** The shell command that runs it again, where that is known. */
+  readonly command?: string;
   /** Nodes that came while it ran. */
   readonly laterNodes?: readonly string[];
   /** Missing where the system could not tell. */

@@ -20,7 +20,10 @@ export function findFaults(history: readonly HistoryEvent[]): Results['faults'] 
       const started = windows.get(fault.id);
       if (started === undefined) continue;
       // What was measured while the fault lasted is often known only at its end.
-      windows.set(fault.id, { ...started, ...fault, from: started.from, to: time });
+      const { reason, ...ended } = { ...started, ...fault, from: started.from, to: time };
+      // The doubt with which a fault began is over once it has been seen to work.
+      const isDoubted = reason !== undefined && (ended.status !== 'installed' || fault.reason !== undefined);
+      windows.set(fault.id, isDoubted ? { ...ended, reason } : ended);
     }
   }
   const all = [...windows.values()];

@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
 import { parseDuration } from '../temporal.ts';
+import { describeUnknown } from '../unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 
@@ -89,8 +90,9 @@ export function readSettings(given: unknown, source: string): RunSettings {
   if (parsed.success) return parsed.data;
   const lines = parsed.error.issues.map(({ path, message, code, ...issue }) => {
     if (code === 'unrecognized_keys' && 'keys' in issue) {
-      const unknown = issue.keys.map((key) => JSON.stringify(key)).join(', ');
-      return `unknown setting ${unknown}; known are ${Object.keys(fields).join(', ')}`;
+      const known = Object.keys(fields);
+      const unknown = issue.keys.map((key) => describeUnknown('setting', key, known)).join(', ');
+      return `${unknown}; known are ${known.join(', ')}`;
     }
     return path.length === 0 ? message : `${nameOf(String(path[0]), source)}: ${message}`;
   });
@@ -100,6 +102,20 @@ export function readSettings(given: unknown, source: string): RunSettings {
 function nameOf(setting: string, source: string): string {
   if (source !== FLAGS) return setting;
   return `--${setting.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+}
+
+/** The shell command that gives a run these settings. */
+export function commandOf(settings: RunSettings): string {
+  const flags = Object.entries(settings).flatMap(([setting, value]) => {
+    if (value === undefined || value === false) return [];
+    const flag = nameOf(setting, FLAGS);
+    return value === true ? [flag] : [flag, quoteForShell(String(value))];
+  });
+  return ['seaworthy-chaos run', ...flags].join(' ');
+}
+
+function quoteForShell(word: string): string {
+  return /^[\w.,:/=@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 /** The source of settings from the command line. */

@@ -110,7 +110,7 @@ describe('bad arguments', () => {
     const { code, err } = await cli('run', wrong);
     expect(code).toBe(254);
     expect(err).toContain(`${wrong}: nodes: expected a whole number from 1 to 9`);
-    expect(err).toContain('unknown setting "speed"; known are name, env');
+    expect(err).toContain('unknown setting "speed" (the nearest known one is "seed"); known are name, env');
   });
 });
 

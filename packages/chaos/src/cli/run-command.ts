@@ -7,7 +7,15 @@ import { chooseEnvironment } from '../environment/choose-environment.ts';
 import { seaworthyServer, type SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
-import { FAULT_GROUPS, FAULT_KINDS, planFaults, withoutTime, type FaultKind } from '../nemesis/schedule.ts';
+import {
+  FAULT_GROUPS,
+  FAULT_KINDS,
+  FAULT_NAMES,
+  planAmong,
+  planFaults,
+  readKinds,
+  type FaultKind,
+} from '../nemesis/schedule.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import { Entrance } from '../operators/entrance.ts';
 import { Operators } from '../operators/operators.ts';
@@ -18,11 +26,13 @@ import { defaultStore } from '../run/run-folder.ts';
 import { runExperiment } from '../run/run-experiment.ts';
 import { summarize } from '../run/summary.ts';
 import { naiveSystem } from '../systems/naive-system.ts';
+import { pauseFor } from '../pause-for.ts';
+import { nearestName } from '../unknown-names.ts';
 import { EtcdClient } from '../workload/etcd-client.ts';
 import { HttpClient } from '../workload/http-client.ts';
 import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { SeaworthyClient } from '../workload/seaworthy-client.ts';
-import { FLAGS, readSettings, type RunSettings } from './options.ts';
+import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';
 
 /** In seconds. */
 const TIME_LIMIT = 90;
@@ -50,6 +60,7 @@ export async function runCommand(
       output,
       signal: interrupt.signal,
       keepData: settings.keep ?? false,
+      command: ({ name: env }) => commandOf({ ...settings, env, seed: experiment.seed }),
     });
     output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
     return exitCodeOf(outcome.results.verdict);
@@ -101,15 +112,13 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
   const system = systemName === 'naive' ? naiveSystem() : seaworthyOf(settings, entrance);
   const operators = operatorsOf(settings, system, entrance);
   const { electionTimeoutMs } = system;
-  const kinds = operators === null ? readKinds(settings.nemesis) : kindsBesideOperators(settings.nemesis);
+  const kinds = requestedKinds(settings.nemesis);
+  const possible = operators === null ? FAULT_KINDS : KINDS_BESIDE_OPERATORS;
+  if (kinds?.some((kind) => !possible.includes(kind)) === true)
+    throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
   const options = { seed, nodes, durationMs: timeLimit * 1000, electionTimeoutMs };
-  const plan = planFaults({ ...options, ...kinds });
+  const plan = kinds === undefined ? planAmong(possible, options) : planFaults({ ...options, kinds });
   output.write(`Seed ${seed}, ${plan.length} planned faults.\n`);
-  const missing = withoutTime(kinds.kinds ?? [], options);
-  if (missing.kinds.length > 0)
-    output.write(
-      `The time limit is too short for ${missing.kinds.join(', ')}; use --time-limit ${Math.ceil(missing.neededMs / 1000)}s.\n`,
-    );
   return {
     name: settings.name ?? `${systemName}-${workload ?? 'kv'}`,
     nodes,
@@ -125,7 +134,7 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
     hasRaftLogs: systemName !== 'naive',
     workload: workload ?? 'kv',
     ...besides,
-    nemesis: operators === null ? plannedNemesis(plan) : together(plannedNemesis(plan), operators),
+    nemesis: operators === null ? plannedNemesis(plan) : withOperators(plannedNemesis(plan), operators),
     ...(operators === null ? {} : { operationTimeoutMs: PATIENCE_MS, windUp: () => operators.windUp() }),
     seed,
     timeLimitSeconds: timeLimit,
@@ -161,18 +170,23 @@ function operatorsOf(settings: RunSettings, system: SystemUnderTest, entrance: E
 }
 
 /** Operators have certificates for the nodes of the beginning. */
-function kindsBesideOperators(names: readonly string[] | undefined): { kinds: readonly FaultKind[] } {
-  const { kinds } = readKinds(names);
-  const others = FAULT_KINDS.filter((kind) => !FAULT_GROUPS.membership.includes(kind));
-  if (kinds?.some((kind) => !others.includes(kind)) === true)
-    throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
-  return { kinds: kinds ?? others };
-}
+const KINDS_BESIDE_OPERATORS = FAULT_KINDS.filter((kind) => !FAULT_GROUPS.membership.includes(kind));
 
-function together(...all: readonly Nemesis[]): Nemesis {
+/** The operators go on until their signal is aborted, so theirs knows no overtime. */
+function withOperators(faults: Nemesis, operators: Operators): Nemesis {
   return {
-    names: all.flatMap(({ names }) => names),
-    run: async (context) => void (await Promise.all(all.map((each) => each.run(context)))),
+    ...faults,
+    names: [...faults.names, ...operators.names],
+    namesIn: (environment) => [...(faults.namesIn?.(environment) ?? faults.names), ...operators.names],
+    run: async (context) => {
+      const timeIsUp = new AbortController();
+      await Promise.all([
+        faults.run(context),
+        operators.run({ ...context, signal: timeIsUp.signal }),
+        // A timer may fire a little early, which the operators would take for an interruption.
+        pauseFor((context.timeLimitMs ?? 0) + 10, context.signal).then(() => timeIsUp.abort()),
+      ]);
+    },
   };
 }
 
@@ -190,22 +204,17 @@ function seaworthyOf({ server, image, operators }: RunSettings, entrance: Entran
 }
 
 /** What `--nemesis` takes besides `none`. */
-export const NEMESIS_NAMES: readonly string[] = [...FAULT_KINDS, ...Object.keys(FAULT_GROUPS)];
+export const NEMESIS_NAMES: readonly string[] = FAULT_NAMES;
 
-/** No list means all kinds; `none` means a run without faults. */
-function readKinds(names: readonly string[] | undefined): { kinds?: readonly FaultKind[] } {
-  if (names === undefined) return {};
-  if (names.length === 1 && names[0] === 'none') return { kinds: [] };
-  const groups = new Map<string, readonly FaultKind[]>(Object.entries(FAULT_GROUPS));
-  const wanted = names.flatMap((name): readonly string[] => groups.get(name) ?? [name]);
-  const kinds = FAULT_KINDS.filter((kind) => wanted.includes(kind));
-  const unknown = wanted.filter((name) => !FAULT_KINDS.some((kind) => kind === name));
-  if (unknown.length > 0 || kinds.length === 0) {
-    const found = unknown.length > 0 ? unknown.join(', ') : 'nothing';
-    throw new ChaosError(
-      'bad_arguments',
-      `--nemesis: expected a list of ${NEMESIS_NAMES.join(', ')}, or none; found ${found}`,
-    );
-  }
-  return { kinds };
+/** Undefined where no kinds were asked for; `none` means a run without faults. */
+function requestedKinds(names: readonly string[] | undefined): readonly FaultKind[] | undefined {
+  if (names === undefined) return undefined;
+  if (names.length === 1 && names[0] === 'none') return [];
+  const unknown = names.filter((name) => !NEMESIS_NAMES.includes(name));
+  if (names.length > 0 && unknown.length === 0) return readKinds(names);
+  const found = unknown.map((name) => `${name} (the nearest is ${nearestName(name, NEMESIS_NAMES)})`);
+  throw new ChaosError(
+    'bad_arguments',
+    `--nemesis: expected a list of ${NEMESIS_NAMES.join(', ')}, or none; found ${found.join(', ') || 'nothing'}`,
+  );
 }

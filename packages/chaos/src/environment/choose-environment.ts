@@ -1,4 +1,5 @@
 import { ChaosError, messageOf } from '../errors.ts';
+import { describeUnknown, warnOfUnknownOptions } from '../unknown-names.ts';
 import { createDockerEnvironment } from './docker/docker-environment.ts';
 import { engineVersion } from './docker/docker-cli.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
@@ -15,6 +16,7 @@ export async function chooseEnvironment(
   choice: EnvironmentChoice,
   options: EnvironmentOptions,
 ): Promise<Environment> {
+  checkOptions(choice, options);
   switch (choice) {
     case 'local':
       return await createLocalEnvironment(options);
@@ -23,6 +25,29 @@ export async function chooseEnvironment(
     case 'auto':
       return await bestEnvironment(options);
   }
+}
+
+/** Tests also come from JavaScript. */
+function checkOptions(choice: EnvironmentChoice, options: EnvironmentOptions): void {
+  if (!ENVIRONMENT_CHOICES.includes(choice))
+    throw new ChaosError(
+      'bad_arguments',
+      describeUnknown('environment', String(choice), ENVIRONMENT_CHOICES),
+    );
+  warnOfUnknownOptions('chooseEnvironment', options, {
+    ...{ system: true, nodes: true, runId: true },
+    ...{ directory: true, firstPort: true, keepData: true },
+  });
+  const { system } = options;
+  warnOfUnknownOptions('the system under test', system, {
+    ...{ name: true, electionTimeoutMs: true, runtime: true, command: true },
+    ...{ container: true, status: true, look: true, members: true },
+  });
+  if (system.container === undefined) return;
+  warnOfUnknownOptions('the container of the system under test', system.container, {
+    ...{ image: true, clientPort: true, peerPort: true, dataDir: true },
+    ...{ keepsClocks: true, folder: true, command: true },
+  });
 }
 
 async function bestEnvironment(options: EnvironmentOptions): Promise<Environment> {

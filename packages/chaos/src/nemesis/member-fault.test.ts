@@ -66,6 +66,9 @@ describe('a member fault', () => {
     expect(lines[1]?.value).toMatchObject({
       description: 'n2 killed and wiped',
       status: 'installed',
+      evidence: expect.stringMatching(
+        /^all 7 files of n2 were deleted; the leader lists n2\.\.\d+ as an active voter/,
+      ) as string,
       measured: { filesBefore: 7, filesAfter: 0, member: expect.stringMatching(/^n2\.\./) as string },
     });
   });

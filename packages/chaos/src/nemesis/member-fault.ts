@@ -62,7 +62,8 @@ export function removeMember({ crew, node, note }: MemberFaultOptions): Injectio
       if (!(await isOut(crew, member, END_MS))) return doubt(`${node} is still a member`);
       const exitCode = await end(crew, node);
       if (exitCode === undefined) return doubt(`${node} is not a member any more, but still runs`);
-      return { status: 'installed', measured: { endedByItselfAfterMs: since(begin), exitCode } };
+      const evidence = `the leader no longer lists ${node}, and its process ended with exit code ${exitCode}`;
+      return { status: 'installed', evidence, measured: { endedByItselfAfterMs: since(begin), exitCode } };
     },
     undo: async () => {
       // Whoever did not answer may have removed it or not.
@@ -92,7 +93,12 @@ export function emptyMember({ crew, node, note }: MemberFaultOptions): Injection
     verify: async () => {
       if (files['filesBefore'] === 0 || files['filesAfter'] !== 0)
         return doubt(`${node} did not lose its data`, files);
-      return await proveVote(crew, node, files, member);
+      const proof = await proveVote(crew, node, files, member);
+      if (proof.status !== 'installed') return proof;
+      return {
+        ...proof,
+        evidence: `all ${files['filesBefore']} files of ${node} were deleted; ${proof.evidence}`,
+      };
     },
     undo: () => environment.restart(node),
   };
@@ -178,8 +184,18 @@ async function proveVote(
     if (members.some(({ id }) => id === predecessor?.id)) return undefined;
     return members.find(({ name, votes, active }) => name === node && votes && active);
   });
-  if (member === undefined) return doubt(`${node} did not become a voter`, measured);
-  return { status: 'installed', measured: { ...measured, member: member.id, votedAfterMs: since(begin) } };
+  if (member === undefined)
+    return doubt(
+      crew.isOver ? `the run ended before ${node} voted` : `${node} did not become a voter`,
+      measured,
+    );
+  const instead = predecessor === undefined ? '' : `, and no longer lists ${predecessor.id}`;
+  const evidence = `the leader lists ${member.id} as an active voter${instead}`;
+  return {
+    status: 'installed',
+    evidence,
+    measured: { ...measured, member: member.id, votedAfterMs: since(begin) },
+  };
 }
 
 async function missVote(crew: Crew, node: string): Promise<string | undefined> {

@@ -1,12 +1,89 @@
-import type { Nemesis } from '../run/experiment.ts';
+import type { Environment, FaultClass } from '../environment/environment.ts';
+import type { Nemesis, NemesisContext } from '../run/experiment.ts';
 import { runNemesis } from './run-nemesis.ts';
-import type { PlannedFault } from './schedule.ts';
+import {
+  FAULT_GROUPS,
+  readKinds,
+  requestOf,
+  type FaultAction,
+  type FaultKind,
+  type PlannedFault,
+} from './schedule.ts';
 
-/** A nemesis for an experiment, out of a plan. */
-export function plannedNemesis(plan: readonly PlannedFault[]): Nemesis {
-  return {
-    names: [...new Set(plan.map(({ action }) => action.kind))],
-    run: ({ environment, recorder, elapsedMs, signal }) =>
-      runNemesis({ environment, plan, sink: recorder, elapsedMs, signal }),
+/** The longest that late and repeated faults prolong a run. */
+const OVERTIME_MS = 120_000;
+
+export interface PlannedNemesisOptions {
+  /** How often a kind of fault that was refused or left no evidence is tried again after the plan. Default 2. */
+  readonly repeats?: number;
+}
+
+/**
+ * A nemesis for an experiment, out of a plan. It demands every kind in the plan, and every kind that `planFaults` was asked for. If
+ * `planFaults` was asked for none, it plans again with the kinds that the environment and the system support.
+ */
+export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNemesisOptions = {}): Nemesis {
+  const { repeats = 2 } = options;
+  const { unplanned, replan } = requestOf(plan);
+  const namesOf = (faults: readonly PlannedFault[]): FaultKind[] => [
+    ...new Set([...faults.map(({ action }) => action.kind), ...unplanned.keys()]),
+  ];
+  const planFor = (environment: Environment): readonly PlannedFault[] =>
+    replan?.((action) => isSupported(action, environment)) ?? plan;
+  // A plan may be written by hand.
+  readKinds(namesOf(plan));
+
+  const run = async (context: NemesisContext): Promise<void> => {
+    const { environment, recorder: sink, elapsedMs, signal, timeLimitMs = Infinity } = context;
+    const skip = (id: string, kind: FaultKind, reason: string): void => {
+      const record = { id, kind, nodes: [], description: kind, status: 'skipped', reason } as const;
+      sink.startFault(record);
+      sink.stopFault(record);
+    };
+    const faults = planFor(environment);
+    for (const [kind, reason] of unplanned) skip(`unplanned-${kind}`, kind, reason);
+    for (const { id, action } of faults.filter(({ startMs }) => startMs >= timeLimitMs))
+      skip(id, action.kind, 'it was planned for after the time limit');
+    const due = faults
+      .filter(({ startMs }) => startMs < timeLimitMs)
+      .map((fault) => ({ ...fault, stopMs: Math.min(fault.stopMs, timeLimitMs) }));
+    const untilMs = timeLimitMs + OVERTIME_MS;
+    await runNemesis({ environment, plan: due, sink, elapsedMs, signal, repeats, untilMs });
   };
+  return {
+    names: namesOf(plan),
+    ...(replan === undefined ? {} : { namesIn: (environment) => namesOf(planFor(environment)) }),
+    overtimeMs: OVERTIME_MS,
+    run,
+  };
+}
+
+function isSupported(action: FaultAction, environment: Environment): boolean {
+  const hasMembers = environment.pool !== undefined && environment.system.members !== undefined;
+  if (FAULT_GROUPS.membership.includes(action.kind) && !hasMembers) return false;
+  return needsOf(action).every((needed) => environment.capability(needed).available);
+}
+
+function needsOf(action: FaultAction): readonly FaultClass[] {
+  switch (action.kind) {
+    case 'partition-halves':
+    case 'partition-one':
+    case 'partition-leader':
+    case 'partition-majorities-ring':
+      return ['partition'];
+    case 'partition-one-way':
+      return ['one-way-partition'];
+    case 'kill':
+    case 'member-replace':
+    case 'member-empty':
+      return ['kill'];
+    case 'pause':
+      return ['pause'];
+    case 'clock-jump':
+    case 'clock-drift':
+      return action.setting.clocks === 'wall' ? ['clock-wall'] : ['clock-wall', 'clock-monotonic'];
+    case 'member-add':
+    case 'member-remove':
+      return [];
+  }
 }

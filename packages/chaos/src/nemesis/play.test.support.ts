@@ -1,5 +1,5 @@
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
-import { runNemesis, type FaultSink } from './run-nemesis.ts';
+import { runNemesis, type FaultSink, type NemesisOptions } from './run-nemesis.ts';
 import type { FaultAction, PlannedFault } from './schedule.ts';
 import type { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
@@ -17,6 +17,7 @@ export async function play(
   controller = new AbortController(),
   /** How long something takes that is recorded. */
   takesMs: (f: Line['f'], fault: FaultRecord) => number = () => 0,
+  more: Pick<NemesisOptions, 'repeats' | 'untilMs'> = {},
 ): Promise<{ lines: Line[]; outcome: unknown }> {
   let nowMs = 0;
   const lines: Line[] = [];
@@ -28,7 +29,7 @@ export async function play(
     };
   const sink: FaultSink = { startFault: put('start'), stopFault: put('stop'), note: put('note') };
   const outcome = await runNemesis({
-    ...{ environment, plan, sink, signal: controller.signal },
+    ...{ environment, plan, sink, signal: controller.signal, ...more },
     elapsedMs: () => nowMs,
     wait: (milliseconds) => {
       during(nowMs);

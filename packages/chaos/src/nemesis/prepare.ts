@@ -1,4 +1,5 @@
 import type { Environment } from '../environment/environment.ts';
+import { ChaosError } from '../errors.ts';
 import { clockFault } from './clock-fault.ts';
 import { Crew } from './crew.ts';
 import { halves, isolate, majoritiesRing, oneWay } from './grudge.ts';
@@ -102,6 +103,9 @@ export async function prepare(
   async function victim(target: Target): Promise<{ environment: Environment; node: string; note: string }> {
     const { leader, answering } = await findRoles(environment);
     const { node } = chooseNode(target, ids, { leader, answering });
+    // The end of the fault would start it again, and so hide that it had crashed.
+    if (!answering.includes(node) && (await environment.pool?.fate(node))?.runs === false)
+      throw new ChaosError('fault_refused', `${node} is not running`);
     return { environment, node, note: node === leader ? ' (the leader)' : '' };
   }
 }

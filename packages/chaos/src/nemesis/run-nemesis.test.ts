@@ -182,6 +182,7 @@ describe('a nemesis', () => {
       () => undefined,
       undefined,
       (f, { id }) => (f === 'start' && id === 'a' ? 8000 : 0),
+      { untilMs: 12_000 },
     );
     expect(lines[2]).toMatchObject({ atMs: 10_000, value: { id: 'b', status: 'skipped' } });
   });

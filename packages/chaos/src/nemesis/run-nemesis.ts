@@ -19,6 +19,10 @@ export interface NemesisOptions {
   readonly sink: FaultSink;
   /** Aborted when no further fault is to begin and those that last are to end. */
   readonly signal: AbortSignal;
+  /** How often a kind that was refused or left no evidence is tried again after the plan. Default 0. */
+  readonly repeats?: number;
+  /** A fault that could not end by this time is skipped. Default: there is no such time. */
+  readonly untilMs?: number;
   /** Milliseconds since the moment that the plan's times count from. Default: since this call. */
   readonly elapsedMs?: () => number;
   /** Resolves after so long, or when the signal is aborted. */
@@ -34,6 +38,8 @@ export async function runNemesis(options: NemesisOptions): Promise<void> {
   const begin = performance.now();
   const nemesis = new Nemesis({
     ...options,
+    repeats: options.repeats ?? 0,
+    untilMs: options.untilMs ?? Infinity,
     elapsedMs: options.elapsedMs ?? (() => performance.now() - begin),
     wait: options.wait ?? waitFor,
   });
@@ -56,12 +62,17 @@ interface Moment {
 interface Lasting {
   readonly injection: Injection;
   readonly record: FaultRecord;
+  /** Set if the injection failed: nothing that is seen later makes it count. */
+  readonly hasFailed?: boolean;
 }
 
 class Nemesis {
   readonly #options: Required<NemesisOptions>;
   readonly #cuts: Cuts;
   readonly #lasting = new Map<string, Lasting>();
+  /** The kinds that took effect, or that cannot be injected here: another attempt would be of no use. */
+  readonly #settledKinds = new Set<string>();
+  #quietUntilMs = 0;
 
   constructor(options: Required<NemesisOptions>) {
     this.#options = options;
@@ -69,7 +80,23 @@ class Nemesis {
   }
 
   async run(): Promise<void> {
-    const { plan, signal, wait, elapsedMs } = this.#options;
+    const { plan, repeats, signal, elapsedMs } = this.#options;
+    await this.#play(plan);
+    const lastOfEachKind = new Map(plan.map((fault) => [fault.action.kind, fault]));
+    for (let attempt = 2; attempt <= repeats + 1; attempt++) {
+      for (const { id, startMs, stopMs, action } of lastOfEachKind.values()) {
+        if (signal.aborted) return;
+        if (this.#settledKinds.has(action.kind)) continue;
+        const nowMs = elapsedMs();
+        await this.#play([
+          { id: `${id}.${attempt}`, startMs: nowMs, stopMs: nowMs + stopMs - startMs, action },
+        ]);
+      }
+    }
+  }
+
+  async #play(plan: readonly PlannedFault[]): Promise<void> {
+    const { signal, wait, elapsedMs, untilMs } = this.#options;
     const moments = plan
       .flatMap((fault): Moment[] => [
         { atMs: fault.startMs, fault, what: 'start' },
@@ -78,21 +105,22 @@ class Nemesis {
       .sort((a, b) => a.atMs - b.atMs || (a.what === 'stop' ? -1 : 1));
     // What takes longer than planned delays the rest: a fault keeps its length, and some quiet before it.
     const begunMs = new Map<string, number>();
-    const endMs = Math.max(...plan.map(({ stopMs }) => stopMs));
-    let quietUntilMs = 0;
     for (const { atMs, fault, what } of moments) {
+      if (what === 'stop' && !this.#lasting.has(fault.id)) continue;
       const lengthMs = fault.stopMs - fault.startMs;
-      const earliestMs = what === 'start' ? quietUntilMs : (begunMs.get(fault.id) ?? 0) + lengthMs;
+      const earliestMs = what === 'start' ? this.#quietUntilMs : (begunMs.get(fault.id) ?? 0) + lengthMs;
       const restMs = Math.max(atMs, earliestMs) - elapsedMs();
       if (restMs > 0) await wait(restMs, signal);
       if (signal.aborted) return;
       if (what === 'start') {
         begunMs.set(fault.id, elapsedMs());
-        if (elapsedMs() + lengthMs / 2 < endMs) await this.#start(fault);
+        if (elapsedMs() + lengthMs <= untilMs) await this.#start(fault);
         else this.#skip(nameless(fault), 'earlier faults took too long');
+        // What the system has just refused, it may allow a moment later.
+        if (!this.#lasting.has(fault.id)) this.#quietUntilMs = elapsedMs() + QUIET_MS;
       } else {
         await this.#stop(fault.id);
-        quietUntilMs = elapsedMs() + QUIET_MS;
+        this.#quietUntilMs = elapsedMs() + QUIET_MS;
       }
     }
   }
@@ -112,13 +140,17 @@ class Nemesis {
     try {
       injection = await prepare(fault, environment, this.#cuts, signal);
     } catch (cause) {
+      if (cause instanceof ChaosError && cause.code === 'fault_unsupported')
+        this.#settledKinds.add(action.kind);
       return this.#skip(nameless(fault), messageOf(cause));
     }
     const { nodes, description } = injection;
     const head: FaultHead = { id, kind: action.kind, nodes, description };
     for (const needed of injection.needs) {
       const capability = environment.capability(needed);
-      if (!capability.available) return this.#skip(head, capability.reason);
+      if (capability.available) continue;
+      this.#settledKinds.add(action.kind);
+      return this.#skip(head, capability.reason);
     }
     const begin = performance.now();
     const untold = { ...head, status: 'indeterminate', reason: 'no effect was observed' } as const;
@@ -140,16 +172,12 @@ class Nemesis {
         return sink.stopFault(refused);
       }
       const failed = { ...untold, reason };
-      this.#lasting.set(id, { injection, record: failed });
+      this.#lasting.set(id, { injection, record: failed, hasFailed: true });
       return begins(failed);
     }
     const injectMs = Math.round(performance.now() - begin);
     begins();
-    const evidence = await injection.verify().catch((cause: unknown): Evidence => ({
-      status: 'indeterminate',
-      reason: messageOf(cause),
-      measured: {},
-    }));
+    const evidence = await injection.verify().catch(noEvidence);
     const measured = { ...evidence.measured, injectMs };
     this.#lasting.set(id, { injection, record: { ...head, ...evidence, measured } });
   }
@@ -164,8 +192,8 @@ class Nemesis {
     const { sink } = this.#options;
     const lasting = this.#lasting.get(id);
     if (lasting === undefined) return;
-    const { injection, record } = lasting;
-    const late = await injection.verifyLate?.().catch(() => undefined);
+    const { injection, record, hasFailed = false } = lasting;
+    const late = hasFailed ? undefined : await injection.verifyLate?.().catch(noEvidence);
     const begin = performance.now();
     await injection.undo().catch(() => injection.undo());
     this.#lasting.delete(id);
@@ -173,11 +201,16 @@ class Nemesis {
     const { kind, nodes, description } = record;
     // The later look replaces the earlier one, with its reason and its evidence.
     const seen = late === undefined ? record : { id, kind, nodes, description, ...late };
+    if (seen.status === 'installed') this.#settledKinds.add(kind);
     sink.stopFault({ ...seen, measured: { ...record.measured, ...late?.measured, undoMs } });
     const leftOver = await injection.leftOver?.().catch(messageOf);
     if (leftOver === undefined) return;
     sink.note({ kind: 'phase', description: `after the end of ${record.kind}: ${leftOver}` });
   }
+}
+
+function noEvidence(cause: unknown): Evidence {
+  return { status: 'indeterminate', reason: messageOf(cause), measured: {} };
 }
 
 /** A fault whose victims are not known. */

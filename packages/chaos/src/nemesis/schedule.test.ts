@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { FAULT_KINDS, planFaults, withoutTime, type FaultKind, type PlannedFault } from './schedule.ts';
 
@@ -61,6 +61,8 @@ describe('a plan', () => {
   });
 
   it('contains only what was asked for, and only what a cluster of that size can suffer', () => {
+    const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warning.mockRestore());
     const asked = fc.subarray([...FAULT_KINDS], { minLength: 1 });
     fc.assert(
       fc.property(seeds, asked, fc.integer({ min: 1, max: 5 }), (seed, kinds, size) => {
@@ -76,6 +78,29 @@ describe('a plan', () => {
     const kinds: FaultKind[] = ['partition-one', 'clock-drift', 'partition-halves'];
     const plan = planFaults({ seed: 3, nodes: NODES, durationMs: 60_000, kinds });
     expect(new Set(kindsOf(plan))).toEqual(new Set(kinds));
+  });
+
+  it('gives no kind a second turn in the place of another that was asked for', () => {
+    const kinds: FaultKind[] = ['clock-jump', 'partition-halves'];
+    expect(kindsOf(planFaults({ seed: 3, nodes: NODES, durationMs: 14_000, kinds })).sort()).toEqual(kinds);
+  });
+
+  it.each([1, 2, 3, 4, 5])('has every kind in 90 s, and time for changes of members: seed %i', (seed) => {
+    const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
+    expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
+    for (const [at, { action, startMs }] of plan.entries()) {
+      if (!action.kind.startsWith('member-')) continue;
+      expect((plan[at + 1]?.startMs ?? 90_000) - startMs).toBeGreaterThan(6500);
+    }
+  });
+
+  it('takes groups, and refuses an unknown kind with the name of the nearest', () => {
+    const plan = (...kinds: string[]): PlannedFault[] =>
+      planFaults({ seed: 1, nodes: NODES, durationMs: 30_000, kinds: kinds as FaultKind[] });
+    expect(new Set(kindsOf(plan('membership'))).size).toBe(4);
+    expect(() => plan('pause', 'kil')).toThrow(
+      'unknown kind of fault "kil" (the nearest known one is "kill")',
+    );
   });
 
   it('is empty when there is no time', () => {

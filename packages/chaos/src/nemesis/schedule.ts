@@ -1,6 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { ClockSetting } from '../environment/environment.ts';
+import { ChaosError } from '../errors.ts';
+import { describeUnknown, warn, warnOfUnknownOptions } from '../unknown-names.ts';
 import type { OneWay } from './grudge.ts';
 
 export const FAULT_KINDS = [
@@ -25,6 +29,9 @@ export type FaultKind = (typeof FAULT_KINDS)[number];
 export const FAULT_GROUPS: Readonly<Record<'membership', readonly FaultKind[]>> = {
   membership: FAULT_KINDS.filter((kind) => kind.startsWith('member-')),
 };
+
+/** The names of all kinds and groups. */
+export const FAULT_NAMES: readonly string[] = [...FAULT_KINDS, ...Object.keys(FAULT_GROUPS)];
 
 /** Who is hurt; found out when it is time. `draw`, in [0, 1), picks among those that will do. */
 export interface Target {
@@ -54,7 +61,10 @@ export interface PlanOptions {
   readonly nodes: readonly string[];
   /** All faults are over when this time is, and a little earlier. */
   readonly durationMs: number;
-  /** What may happen. Default: everything. */
+  /**
+   * What must happen: a run in which one of these never takes effect is inconclusive. Default: every kind that fits the time, the
+   * cluster, the environment and the system.
+   */
   readonly kinds?: readonly FaultKind[];
   /** Of the system under test. Skews are larger than this. Default 500. */
   readonly electionTimeoutMs?: number;
@@ -65,6 +75,9 @@ const LEAD_MS = 1500;
 const TAIL_MS = 2500;
 /** A fault and the gap after it. */
 const PITCH_MS = { usual: 5500, tightest: 4500 };
+const LEAST_GAP_MS = 1000;
+/** A change of members starts processes and copies data: it counts as more than one fault, and gets more of the gaps. */
+const MEMBER_WEIGHT = { slots: 1.5, gap: 4 };
 
 /** What a schedule of everything must contain, by weight: a short one has only the first of these. */
 const CORE: readonly Draft[] = [
@@ -87,28 +100,105 @@ interface Draft {
   readonly clocks?: ClockSetting['clocks'];
 }
 
-/** Which faults to inject when; the same options give the same plan. Faults do not overlap. */
+/** What `planFaults` was asked for, beyond the faults that it planned. */
+export interface PlanRequest {
+  /** The kinds that were asked for and did not fit, each with the reason. */
+  readonly unplanned: ReadonlyMap<FaultKind, string>;
+  /** Set if no kinds were asked for: the plan for a place that supports only some faults. */
+  readonly replan?: (isSupported: (action: FaultAction) => boolean) => readonly PlannedFault[];
+}
+
+/** By plan, and by each of its actions, so that a plan that was copied or joined with another one still demands what did not fit. */
+const requests = new WeakMap<object, PlanRequest>();
+
+/**
+ * Which faults to inject when; the same options give the same plan. Faults do not overlap. Throws `bad_arguments` for an unknown kind,
+ * and warns of one that does not fit.
+ */
 export function planFaults(options: PlanOptions): PlannedFault[] {
+  warnOfUnknownOptions('planFaults', options, {
+    ...{ seed: true, nodes: true, durationMs: true },
+    ...{ kinds: true, electionTimeoutMs: true },
+  });
+  if (!Number.isFinite(options.durationMs))
+    throw new ChaosError('bad_arguments', `durationMs: expected a number, found ${options.durationMs}`);
+  if (options.kinds === undefined) return planAmong(FAULT_KINDS, options);
+  const kinds = readKinds([options.kinds].flat());
+  const plan = schedule(kinds, options);
+  const unplanned = new Map<FaultKind, string>();
+  const late = withoutTime(kinds, options);
+  for (const kind of kinds) {
+    if (options.nodes.length < leastNodes(kind))
+      unplanned.set(kind, `it needs at least ${leastNodes(kind)} nodes`);
+    else if (late.kinds.includes(kind))
+      unplanned.set(kind, `the time limit is too short; use ${Math.ceil(late.neededMs / 1000)} s`);
+  }
+  for (const [kind, reason] of unplanned) warn(`${kind} cannot be planned: ${reason}`);
+  for (const key of [plan, ...plan.map(({ action }) => action)]) requests.set(key, { unplanned });
+  return plan;
+}
+
+/** A plan of those `kinds` that fit; none of them is demanded for its own sake. */
+export function planAmong(kinds: readonly FaultKind[], options: PlanOptions): PlannedFault[] {
+  const plan = schedule(kinds, options);
+  const replan: PlanRequest['replan'] = (isSupported) => {
+    // A plan that was edited is the test's own.
+    if (!isDeepStrictEqual(plan, schedule(kinds, options))) return plan;
+    for (let left = kinds; ;) {
+      const faults = schedule(left, options);
+      const unfit = faults.find(({ action }) => !isSupported(action));
+      if (unfit === undefined) return faults;
+      left = left.filter((kind) => kind !== unfit.action.kind);
+    }
+  };
+  requests.set(plan, { unplanned: new Map(), replan });
+  return plan;
+}
+
+export function requestOf(plan: readonly PlannedFault[]): PlanRequest {
+  const unplanned = plan.flatMap(({ action }) => [...(requests.get(action)?.unplanned ?? [])]);
+  return requests.get(plan) ?? { unplanned: new Map(unplanned) };
+}
+
+/** The kinds that names of kinds and of groups stand for. Throws `bad_arguments` for an unknown name. */
+export function readKinds(names: readonly string[]): FaultKind[] {
+  const unknown = names.filter((name) => !FAULT_NAMES.includes(name));
+  if (unknown.length > 0) {
+    const lines = unknown.map((name) => describeUnknown('kind of fault', String(name), FAULT_NAMES));
+    throw new ChaosError('bad_arguments', lines.join('; '));
+  }
+  const wanted = names.flatMap(expandGroup);
+  return FAULT_KINDS.filter((kind) => wanted.includes(kind));
+}
+
+/** The kinds of a group; any other name stands for itself. */
+export function expandGroup(name: string): readonly string[] {
+  return Object.entries(FAULT_GROUPS).find(([group]) => group === name)?.[1] ?? [name];
+}
+
+function schedule(among: readonly FaultKind[], options: PlanOptions): PlannedFault[] {
   const { seed, nodes, durationMs, electionTimeoutMs = 500 } = options;
   const random = new SeededRandom(seed);
-  const kinds = FAULT_KINDS.filter(
-    (kind) => (options.kinds ?? FAULT_KINDS).includes(kind) && nodes.length >= leastNodes(kind),
-  );
+  const kinds = among.filter((kind) => nodes.length >= leastNodes(kind));
   const usableMs = durationMs - LEAD_MS - TAIL_MS;
   const drafts = shuffle(choose(kinds, slots(usableMs), random), random);
-  const windows = drafts.map(() => ({
+  const windows = drafts.map((draft) => ({
+    draft,
     faultMs: 3000 + 1200 * random.fraction(),
     gapMs: 2000 + 800 * random.fraction(),
+    weight: changesMembers(draft) ? MEMBER_WEIGHT.gap : 1,
   }));
-  const wishedMs = windows.reduce((sum, { faultMs, gapMs }) => sum + faultMs + gapMs, 0);
   // What is left over goes to the gaps too, but no fault lasts for ever.
-  const scale = Math.min(usableMs / wishedMs, 1.5);
+  const scale = Math.min(usableMs / sum(windows.map(({ faultMs, gapMs }) => faultMs + gapMs)), 1.5);
+  const spareMs = (gapMs: number): number => Math.max(1, gapMs * scale - LEAST_GAP_MS);
+  const share =
+    sum(windows.map(({ gapMs }) => spareMs(gapMs))) /
+    sum(windows.map(({ gapMs, weight }) => spareMs(gapMs) * weight));
   let atMs = LEAD_MS;
-  return drafts.map((draft, index) => {
-    const { faultMs, gapMs } = windows[index] as (typeof windows)[number];
+  return windows.map(({ draft, faultMs, gapMs, weight }, index) => {
     const startMs = Math.round(atMs);
     const stopMs = Math.round(atMs + faultMs * scale);
-    atMs += (faultMs + gapMs) * scale;
+    atMs += faultMs * scale + LEAST_GAP_MS + spareMs(gapMs) * weight * share;
     return { id: `f${index + 1}`, startMs, stopMs, action: decide(draft, nodes, electionTimeoutMs, random) };
   });
 }
@@ -119,7 +209,7 @@ export function withoutTime(
   options: PlanOptions,
 ): { readonly kinds: readonly FaultKind[]; readonly neededMs: number } {
   const missingIn = (durationMs: number): readonly FaultKind[] => {
-    const planned = new Set(planFaults({ ...options, kinds, durationMs }).map(({ action }) => action.kind));
+    const planned = new Set(schedule(kinds, { ...options, durationMs }).map(({ action }) => action.kind));
     return kinds.filter((kind) => !planned.has(kind) && options.nodes.length >= leastNodes(kind));
   };
   const missing = missingIn(options.durationMs);
@@ -127,6 +217,9 @@ export function withoutTime(
   while (missingIn(neededMs).length > 0) neededMs += 1_000;
   return { kinds: missing, neededMs };
 }
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+const changesMembers = ({ kind }: Draft): boolean => FAULT_GROUPS.membership.includes(kind);
 
 function leastNodes(kind: FaultKind): number {
   switch (kind) {
@@ -158,13 +251,17 @@ function slots(usableMs: number): number {
 
 function choose(kinds: readonly FaultKind[], count: number, random: SeededRandom): Draft[] {
   if (kinds.length === 0) return [];
-  const drafts = CORE.filter(({ kind }) => kinds.includes(kind)).slice(0, count);
-  // Those that the core lacks come first.
-  let bag = shuffle(
+  const core = CORE.filter(({ kind }) => kinds.includes(kind));
+  const others = shuffle(
     kinds.filter((kind) => !CORE.some((draft) => draft.kind === kind)),
     random,
   );
-  while (drafts.length < count) {
+  const all = [...core, ...others.map((kind) => ({ kind }))];
+  // A kind comes a second time only where that takes the place of no kind that would have fitted.
+  const distinct = all.filter(({ kind }, at) => all.findIndex((draft) => draft.kind === kind) === at);
+  const drafts: Draft[] = count === distinct.length ? distinct : all.slice(0, count);
+  let bag: FaultKind[] = [];
+  while (sum(drafts.map((draft) => (changesMembers(draft) ? MEMBER_WEIGHT.slots : 1))) < count) {
     if (bag.length === 0) bag = shuffle(kinds, random);
     drafts.push({ kind: bag.shift() as FaultKind });
   }

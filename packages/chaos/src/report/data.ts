@@ -9,8 +9,8 @@ export interface ReportData {
   readonly notes: readonly (NoteRecord & { readonly time: number })[];
   /** From 0 to the last thing that was seen. */
   readonly duration: number;
-  /** The shell command that runs this experiment again. */
-  readonly command: string;
+  /** The shell command that runs this experiment again; null if it is not known. */
+  readonly command: string | null;
   readonly logs: readonly NodeLog[];
   /** Events of the history that the report could not place. */
   readonly unplaced: number;

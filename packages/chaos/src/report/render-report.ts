@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { ExperimentRecord, Results } from '../check/results.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import { rerunCommand } from './command.ts';
 import type { NodeLog, ReportData } from './data.ts';
 import { encodeOperations } from './encode.ts';
 import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './html.ts';
@@ -15,7 +14,7 @@ export interface ReportInput {
   readonly history: readonly HistoryEvent[];
   /** Where each node's log lies, relative to the report; by default nothing is linked. */
   readonly logs?: readonly NodeLog[];
-  /** The shell command that runs this again; by default `seaworthy-chaos run` with the experiment's own options. */
+  /** The shell command that runs this again; by default that of the experiment, if it has one. */
   readonly command?: string;
 }
 
@@ -64,7 +63,7 @@ export function reportData(input: ReportInput): ReportData {
     operations: encodeOperations(operations),
     notes,
     duration: lastMoment(input),
-    command: input.command ?? rerunCommand(experiment),
+    command: input.command ?? experiment.command ?? null,
     logs: input.logs ?? [],
     unplaced,
   };

@@ -1,10 +1,21 @@
+import { inspect } from 'node:util';
+
 import { ChaosError } from '../errors.ts';
+import { warnOfUnknownOptions } from '../unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import type { Experiment } from './experiment.ts';
 
+const KNOWN: Record<keyof Experiment, true> = {
+  ...{ name: true, nodes: true, makeEnvironment: true, makeClient: true, workload: true, besides: true },
+  ...{ nemesis: true, seed: true, timeLimitSeconds: true, concurrency: true, ratePerSecond: true },
+  ...{ operationTimeoutMs: true, minOperations: true, keys: true, hasRaftLogs: true, quietMs: true },
+  ...{ leaderTimeoutMs: true, callTimeoutMs: true, windUp: true },
+};
+
 /** Fails with `bad_arguments` where an experiment cannot be carried out as it is, before anything is started. */
 export function checkExperiment(experiment: Experiment): void {
-  const { name, nodes, workload, timeLimitSeconds, concurrency, ratePerSecond } = experiment;
+  warnOfUnknownOptions('runExperiment', experiment, KNOWN);
+  const { nemesis, name, nodes, workload, timeLimitSeconds, concurrency, ratePerSecond } = experiment;
   // Experiments also come from JavaScript.
   const names: readonly string[] = WORKLOAD_NAMES;
   if (!names.includes(workload)) throw wrong('workload', `one of ${names.join(', ')}`, workload);
@@ -13,6 +24,8 @@ export function checkExperiment(experiment: Experiment): void {
     throw wrong('nodes', 'ids, each once', nodes.join(', '));
   for (const [what, value] of Object.entries({ timeLimitSeconds, concurrency, ratePerSecond }))
     if (!(value > 0)) throw wrong(what, 'a number above 0', value);
+  if (nemesis && typeof nemesis.run !== 'function')
+    throw wrong('nemesis', '{ names, run }, as plannedNemesis makes it', inspect(nemesis, { depth: 0 }));
 }
 
 function wrong(what: string, expected: string, found: unknown): ChaosError {

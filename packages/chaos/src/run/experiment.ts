@@ -13,12 +13,18 @@ export interface NemesisContext {
   readonly elapsedMs: () => number;
   /** Aborted when no further fault is to begin. */
   readonly signal: AbortSignal;
+  /** The time limit of the run, which {@link Nemesis.overtimeMs} does not change. */
+  readonly timeLimitMs?: number;
 }
 
 /** Hurts the cluster while clients use it. */
 export interface Nemesis {
-  /** The kinds of faults it injects. */
+  /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
   readonly names: readonly string[];
+  /** Replaces `names` where the kinds depend on what the environment and its system support. */
+  namesIn?(environment: Environment): readonly string[];
+  /** Its signal is aborted so long after the time limit; until `run` has resolved, the clients go on. Default 0. */
+  readonly overtimeMs?: number;
   /** Runs its schedule and undoes every fault of it; resolves early once the signal is aborted. */
   run(context: NemesisContext): Promise<void>;
 }
@@ -46,7 +52,7 @@ export interface Experiment {
   readonly ratePerSecond: number;
   /** An operation without an answer is given up after so long. Default 2000. */
   readonly operationTimeoutMs?: number;
-  /** With fewer completed operations the run proves nothing. Default: a third of what the rate asks for. */
+  /** With fewer successful operations the run proves nothing. Default: a third of what the rate asks for. */
   readonly minOperations?: number;
   /** How many keys are in use at a time. Default 8. */
   readonly keys?: number;
@@ -54,8 +60,13 @@ export interface Experiment {
   readonly hasRaftLogs?: boolean;
   /** The cluster is left alone for so long after the last heal, still under load. Default 3000. */
   readonly quietMs?: number;
-  /** A leader must be there within so long. Default 30,000. */
+  /** A leader must be there within so long, and every node must answer: at the start, and after the last heal. Default 30,000. */
   readonly leaderTimeoutMs?: number;
+  /**
+   * The deadline of `windUp`, of each call of the environment and the system, and of a nemesis once its signal is aborted.
+   * `makeEnvironment`, which may build an image, gets twelve times as long. Default 60,000.
+   */
+  readonly callTimeoutMs?: number;
   /** Called when the nodes have ended. Answers, in sentences, what went wrong besides; with that, no run is valid. */
   readonly windUp?: () => Promise<readonly string[]>;
 }

@@ -64,6 +64,7 @@ const experimentRecord = z.looseObject({
   minOperations: z.number().optional(),
   hasRaftLogs: z.boolean().optional(),
   troubles: z.array(text).optional(),
+  command: text.optional(),
   laterNodes: z.array(text).optional(),
   ending: z
     .object({

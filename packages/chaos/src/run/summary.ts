@@ -14,9 +14,10 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...checked(results),
     `Elections:  ${results.elections}, the last in term ${results.terms}; invariants of Raft: ${results.invariants.verdict}`,
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
-    ...skipped(faults.windows),
+    ...evidence(faults.windows),
     `Recovery:   ${recoveries(results)}`,
     `Seed:       ${experiment.seed}`,
+    ...(experiment.command === undefined ? [] : [`Run again:  ${experiment.command}`]),
     `Report:     ${report}`,
     '',
   ].join('\n');
@@ -60,10 +61,15 @@ function kinds(windows: Windows, status: 'installed' | 'indeterminate'): string 
   return parts.length === 0 ? '' : ` (${parts.join(', ')})`;
 }
 
-function skipped(windows: Windows): string[] {
-  return windows
-    .filter(({ status }) => status === 'skipped')
-    .map(({ kind, reason }) => `  - skipped ${kind}: ${reason ?? 'no reason given'}`);
+/** The first evidence of each kind, and the reason of every fault that has none. */
+function evidence(windows: Windows): string[] {
+  const shown = new Set<string>();
+  return windows.flatMap(({ kind, status, reason, evidence: seen }) => {
+    if (status !== 'installed') return [`  - ${status} ${kind}: ${reason ?? 'no reason given'}`];
+    if (seen === undefined || shown.has(kind)) return [];
+    shown.add(kind);
+    return [`  - ${kind}: ${seen}`];
+  });
 }
 
 function recoveries({ recoveries: all }: Results): string {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import type { ClockSample } from '../check/results.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
-import { ChaosError } from '../errors.ts';
+import { ChaosError, messageOf } from '../errors.ts';
 import type { Recorder } from '../history/recorder.ts';
 import { formatDuration } from '../temporal.ts';
 import { withDeadline } from '../deadline.ts';
@@ -36,6 +36,8 @@ export class Watcher {
   readonly clocks: ClockSample[] = [];
   readonly #options: WatcherOptions;
   readonly #glances = new Map<string, Glance | undefined>();
+  /** What each node last said, or why it said nothing. */
+  readonly #answers = new Map<string, string>();
   readonly #end = new AbortController();
   readonly #waiting = new Set<(leader: Leader) => void>();
   #leader: Leader | undefined;
@@ -74,14 +76,22 @@ export class Watcher {
   async waitForLeader(timeoutMs: number, signal: AbortSignal): Promise<Leader> {
     const { leader } = this;
     if (leader !== undefined) return leader;
-    const text = `no leader was elected within ${formatDuration(timeoutMs)}`;
+    const noLeader = (): ChaosError => {
+      const answers = [...this.#answers].map(([node, answer]) => `; ${node}: ${answer}`).sort();
+      return new ChaosError(
+        'no_leader',
+        `no leader was elected within ${formatDuration(timeoutMs)}${answers.join('')}`,
+      );
+    };
     return await withDeadline(timeoutMs, signal, (end) => {
       return new Promise<Leader>((resolve, reject) => {
         this.#waiting.add(resolve);
         const onEnd = (): void => {
           this.#waiting.delete(resolve);
-          reject(signal.aborted ? (signal.reason as Error) : new ChaosError('no_leader', text));
+          reject(signal.aborted ? (signal.reason as Error) : noLeader());
         };
+        // The wait ends with the watch.
+        this.#end.signal.addEventListener('abort', onEnd, { once: true });
         if (end.aborted) onEnd();
         else end.addEventListener('abort', onEnd, { once: true });
       });
@@ -114,8 +124,10 @@ export class Watcher {
       glance = await withDeadline(LOOK_TIMEOUT_MS, this.#end.signal, (signal) =>
         this.#options.environment.system.status(node.clientUrl, signal),
       );
-    } catch {
+      this.#answers.set(node.id, `its role is ${JSON.stringify(glance.role)}`);
+    } catch (error) {
       // A node that is down, cut off or paused tells nothing; that is what this run is about.
+      this.#answers.set(node.id, messageOf(error));
     }
     if (this.#end.signal.aborted) return;
     this.#glances.set(node.id, glance);

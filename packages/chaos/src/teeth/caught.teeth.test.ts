@@ -34,11 +34,11 @@ interface Play {
 }
 
 const PLAYS = {
-  oblivion: { nemesis: script(['partition-leader', 'clock'], oblivion), seconds: 8 },
+  oblivion: { nemesis: script(['partition-leader'], oblivion), seconds: 8 },
   exile: { nemesis: script(['partition-leader'], exile), seconds: 6 },
   amnesia: { nemesis: script(['kill'], amnesia), seconds: 7 },
   split: { nemesis: script(['partition-halves'], split), seconds: 6 },
-  all: { nemesis: script(['partition-leader', 'clock', 'kill'], amnesia, exile, oblivion), seconds: 19 },
+  all: { nemesis: script(['partition-leader', 'kill'], amnesia, exile, oblivion), seconds: 19 },
 } as const satisfies Record<string, Play>;
 
 async function run(

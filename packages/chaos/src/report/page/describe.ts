@@ -97,6 +97,7 @@ function describeFault(model: Model, fault: Extract<Target, { kind: 'fault' }>['
       ['nodes', fault.nodes.join(', ')],
       ['status', fault.status],
       ['reason', fault.status === 'installed' ? undefined : fault.reason],
+      ['evidence', fault.evidence],
       ['from', format.moment(fault.from)],
       ['to', fault.to === null ? 'never healed' : format.moment(fault.to)],
       ['for', format.duration(end - fault.from)],

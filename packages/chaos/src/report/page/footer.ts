@@ -4,18 +4,13 @@ import type { Model } from './model.ts';
 
 /** How to run it again, and where the nodes' own words are. */
 export function makeFooter({ data }: Model): HTMLElement {
-  const command = h('code', {}, format.visible(data.command));
-  const copy = button('Copy', () => {
-    navigator.clipboard.writeText(data.command).then(
-      () => (copy.textContent = 'Copied'),
-      () => getSelection()?.selectAllChildren(command),
-    );
-  });
   return section(
     'again',
     'Run it again',
     'The seed determines the faults and the operations, but not the timing of the processes.',
-    h('div', { class: 'command' }, command, copy),
+    data.command === null
+      ? h('p', {}, `Start the same test again with the seed ${data.experiment.seed}.`)
+      : commandLine(data.command),
     data.logs.length > 0 &&
       h(
         'p',
@@ -32,6 +27,17 @@ export function makeFooter({ data }: Model): HTMLElement {
       'Next to this page: history.jsonl (complete history), results.json (all results), experiment.json (configuration).',
     ),
   );
+}
+
+function commandLine(text: string): HTMLElement {
+  const command = h('code', {}, format.visible(text));
+  const copy = button('Copy', () => {
+    navigator.clipboard.writeText(text).then(
+      () => (copy.textContent = 'Copied'),
+      () => getSelection()?.selectAllChildren(command),
+    );
+  });
+  return h('div', { class: 'command' }, command, copy);
 }
 
 /** A path below the report, spelt so that it can be nothing else: no scheme, no host, no script. */

@@ -59,12 +59,9 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
     },
     {
       name: 'Status',
-      cell: (row: FaultWindow) => h('span', { class: `status-${row.status}` }, status(row)),
+      cell: (row: FaultWindow) => h('span', { class: `status-${row.status}` }, row.status),
     },
-    {
-      name: 'Measured',
-      cell: (row: FaultWindow) => format.visible(measured(row.measured)) || undefined,
-    },
+    { name: 'Evidence', cell: evidence },
   ];
   return section(
     'faults',
@@ -74,8 +71,17 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
   );
 }
 
-function status({ status: word, reason }: FaultWindow): string {
-  return word === 'installed' || reason === undefined ? word : `${word}: ${format.visible(reason)}`;
+/** Why a fault does not count, what was seen of it at the system, and the figures. */
+function evidence({ status, reason, evidence: seen, measured: figures }: FaultWindow): HTMLElement {
+  return h(
+    'div',
+    { class: 'evidence' },
+    status !== 'installed' &&
+      reason !== undefined &&
+      h('div', { class: `status-${status}` }, format.visible(reason)),
+    seen !== undefined && h('div', {}, format.visible(seen)),
+    h('div', { class: 'figures' }, format.visible(measured(figures))),
+  );
 }
 
 function operations({ model }: Context): HTMLElement {

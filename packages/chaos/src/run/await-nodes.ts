@@ -1,0 +1,40 @@
+import { withDeadline } from '../deadline.ts';
+import type { Environment, NodeAddress } from '../environment/environment.ts';
+import { messageOf } from '../errors.ts';
+import { pauseFor } from '../pause-for.ts';
+
+const LOOK_MS = 100;
+const ANSWER_MS = 2000;
+
+export interface AbsentNode {
+  readonly node: string;
+  readonly why: string;
+}
+
+/** Waits until every node has answered `status`, and gives those that have not after `withinMs`, or whose process has crashed. */
+export async function awaitNodes(
+  environment: Pick<Environment, 'nodes' | 'system' | 'pool'>,
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<AbsentNode[]> {
+  const end = performance.now() + withinMs;
+  const awaitNode = async ({ id: node, clientUrl }: NodeAddress): Promise<AbsentNode[]> => {
+    while (!signal.aborted) {
+      try {
+        await withDeadline(ANSWER_MS, signal, (late) => environment.system.status(clientUrl, late));
+        break;
+      } catch (error) {
+        if (signal.aborted) break;
+        const { runs = true, exitCode } = (await environment.pool?.fate(node).catch(() => undefined)) ?? {};
+        const ended = `its process has ended${exitCode === undefined ? '' : ` with exit code ${exitCode}`}`;
+        // A launcher that exits with 0 may have left a server that is still starting.
+        if (!runs && exitCode !== 0) return [{ node, why: ended }];
+        if (performance.now() > end)
+          return [{ node, why: runs ? `it does not answer status (${messageOf(error)})` : ended }];
+      }
+      await pauseFor(LOOK_MS, signal);
+    }
+    return [];
+  };
+  return (await Promise.all(environment.nodes.map(awaitNode))).flat();
+}

@@ -1,0 +1,89 @@
+import { setMaxListeners } from 'node:events';
+
+import { ChaosError } from '../errors.ts';
+import { formatDuration } from '../temporal.ts';
+
+/** After its signal, a call has a moment to say in its own words how it ended; less than `withDeadline` gives the guard. */
+const GRACE_MS = 50;
+
+export interface CallLimits {
+  readonly timeoutMs: number;
+  /** The signal that the call was given. It is not awaited much longer than until that is aborted. */
+  readonly signal?: AbortSignal | undefined;
+  /** Set where a call is a question that may go unanswered at times, as a paused node leaves it. */
+  readonly isQuestion?: boolean;
+}
+
+/** Gives every call into the code of a test a deadline, and remembers the calls that spoil the run. */
+export class CallGuard {
+  readonly #troubles = new Map<string, string>();
+  readonly #settled = new Set<string>();
+  readonly #pending = new Set<() => void>();
+  readonly #mistake = new AbortController();
+  #isClosed = false;
+
+  /** One sentence for each call that was wrong, or that never returned. */
+  get troubles(): string[] {
+    return [...this.#troubles.values()];
+  }
+
+  /** Aborted with the first mistake of the test. */
+  get mistake(): AbortSignal {
+    return this.#mistake.signal;
+  }
+
+  /** Awaits `act`, which may throw at once or never settle. Rejects with `no_answer`, which names the call, when the time is up. */
+  call<Result>(name: string, limits: CallLimits, act: () => Result | Promise<Result>): Promise<Result> {
+    const { timeoutMs, signal, isQuestion = false } = limits;
+    const ended = (): ChaosError => new ChaosError('interrupted', `${name}: the run has ended`);
+    if (this.#isClosed) return Promise.reject(ended());
+    // One signal may serve a call to every node.
+    if (signal !== undefined) setMaxListeners(0, signal);
+    return new Promise<Result>((resolve, reject) => {
+      const release = (): void => {
+        clearTimeout(timer);
+        clearTimeout(grace);
+        signal?.removeEventListener('abort', onAbort);
+        this.#pending.delete(onClose);
+      };
+      const giveUp = (how: string): void => {
+        release();
+        const text = `${name} did not return ${how}`;
+        if (!isQuestion || !this.#settled.has(name)) this.#troubles.set(name, text);
+        reject(new ChaosError('no_answer', text));
+      };
+      const onClose = (): void => {
+        release();
+        reject(ended());
+      };
+      const onAbort = (): void => {
+        grace = setTimeout(() => giveUp('after its signal was aborted'), GRACE_MS);
+      };
+      let grace: NodeJS.Timeout | undefined;
+      const timer = setTimeout(() => giveUp(`within ${formatDuration(timeoutMs)}`), timeoutMs);
+      this.#pending.add(onClose);
+      if (signal?.aborted === true) onAbort();
+      else signal?.addEventListener('abort', onAbort, { once: true });
+      const settle = (): void => {
+        release();
+        this.#settled.add(name);
+        if (isQuestion) this.#troubles.delete(name);
+      };
+      void (async () => await act())().finally(settle).then(resolve, reject);
+    });
+  }
+
+  /** Records that a call returned what it must not, and gives the error to throw. */
+  blame(name: string, what: string): ChaosError {
+    const error = new ChaosError('bad_arguments', `a mistake in the test: ${name} ${what}`);
+    this.#troubles.set(`result of ${name}`, error.message);
+    this.#mistake.abort(error);
+    return error;
+  }
+
+  /** Rejects the pending calls and all later ones, so that an abandoned nemesis cannot start a node after the run. */
+  close(): void {
+    this.#isClosed = true;
+    for (const end of [...this.#pending]) end();
+  }
+}
