@@ -244,10 +244,10 @@ describe('checkRun', () => {
       ...good,
       ...history(
         [10, { process: 9, type: 'invoke', f: 'delete', key: 'k' }],
-        [11, { process: 9, type: 'fail', f: 'delete', key: 'k' }],
+        [11, { process: 9, type: 'fail', f: 'delete', key: 'k', error: 'read-only' }],
       ).map((event, at) => ({ ...event, index: 100 + at })),
     ]);
-    expect(results.reasons).toEqual(['delete never succeeded in 1 attempts']);
+    expect(results.reasons).toEqual(['delete never succeeded in 1 attempts; most often: read-only']);
   });
 
   it('tells that nothing succeeded after a heal', () => {

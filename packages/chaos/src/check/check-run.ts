@@ -40,7 +40,7 @@ export function checkRun(material: RunMaterial, options: LinearizabilityOptions 
     faults,
   };
   const missing = ending?.missing.map((what) => `the cluster did not recover completely: ${what}`) ?? [];
-  const doubts = [...troubles, ...missing, ...findShortcomings(facts, demands)];
+  const doubts = [...troubles, ...missing, ...findShortcomings(facts, demands, history)];
   if (hasRaftLogs && invariants.verdict === 'unknown') doubts.push('no node logged any Raft events');
   return {
     ...conclude(linearizability, invariants, keys, doubts),

@@ -1,3 +1,4 @@
+import type { HistoryEvent } from '../history/event.ts';
 import { expandGroup, FAULT_NAMES } from '../nemesis/schedule.ts';
 import { nearestName } from '../unknown-names.ts';
 import type { Results } from './results.ts';
@@ -23,6 +24,7 @@ const WORK_OF_OPERATORS = ['replace', 'access', 'certificates', 'backup'];
 export function findShortcomings(
   { operations, faults, reigns, elections }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
   { nemeses, minOperations }: Demands,
+  history: readonly HistoryEvent[],
 ): string[] {
   const reasons: string[] = [];
   // A watch is answered also where nothing is done.
@@ -31,7 +33,7 @@ export function findShortcomings(
   else if (succeeded < minOperations)
     reasons.push(`only ${succeeded} operations succeeded, at least ${minOperations} are needed`);
   for (const [f, { ok, fail, info }] of Object.entries(operations.byFunction)) {
-    if (ok === 0) reasons.push(`${f} never succeeded in ${fail + info} attempts`);
+    if (ok === 0) reasons.push(`${f} never succeeded in ${fail + info} attempts${usualError(history, f)}`);
   }
   if (nemeses.length > 0 && faults.installed === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
@@ -58,6 +60,17 @@ export function findShortcomings(
   if (leaderHit && changes < 2)
     reasons.push('the leader was partitioned away, but no other leader was elected');
   return reasons;
+}
+
+/** The most frequent error of a function, as the end of a sentence; empty if none was recorded. */
+function usualError(history: readonly HistoryEvent[], f: string): string {
+  const counts = new Map<string, number>();
+  for (const event of history) {
+    if (event.process === 'nemesis' || event.f !== f || event.error === undefined) continue;
+    counts.set(event.error, (counts.get(event.error) ?? 0) + 1);
+  }
+  const [usual] = [...counts].sort(([, a], [, b]) => b - a);
+  return usual === undefined ? '' : `; most often: ${usual[0]}`;
 }
 
 /** Undefined if a fault of that name took effect. */

@@ -48,7 +48,13 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   }
 }
 
-const BAD_INPUT: readonly string[] = ['bad_arguments', 'unreadable_file', 'bad_history', 'bad_run_folder'];
+const BAD_INPUT: readonly string[] = [
+  'bad_arguments',
+  'unreadable_file',
+  'bad_history',
+  'bad_run_folder',
+  'bad_client',
+];
 
 function isBadInput(error: unknown): boolean {
   return error instanceof ChaosError && BAD_INPUT.includes(error.code);

@@ -12,7 +12,7 @@ const CHANGES = new Set([
   ...['setClock', 'resetClock', 'setDisk', 'add', 'empty'],
 ]);
 const QUESTIONS = new Set([
-  ...['probe', 'witness', 'readClock', 'fate'],
+  ...['probe', 'witness', 'readClock', 'fate', 'processes'],
   ...['status', 'look', 'list', 'remove', 'digest'],
 ]);
 const PARTS = new Set(['system', 'pool', 'members']);

@@ -11,6 +11,7 @@ import { planFaults, type PlanOptions } from '../nemesis/schedule.ts';
 import type { Experiment, Nemesis } from './experiment.ts';
 import { FakeClient, FakeCluster } from './fake-system.test.support.ts';
 import { analyzeRun } from './judge.ts';
+import { RunFolder } from './run-folder.ts';
 import { runExperiment, type RunOptions, type RunOutcome } from './run-experiment.ts';
 import { summarize } from './summary.ts';
 
@@ -110,6 +111,19 @@ describe('a run is inconclusive if', () => {
 });
 
 describe('a run fails with a typed error if', () => {
+  it('a read returns an object, and leaves nothing to judge later', async () => {
+    const invoke = (): Promise<unknown> => Promise.resolve({ type: 'ok', value: { rows: [] } });
+    let cluster: FakeCluster;
+    let directory = '';
+    const more: Partial<Experiment> = {
+      timeLimitSeconds: 3600,
+      makeEnvironment: (place) => ((directory = place.directory), Promise.resolve(cluster)),
+      makeClient: () => Object.assign(new FakeClient(cluster), { invoke }),
+    };
+    await expect(run(more, (made) => (cluster = made))).rejects.toMatchObject({ code: 'bad_client' });
+    await expect(analyzeRun(new RunFolder(directory))).rejects.toMatchObject({ code: 'bad_run_folder' });
+  });
+
   it('makeEnvironment never returns', async () => {
     await expect(run({ makeEnvironment: never, callTimeoutMs: 5 })).rejects.toMatchObject({
       code: 'no_answer',

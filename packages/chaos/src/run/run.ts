@@ -1,0 +1,250 @@
+import { once, setMaxListeners } from 'node:events';
+
+import type { Ending } from '../check/results.ts';
+import type { Environment } from '../environment/environment.ts';
+import { ChaosError, messageOf } from '../errors.ts';
+import { fileSink, Recorder } from '../history/recorder.ts';
+import { recordRun } from '../live/record-run.ts';
+import { pauseFor } from '../pause-for.ts';
+import { planWork } from '../workload/plan-work.ts';
+import { WorkloadRun } from '../workload/run-workload.ts';
+import { awaitNodes } from './await-nodes.ts';
+import { CallGuard } from './call-guard.ts';
+import { awaitUnity } from './ending.ts';
+import type { Experiment } from './experiment.ts';
+import { Progress, type Output } from './progress.ts';
+import type { RunFolder } from './run-folder.ts';
+import { Watcher, type Leader } from './watcher.ts';
+
+const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
+const LEADER_TIMEOUT_MS = 30_000;
+
+export interface RunParts {
+  readonly environment: Environment;
+  readonly guard: CallGuard;
+  readonly folder: RunFolder;
+  readonly callTimeoutMs: number;
+  readonly output: Output | undefined;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The phases of one run, from the start of the nodes to their end. */
+export class Run {
+  readonly recorder: Recorder;
+  readonly watcher: Watcher;
+  readonly troubles: string[] = [];
+  ending: Ending | undefined;
+  readonly #experiment: Experiment;
+  readonly #environment: Environment;
+  readonly #guard: CallGuard;
+  readonly #callTimeoutMs: number;
+  readonly #progress: Progress;
+  readonly #clients: WorkloadRun;
+  /** Aborted by the caller, or by a mistake of a client. */
+  readonly #interrupted: AbortSignal;
+  readonly #over = new AbortController();
+  readonly #liveFile: string;
+  readonly #neverUp = new Set<string>();
+  /** Set while the nodes are looked at for the live page. */
+  #endLive = (): Promise<void> => Promise.resolve();
+
+  constructor(experiment: Experiment, parts: RunParts) {
+    const { environment, guard, folder } = parts;
+    const { timeLimitSeconds, seed } = experiment;
+    this.#experiment = experiment;
+    this.#environment = environment;
+    this.#guard = guard;
+    this.#callTimeoutMs = parts.callTimeoutMs;
+    this.#liveFile = folder.file('live');
+    const work = planWork(experiment);
+    const keysSink = work.keys === undefined ? null : fileSink(folder.file('keys'));
+    this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink);
+    this.watcher = new Watcher({ environment, recorder: this.recorder });
+    this.#progress = new Progress({
+      output: parts.output ?? SILENT,
+      recorder: this.recorder,
+      leader: () => this.watcher.leader,
+      timeLimitSeconds,
+    });
+    this.#clients = new WorkloadRun({
+      ...work,
+      recorder: this.recorder,
+      makeClient: experiment.makeClient,
+      ratePerSecond: experiment.ratePerSecond,
+      operationTimeoutMs: experiment.operationTimeoutMs ?? 2000,
+      seed,
+    });
+    const stop = new AbortController();
+    for (const signal of [parts.signal, this.#clients.mistake]) {
+      if (signal?.aborted === true) stop.abort(signal.reason);
+      signal?.addEventListener('abort', () => stop.abort(signal.reason), { signal: this.#over.signal });
+    }
+    this.#interrupted = stop.signal;
+    // Every client listens to it.
+    setMaxListeners(0, this.#interrupted);
+  }
+
+  async perform(): Promise<void> {
+    this.#progress.start();
+    await this.#setUp();
+    await this.#mainPhase();
+    await this.#awaitReturn();
+    await this.#finalReads();
+    await this.#lastLook();
+    // The history of a client that cannot be trusted is not judged, not even later: its folder stays incomplete.
+    this.#clients.mistake.throwIfAborted();
+  }
+
+  /** Ends everything that may still go on; every step is taken, whatever becomes of the others. */
+  async windUp(): Promise<void> {
+    if (this.#interrupted.aborted) this.troubles.push('the run was interrupted');
+    this.#over.abort();
+    this.recorder.abandonOpen('the run ended');
+    const steps = [
+      () => this.#clients.close(),
+      () => this.watcher.stop(),
+      () => this.#endLive(),
+      () => this.#environment.stop(),
+      async () => this.#guard.close(),
+      () => this.recorder.end(),
+      () => this.#callWindUp(),
+    ];
+    const failures: unknown[] = [];
+    for (const step of steps) await step().catch((error: unknown) => failures.push(error));
+    this.#progress.stop();
+    this.troubles.push(...this.#guard.troubles);
+    if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];
+    if (failures.length > 0) throw new AggregateError(failures, messageOf(failures[0]));
+  }
+
+  async #callWindUp(): Promise<void> {
+    const limits = { timeoutMs: this.#callTimeoutMs };
+    try {
+      const troubles = await new CallGuard().call('windUp()', limits, () => this.#experiment.windUp?.());
+      this.troubles.push(...(troubles ?? []));
+    } catch (error) {
+      this.troubles.push(`the experiment's windUp failed: ${messageOf(error)}`);
+    }
+  }
+
+  async #setUp(): Promise<void> {
+    const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
+    const environment = this.#environment;
+    this.#phase('set-up', 'starting the nodes');
+    await environment.start();
+    this.watcher.start();
+    if (environment.system.look !== undefined)
+      this.#endLive = recordRun(environment, this.recorder, fileSink(this.#liveFile));
+    if (this.#interrupted.aborted) return;
+    const leader = await this.#awaitLeader(leaderTimeoutMs);
+    if (leader === undefined) return;
+    for (const { node, why } of await awaitNodes(environment, leaderTimeoutMs, this.#interrupted)) {
+      this.#neverUp.add(node);
+      this.troubles.push(`${node} never came up: ${why}`);
+      this.#progress.say(`${node} never came up: ${why}.`);
+    }
+    const running = environment.nodes.length - this.#neverUp.size;
+    this.#progress.say(`${running} nodes are running; ${leader.node} is the leader in term ${leader.term}.`);
+    await this.#clients.open(environment.nodes);
+  }
+
+  /** Undefined if the run was interrupted. A mistake in `status` ends the wait at once. */
+  async #awaitLeader(timeoutMs: number): Promise<Leader | undefined> {
+    const { mistake } = this.#guard;
+    const mistaken = once(mistake, 'abort').then(() => undefined);
+    const leader = await Promise.race([
+      this.watcher.waitForLeader(timeoutMs, this.#interrupted),
+      mistaken,
+    ]).catch((error: unknown) => {
+      if (!this.#interrupted.aborted) throw error;
+      return undefined;
+    });
+    mistake.throwIfAborted();
+    return leader;
+  }
+
+  async #mainPhase(): Promise<void> {
+    if (this.#interrupted.aborted) return;
+    const { timeLimitSeconds, quietMs = 3000, nemesis } = this.#experiment;
+    this.#phase('main', 'operations and faults');
+    const end = new AbortController();
+    const faults = new AbortController();
+    const endAll = (): void => {
+      end.abort();
+      faults.abort();
+    };
+    this.#interrupted.addEventListener('abort', endAll, { once: true });
+    const timer = setTimeout(() => faults.abort(), timeLimitSeconds * 1000 + (nemesis?.overtimeMs ?? 0));
+    const work = this.#clients.mainPhase(end.signal, this.#interrupted);
+    // A workload that fails ends the phase; its error is thrown below.
+    work.catch(endAll);
+    try {
+      await Promise.all([this.#hurt(faults.signal), pauseFor(timeLimitSeconds * 1000, end.signal)]);
+      if (!end.signal.aborted) {
+        this.#phase('quiet', 'all faults are repaired');
+        await pauseFor(quietMs, end.signal);
+      }
+    } finally {
+      clearTimeout(timer);
+      this.#interrupted.removeEventListener('abort', endAll);
+      end.abort();
+      await work;
+    }
+  }
+
+  /** A nemesis that fails leaves a run that says little, not one that says nothing. */
+  async #hurt(signal: AbortSignal): Promise<void> {
+    const { nemesis, timeLimitSeconds } = this.#experiment;
+    const start = this.recorder.now();
+    const context = {
+      environment: this.#environment,
+      recorder: this.recorder,
+      leader: () => this.watcher.leader?.node,
+      elapsedMs: () => (this.recorder.now() - start) / 1e6,
+      timeLimitMs: timeLimitSeconds * 1000,
+      signal,
+    };
+    const isOver = once(signal, 'abort');
+    const running = (async () => await nemesis?.run(context))();
+    try {
+      await Promise.race([running, isOver]);
+      await new CallGuard().call('nemesis.run()', { timeoutMs: this.#callTimeoutMs }, () => running);
+    } catch (error) {
+      this.troubles.push(`the nemesis failed: ${messageOf(error)}`);
+    }
+  }
+
+  /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
+  async #awaitReturn(): Promise<void> {
+    const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
+    const { system, pool, nodes } = this.#environment;
+    const awaited = {
+      system,
+      nodes: nodes.filter(({ id }) => !this.#neverUp.has(id)),
+      ...(pool && { pool }),
+    };
+    for (const { node, why } of await awaitNodes(awaited, leaderTimeoutMs, this.#interrupted))
+      this.troubles.push(`${node} is down after all faults were repaired: ${why}`);
+  }
+
+  async #finalReads(): Promise<void> {
+    if (this.#interrupted.aborted) return;
+    this.#phase('final reads', 'final reads of all keys');
+    const unread = await this.#clients.finalReads(this.#interrupted);
+    if (unread > 0 && !this.#interrupted.aborted)
+      this.troubles.push(`${unread} keys could not be read at the end, after all faults were repaired`);
+    if (!(await this.#clients.comeToRest(this.#interrupted)))
+      this.troubles.push('leases did not end, or a watch did not catch up, after all faults were repaired');
+  }
+
+  async #lastLook(): Promise<void> {
+    if (this.#interrupted.aborted) return;
+    this.#phase('last look', 'comparing the data of all nodes');
+    this.ending = await awaitUnity(this.#environment, this.#interrupted);
+  }
+
+  #phase(name: string, description: string): void {
+    this.recorder.note({ kind: 'phase', description: `${name}: ${description}` });
+    this.#progress.phase(name);
+  }
+}
