@@ -195,10 +195,13 @@ function addRun(program: Command, io: CliIo, exit: (code: number) => void): void
       '--workload <name>',
       `${WORKLOAD_NAMES.join(', ')} (default: kv with a few clients of the last four)`,
     )
-    .option('--nemesis <list>', `faults to inject: ${NEMESIS_NAMES.join(', ')}; or none (default: all)`)
+    .option(
+      '--nemesis <list>',
+      `faults to inject: ${NEMESIS_NAMES.join(', ')}; or none (default: all that fit)`,
+    )
     .option('--seed <number>', 'seed for operations and faults (default: random)')
     .option('--keys <number>', 'number of keys in use at a time (default: 8)')
-    .option('--min-operations <number>', 'with fewer completed operations the verdict is unknown')
+    .option('--min-operations <number>', 'with fewer successful operations the verdict is unknown')
     .option('--keep', 'keep the data of the nodes in the directory of the run')
     .option(
       '--store <folder>',
