@@ -1,8 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
+import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
 import { runFeatures } from '../features/run-features.ts';
 import { EXIT } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
@@ -14,7 +12,7 @@ export interface FeaturesFlags {
 /** Runs locks, leases and watches through restores and recoveries of a cluster of its own; returns the exit code. */
 export async function featuresCommand(flags: FeaturesFlags, print: (text: string) => void): Promise<number> {
   const { seed = randomInt(0, 2 ** 32) } = flags;
-  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-features-'));
+  const folder = await temporaryFolder('seaworthy-features-');
   const interrupt = listenForInterrupts(print);
   let isValid = false;
   try {
@@ -23,7 +21,7 @@ export async function featuresCommand(flags: FeaturesFlags, print: (text: string
     );
     const { violation, exercised } = await runFeatures({
       seed,
-      directory,
+      directory: folder.path,
       signal: interrupt.signal,
       onEvent: print,
     });
@@ -40,7 +38,7 @@ export async function featuresCommand(flags: FeaturesFlags, print: (text: string
     return isValid ? EXIT.valid : EXIT.unknown;
   } finally {
     interrupt.dispose();
-    if (isValid) await rm(directory, { recursive: true, force: true });
-    else print(`The trace of the clients and the logs of the servers are in ${directory}`);
+    if (isValid) await folder.remove();
+    else print(`The trace of the clients and the logs of the servers are in ${folder.keep()}`);
   }
 }

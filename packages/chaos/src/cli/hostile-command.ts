@@ -1,8 +1,6 @@
 import { randomInt } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
+import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
 import { ChaosError } from '../errors.ts';
 import { judgeHostile } from '../hostile/judge.ts';
 import { KIND_NAMES, type KindName } from '../hostile/kinds/index.ts';
@@ -30,7 +28,7 @@ export async function hostileCommand(flags: HostileFlags, print: (text: string) 
   if (timeLimit < LEAST_MS) throw new ChaosError('bad_arguments', '--time-limit: expected 20 s at least');
   const plan = planHostile(timeLimit, seed, readKinds(flags.only));
   const say = json ? () => undefined : print;
-  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-hostile-'));
+  const folder = await temporaryFolder('seaworthy-hostile-');
   const interrupt = listenForInterrupts(say);
   let reasons: readonly string[] = ['the run failed'];
   try {
@@ -38,7 +36,7 @@ export async function hostileCommand(flags: HostileFlags, print: (text: string) 
     const results = await runHostile({
       plan,
       seed,
-      directory,
+      directory: folder.path,
       signal: interrupt.signal,
       onAlone: (alone) => say(tellAlone(alone)),
       onStep: (step) => say(tellStep(step)),
@@ -48,8 +46,8 @@ export async function hostileCommand(flags: HostileFlags, print: (text: string) 
     return reasons.length === 0 ? EXIT.valid : EXIT.invalid;
   } finally {
     interrupt.dispose();
-    if (reasons.length === 0) await rm(directory, { recursive: true, force: true });
-    else say(`The logs of the servers are in ${directory}`);
+    if (reasons.length === 0) await folder.remove();
+    else say(`The logs of the servers are in ${folder.keep()}`);
   }
 }
 

@@ -1,8 +1,8 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
+import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { EXIT } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
@@ -146,15 +146,15 @@ async function traceInto(
     });
     return { results: await run(path), traced: path };
   }
-  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-trace-'));
+  const folder = await temporaryFolder('seaworthy-trace-');
   try {
-    const path = join(folder, 'trace.txt');
+    const path = join(folder.path, 'trace.txt');
     await writeFile(path, '');
     const results = await run(path);
     for await (const chunk of createReadStream(path, 'utf8')) output.write(chunk as string);
     return { results, traced: null };
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await folder.remove();
   }
 }
 

@@ -1,13 +1,11 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
 import { systemClock, systemRandom } from '@seaworthy/core';
 
 import { chooseEnvironment, type EnvironmentChoice } from '../environment/choose-environment.ts';
+import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
 import { seaworthyServer } from '../environment/system.ts';
 import { feedOf } from './feed-of.ts';
 import { createLiveServer } from './live-server.ts';
@@ -25,12 +23,12 @@ export interface LiveOptions {
 
 /** Starts a cluster with load, and the page to watch and hurt it, until it is told to end. */
 export async function liveCommand({ nodes, port, rate, env, signal, print }: LiveOptions): Promise<void> {
-  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-live-'));
+  const folder = await temporaryFolder('seaworthy-live-');
   const environment = await chooseEnvironment(env, {
     system: seaworthyServer(),
     nodes: Array.from({ length: nodes }, (_, position) => `n${position + 1}`),
     runId: randomBytes(4).toString('hex'),
-    directory,
+    directory: folder.path,
   });
   const load = new Load(randomInt(2 ** 31), rate);
   const feed = feedOf(environment, signal);
@@ -55,6 +53,6 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
     server.close();
     server.closeAllConnections();
     await environment.stop();
-    await rm(directory, { recursive: true, force: true });
+    await folder.remove();
   }
 }

@@ -1,4 +1,5 @@
 import type { ClockReading, ClockSetting, Environment } from '../environment/environment.ts';
+import { messageOf } from '../errors.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
 
 export interface ClockFaultOptions {
@@ -8,28 +9,45 @@ export interface ClockFaultOptions {
   readonly note: string;
 }
 
-/** Sets a node's clocks, and measures by how much they moved against the host's. */
+/** A reading may be slow or fail on a busy computer. */
+const ATTEMPTS = 3;
+/** How far a clock may be from its setting, besides the uncertainty of the readings. */
+const TOLERANCE_MS = 100;
+/** A node takes up a new rate within this time. */
+const RATE_DELAY_MS = 200;
+
+/** Sets a node's clocks, and measures by the node's own readings how far they moved against the host's. */
 export function clockFault({ environment, node, setting, note }: ClockFaultOptions): Injection {
   const { clocks, rate } = setting;
   let before: ClockReading | undefined;
+  let failure: unknown;
   let since = 0;
-  const shift = async (): Promise<Shift | undefined> => {
-    const now = await environment.readClock(node).catch(() => undefined);
-    return before === undefined || now === undefined ? undefined : difference(before, now);
+  let isInstalled = false;
+  const read = (): Promise<ClockReading | undefined> =>
+    environment.readClock(node).catch((cause: unknown) => void (failure = cause));
+  const verify = async (): Promise<Evidence> => {
+    let seen: Evidence | undefined;
+    isInstalled = false;
+    for (let attempt = 0; before !== undefined && attempt < ATTEMPTS && !isInstalled; attempt += 1) {
+      const now = await read();
+      if (now !== undefined) seen = judge(node, setting, performance.now() - since, difference(before, now));
+      isInstalled = seen?.status === 'installed';
+    }
+    const reason = `the clock of ${node} could not be read: ${messageOf(failure)}`;
+    return seen ?? { status: 'indeterminate', reason, measured: {} };
   };
   return {
     needs: clocks === 'wall' ? ['clock-wall'] : ['clock-wall', 'clock-monotonic'],
     nodes: [node],
     description: `${describe(node, setting)}${note}`,
     inject: async () => {
-      before = await environment.readClock(node).catch(() => undefined);
+      before = (await read()) ?? (await read());
       since = performance.now();
       await environment.setClock(node, setting);
     },
-    verify: async () => judge(setting, 0, await shift()),
-    // What a rate does shows only with time.
-    verifyLate: async () =>
-      rate === 1 ? undefined : judge(setting, performance.now() - since, await shift()),
+    verify,
+    // A rate shows only with time, and a node that was too busy to answer may do so now.
+    verifyLate: async () => (isInstalled && rate === 1 ? undefined : await verify()),
     undo: () => environment.resetClock(node),
     leftOver: async () => {
       const after = await environment.readClock(node).catch(() => undefined);
@@ -53,23 +71,36 @@ function difference(before: ClockReading, now: ClockReading): Shift {
   };
 }
 
-/** Installed if both clocks moved as asked, `elapsedMs` after the setting was made. */
-function judge(setting: ClockSetting, elapsedMs: number, reached: Shift | undefined): Evidence {
+/** Installed if the clocks moved as asked, `elapsedMs` after the setting was made, and by more than could be an error of the reading. */
+function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: Shift): Evidence {
   const { offsetMs, rate, clocks } = setting;
-  if (reached === undefined) {
-    return { status: 'indeterminate', reason: 'the clocks could not be read', measured: {} };
-  }
-  const measured = measure(reached, clocks);
   const driftMs = (rate - 1) * elapsedMs;
-  const wallMs = offsetMs + driftMs;
-  const monotonicMs = clocks === 'wall' ? 0 : Math.max(0, offsetMs) + driftMs;
-  const slackMs = 100 + reached.uncertaintyMs + Math.abs(rate - 1) * 200;
-  const moved =
-    Math.abs(reached.wallMs - wallMs) <= slackMs && Math.abs(reached.monotonicMs - monotonicMs) <= slackMs;
-  if (moved) return { status: 'installed', measured };
-  const expected = `${Math.round(wallMs)} ms (wall) and ${Math.round(monotonicMs)} ms (monotonic)`;
-  const found = `${reached.wallMs} ms and ${reached.monotonicMs} ms`;
-  return { status: 'indeterminate', reason: `expected a skew of ${expected}, found ${found}`, measured };
+  const expected = { wallMs: offsetMs + driftMs, monotonicMs: Math.max(0, offsetMs) + driftMs };
+  const toleranceMs = Math.round(TOLERANCE_MS + reached.uncertaintyMs + Math.abs(rate - 1) * RATE_DELAY_MS);
+  const measured = { ...measure(reached, clocks), expectedMs: Math.round(expected.wallMs), toleranceMs };
+  const isNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= toleranceMs;
+  const tell = ({ wallMs, monotonicMs }: typeof expected): string =>
+    `${Math.round(wallMs)} ms${clocks === 'wall' ? '' : ` (wall) and ${Math.round(monotonicMs)} ms (monotonic)`}`;
+  const indeterminate = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured });
+  const isAsAsked =
+    isNear(reached.wallMs, expected.wallMs) &&
+    (clocks === 'wall' || isNear(reached.monotonicMs, expected.monotonicMs));
+  const standsStill = isNear(reached.wallMs, 0);
+  if (isNear(expected.wallMs, 0) || (standsStill && isAsAsked)) {
+    return indeterminate(
+      `a skew of ${measured.expectedMs} ms is too small to be seen with a tolerance of ${toleranceMs} ms: use a larger skew or a longer fault`,
+    );
+  }
+  if (standsStill) {
+    return indeterminate(
+      `the clock of ${node} did not move by ${measured.expectedMs} ms: \`status\` must return the time that the node itself reads, ` +
+        'and the node must read it from Node.js or, in a container, from the C library (Go and static programs do not); ' +
+        'otherwise leave out the clock faults',
+    );
+  }
+  if (!isAsAsked) return indeterminate(`expected a skew of ${tell(expected)}, found ${tell(reached)}`);
+  const evidence = `the time that ${node} itself reports moved by ${tell(reached)} against the host's`;
+  return { status: 'installed', evidence, measured };
 }
 
 function measure({ wallMs, monotonicMs, uncertaintyMs }: Shift, clocks: ClockSetting['clocks']): Measured {

@@ -1,3 +1,5 @@
+import { vi } from 'vitest';
+
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
 import { runNemesis, type FaultSink, type NemesisOptions } from './run-nemesis.ts';
 import type { FaultAction, PlannedFault } from './schedule.ts';
@@ -28,6 +30,9 @@ export async function play(
       if (f !== 'note') nowMs += takesMs(f, value as FaultRecord);
     };
   const sink: FaultSink = { startFault: put('start'), stopFault: put('stop'), note: put('note') };
+  // A drift is measured against this clock.
+  const realNow = performance.now.bind(performance);
+  const now = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + nowMs);
   const outcome = await runNemesis({
     ...{ environment, plan, sink, signal: controller.signal, ...more },
     elapsedMs: () => nowMs,
@@ -37,6 +42,7 @@ export async function play(
       return Promise.resolve();
     },
   }).catch((error: unknown) => error);
+  now.mockRestore();
   return { lines, outcome };
 }
 

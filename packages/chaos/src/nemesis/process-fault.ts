@@ -1,10 +1,9 @@
 import { withDeadline } from '../deadline.ts';
 import type { Environment, ProcessCount } from '../environment/environment.ts';
+import { ChaosError } from '../errors.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
 import type { Cuts } from './partition.ts';
 
-/** A node that has not answered after so long counts as silent. */
-const SILENCE_MS = 300;
 /** A healthy node on a busy computer answers within this time. */
 const ANSWER_MS = 2000;
 
@@ -17,105 +16,133 @@ export interface ProcessFaultOptions {
 /** What was seen of a node before a fault: its processes or, where the environment cannot list them, whether it answered. */
 type Before = ProcessCount | { readonly answered: boolean };
 
+/** What the processes of a node show: why the fault does not count, or that it does. */
+type Finding = { readonly measured: Measured } & ({ readonly reason: string } | { readonly seen: string });
+
+type Moment = 'start' | 'end';
+
 /** SIGKILL for every process of the node, and a start on the old data at the end. */
-export function kill({ environment, node, note }: ProcessFaultOptions, cuts: Cuts): Injection {
-  let before: Before = { answered: false };
-  return {
+export function kill(options: ProcessFaultOptions, cuts: Cuts): Injection {
+  const { environment, node, note } = options;
+  let finding: Finding | undefined;
+  return processFault(options, {
     needs: ['kill'],
-    nodes: [node],
     description: `${node} killed${note}`,
-    inject: async () => {
-      before = await observe(environment, node);
-      await environment.kill(node);
-    },
-    verify: async () => {
-      if ('answered' in before) return await judgeByStatus(environment, node, before.answered);
-      const processes = total(before);
-      const survivors = total(await countProcesses(environment, node));
-      const measured = { processes, survivors };
-      if (processes === 0) return indeterminate(`${node} had no process to kill`, measured);
-      if (survivors > 0) return indeterminate(`${node} has ${plural(survivors)} after the kill`, measured);
-      return await confirmSilence(environment, node, `${all(processes, node)} gone after the kill`, measured);
-    },
+    inject: () => environment.kill(node),
+    // Killed processes stay dead, so one count is enough.
+    examine: async (before) => (finding ??= examineKill(node, before, await countProcesses(options))),
     undo: async () => {
       await environment.restart(node);
       if (cuts.any) await cuts.apply();
     },
-  };
+  });
 }
 
 /** SIGSTOP for every process of the node, and SIGCONT at the end: the node neither runs nor notices that it did not. */
-export function pause({ environment, node, note }: ProcessFaultOptions): Injection {
+export function pause(options: ProcessFaultOptions): Injection {
+  const { environment, node, note } = options;
+  return processFault(options, {
+    needs: ['pause'],
+    description: `${node} paused${note}`,
+    inject: () => environment.pause(node),
+    examine: async (before, moment) => examinePause(node, before, await countProcesses(options), moment),
+    undo: () => environment.resume(node),
+  });
+}
+
+interface ProcessFault extends Pick<Injection, 'needs' | 'description' | 'undo'> {
+  inject(): Promise<void>;
+  examine(before: ProcessCount, moment: Moment): Promise<Finding>;
+}
+
+/**
+ * Installed if the processes show the fault, and a `status` request that stays open for the whole fault gets no answer. An answer
+ * comes from a process that the fault did not reach, however slow that process is.
+ */
+function processFault(options: ProcessFaultOptions, fault: ProcessFault): Injection {
+  const { environment, node } = options;
+  const end = new AbortController();
   let before: Before = { answered: false };
+  let responds = false;
   let atStart: Evidence | undefined;
-  const judge = async (when: string, seenWhen: string): Promise<Evidence> => {
-    if ('answered' in before) return await judgeByStatus(environment, node, before.answered);
-    const { running, stopped } = await countProcesses(environment, node);
-    const processes = running + stopped;
-    const measured = { processes, stopped };
-    if (before.running === 0) return indeterminate(`${node} had no running process to pause`, measured);
-    if (processes === 0) return indeterminate(`${node} had no process ${when} of the pause`, measured);
-    if (running > 0) return indeterminate(`${plural(running)} of ${node} ran ${when} of the pause`, measured);
-    const seen = `${all(stopped, node)} stopped ${seenWhen} of the pause`;
-    return await confirmSilence(environment, node, seen, measured);
+  const judge = async (moment: Moment): Promise<Evidence> => {
+    const finding =
+      'answered' in before ? examineStatus(node, before.answered) : await fault.examine(before, moment);
+    const { measured } = finding;
+    if ('reason' in finding) return { status: 'indeterminate', reason: finding.reason, measured };
+    if (responds) return { status: 'indeterminate', reason: `${node} still responds`, measured };
+    return {
+      status: 'installed',
+      evidence: `${finding.seen}, and it did not answer during the fault`,
+      measured,
+    };
   };
   return {
-    needs: ['pause'],
+    needs: fault.needs,
     nodes: [node],
-    description: `${node} paused${note}`,
+    description: fault.description,
     inject: async () => {
-      before = await observe(environment, node);
-      await environment.pause(node);
+      before = (await environment.processes?.(node)) ?? {
+        answered: await withDeadline(ANSWER_MS, end.signal, (signal) => answers(options, signal)).catch(
+          () => false,
+        ),
+      };
+      await fault.inject();
     },
-    verify: async () => (atStart = await judge('at the start', 'at the start')),
+    verify: async () => {
+      void answers(options, end.signal).then((answered) => (responds = answered));
+      return (atStart = await judge('start'));
+    },
     // The end cannot make up for a start without evidence.
-    verifyLate: async () =>
-      atStart?.status === 'installed' ? await judge('at the end', 'at the start and at the end') : undefined,
-    undo: () => environment.resume(node),
+    verifyLate: async () => (atStart?.status === 'installed' ? await judge('end') : undefined),
+    undo: async () => {
+      end.abort();
+      await fault.undo();
+    },
   };
 }
 
-async function observe(environment: Environment, node: string): Promise<Before> {
-  return (await environment.processes?.(node)) ?? { answered: await answers(environment, node, ANSWER_MS) };
+function examineKill(node: string, before: ProcessCount, after: ProcessCount): Finding {
+  const [processes, survivors] = [total(before), total(after)];
+  const measured = { processes, survivors };
+  if (processes === 0) return { reason: `${node} had no process to kill`, measured };
+  if (survivors > 0) return { reason: `${node} has ${plural(survivors)} after the kill`, measured };
+  return { seen: `${all(processes, node)} gone after the kill`, measured };
 }
 
-async function countProcesses(environment: Environment, node: string): Promise<ProcessCount> {
+function examinePause(node: string, before: ProcessCount, now: ProcessCount, moment: Moment): Finding {
+  const measured = { processes: total(now), stopped: now.stopped };
+  const when = `at the ${moment} of the pause`;
+  if (before.running === 0) return { reason: `${node} had no running process to pause`, measured };
+  if (total(now) === 0) return { reason: `${node} had no process ${when}`, measured };
+  if (now.running > 0) return { reason: `${plural(now.running)} of ${node} ran ${when}`, measured };
+  return {
+    seen: `${all(now.stopped, node)} stopped ${moment === 'end' ? 'at the start and ' : ''}${when}`,
+    measured,
+  };
+}
+
+function examineStatus(node: string, answeredBefore: boolean): Finding {
+  if (!answeredBefore) return { reason: `${node} did not answer before the fault either`, measured: {} };
+  return { seen: `the processes of ${node} cannot be listed here; it answered before`, measured: {} };
+}
+
+async function countProcesses({ environment, node }: ProcessFaultOptions): Promise<ProcessCount> {
   const count = await environment.processes?.(node);
-  if (count === undefined) throw new Error(`the processes of ${node} could no longer be listed`);
+  if (count === undefined)
+    throw new ChaosError('environment_failed', `the processes of ${node} can no longer be listed`);
   return count;
 }
 
-/** A node that answers although its known processes cannot has another one, which the fault did not reach. */
-async function confirmSilence(
-  environment: Environment,
-  node: string,
-  seen: string,
-  measured: Measured,
-): Promise<Evidence> {
-  if (await answers(environment, node, SILENCE_MS))
-    return indeterminate(`${node} still responds, from a process that its command did not start`, measured);
-  return { status: 'installed', evidence: `${seen}, and the node did not answer`, measured };
-}
-
-async function judgeByStatus(environment: Environment, node: string, answered: boolean): Promise<Evidence> {
-  if (!answered) return indeterminate(`${node} did not answer before the fault either`, {});
-  if (await answers(environment, node, SILENCE_MS)) return indeterminate(`${node} still responds`, {});
-  const evidence = `${node} answered before the fault and not during it; its processes cannot be listed here`;
-  return { status: 'installed', evidence, measured: {} };
-}
-
-async function answers({ nodes, system }: Environment, node: string, timeoutMs: number): Promise<boolean> {
-  const clientUrl = nodes.find(({ id }) => id === node)?.clientUrl ?? '';
+/** Never settles if `status` does not. */
+async function answers({ environment, node }: ProcessFaultOptions, signal: AbortSignal): Promise<boolean> {
+  const clientUrl = environment.nodes.find(({ id }) => id === node)?.clientUrl ?? '';
   try {
-    await withDeadline(timeoutMs, new AbortController().signal, (signal) => system.status(clientUrl, signal));
+    await environment.system.status(clientUrl, signal);
     return true;
   } catch {
     return false;
   }
-}
-
-function indeterminate(reason: string, measured: Measured): Evidence {
-  return { status: 'indeterminate', reason, measured };
 }
 
 function total({ running, stopped }: ProcessCount): number {

@@ -33,6 +33,7 @@ export class ScriptedEnvironment implements Environment {
   feels = true;
   /** A monotonic clock keeps what it gained. */
   readonly gained = new Map<string, number>();
+  #skewedAtMs = 0;
 
   system: SystemUnderTest = {
     name: 'scripted',
@@ -97,6 +98,7 @@ export class ScriptedEnvironment implements Environment {
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
     this.skewed.set(node, setting);
+    this.#skewedAtMs = performance.now();
     if (setting.clocks === 'wall') return;
     this.gained.set(node, (this.gained.get(node) ?? 0) + Math.max(0, setting.offsetMs));
   }
@@ -106,8 +108,10 @@ export class ScriptedEnvironment implements Environment {
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    const wallOffsetMs = this.skewed.get(node)?.offsetMs ?? 0;
-    return { wallOffsetMs, monotonicOffsetMs: this.gained.get(node) ?? 0, uncertaintyMs: 1 };
+    const { offsetMs = 0, rate = 1 } = this.skewed.get(node) ?? {};
+    const driftMs = Math.round((rate - 1) * (performance.now() - this.#skewedAtMs));
+    const monotonicOffsetMs = (this.gained.get(node) ?? 0) + driftMs;
+    return { wallOffsetMs: offsetMs + driftMs, monotonicOffsetMs, uncertaintyMs: 1 };
   }
 
   get isWhole(): boolean {

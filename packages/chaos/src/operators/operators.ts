@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
 
+import { removeFolderAtExit } from '../environment/cleanup/remove-at-exit.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import type { NodeCommand, NodeContext, SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
@@ -58,6 +59,7 @@ export class Operators implements Nemesis {
   readonly #clients: OperatedClient[] = [];
   readonly #failures: string[] = [];
   #folder = '';
+  #cancelRemoval: (() => void) | undefined;
   #certificates = new Certificates('');
   #ca = '';
   #works = 0;
@@ -88,6 +90,7 @@ export class Operators implements Nemesis {
   async prepare(directory: string, nodes: readonly string[]): Promise<SystemUnderTest> {
     this.#folder = join(directory, 'operators');
     await mkdir(this.#folder);
+    this.#cancelRemoval = removeFolderAtExit(this.#folder);
     this.#certificates = new Certificates(this.#folder);
     if (this.#older !== undefined) await copyFile(this.#older, join(this.#folder, OLDER));
     await this.#certificates.make(nodes, ['--client', ADMIN]);
@@ -119,6 +122,7 @@ export class Operators implements Nemesis {
   async windUp(): Promise<readonly string[]> {
     this.#entrance.close();
     await rm(this.#folder, { recursive: true, force: true });
+    this.#cancelRemoval?.();
     const told = this.#failures.slice(0, MAX_TOLD).join('; ');
     return [
       ...(this.#trouble === null ? [] : [`the operators failed: ${this.#trouble}`]),

@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 
+import { withDeadline } from '../../deadline.ts';
 import { ChaosError } from '../../errors.ts';
 import type { ClockReading, ClockSetting } from '../environment.ts';
 import type { SystemUnderTest } from '../system.ts';
@@ -44,17 +45,31 @@ export async function readNodeClock(
   clientUrl: string,
   timeoutMs = 2000,
 ): Promise<ClockReading> {
+  return await withDeadline(timeoutMs, new AbortController().signal, (signal) =>
+    bestReading(system, clientUrl, signal),
+  );
+}
+
+async function bestReading(
+  system: SystemUnderTest,
+  clientUrl: string,
+  signal: AbortSignal,
+): Promise<ClockReading> {
   let best: ClockReading | undefined;
-  const signal = AbortSignal.timeout(timeoutMs);
   for (let attempt = 0; attempt < 3; attempt += 1) {
     const [wallBefore, before] = [Date.now(), performance.now()];
     const { clock } = await system.status(clientUrl, signal);
     const halfMs = (performance.now() - before) / 2;
-    if (clock === undefined)
-      throw new ChaosError('fault_unsupported', `${system.name} does not tell its clocks`);
+    if (clock === undefined || !Number.isFinite(clock?.wallMs)) {
+      const advice =
+        'return `clock: { wallMs, monotonicMs }` as the node reads them, or leave out the clock faults';
+      throw new ChaosError('fault_unsupported', `\`status\` of ${system.name} reports no clock: ${advice}`);
+    }
+    // A system in JavaScript may report its wall clock alone.
+    const monotonicMs = Number.isFinite(clock.monotonicMs) ? clock.monotonicMs : before + halfMs;
     const reading = {
       wallOffsetMs: Math.round(clock.wallMs - wallBefore - halfMs),
-      monotonicOffsetMs: Math.round(clock.monotonicMs - before - halfMs),
+      monotonicOffsetMs: Math.round(monotonicMs - before - halfMs),
       // Wall clocks are read in whole milliseconds, on both sides.
       uncertaintyMs: Math.ceil(halfMs) + 1,
     };

@@ -1,5 +1,9 @@
+import { chmod, copyFile, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+
 import { ChaosError } from '../../errors.ts';
-import { shimEnvironment, shimSetting } from '../clock/clock-control.ts';
+import { temporaryFolder, type TemporaryFolder } from '../cleanup/temporary-folder.ts';
+import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from '../clock/clock-control.ts';
 import type { ClockSetting } from '../environment.ts';
 import type { SystemUnderTest } from '../system.ts';
 
@@ -38,6 +42,17 @@ export interface ClockFiles {
 export function clockFiles(runtime: SystemUnderTest['runtime'], keepsClocks = false): ClockFiles {
   if (keepsClocks) return noFiles;
   return runtime === 'node' ? shimFiles : faketimeFiles;
+}
+
+/** A folder in `directory` with the files that a node finds when it starts: the host's time. */
+export async function stageClockFiles(directory: string): Promise<TemporaryFolder> {
+  const folder = await temporaryFolder('clocks-', directory);
+  const staged = (path: string): string => join(folder.path, basename(path));
+  await chmod(folder.path, 0o755);
+  await copyFile(CLOCK_SHIM, staged(SHIM));
+  await writeFile(staged(SETTING), shimSetting(HOST_CLOCK, 0, 0));
+  await writeFile(staged(FAKETIME), '+0\n');
+  return folder;
 }
 
 const noFiles: ClockFiles = {

@@ -143,18 +143,18 @@ export class ContainerNode {
     return emptied;
   }
 
-  /** Makes another container without data in the place of this one. `clockFolder`: see {@link ContainerPlan}. */
-  async renew(command: NodeCommand, clockFolder: string): Promise<void> {
+  /** Makes another container without data in the place of this one. */
+  async renew(command: NodeCommand): Promise<void> {
     await this.empty();
     await docker(['rm', '-f', '-v', this.name]);
-    this.#plan = { ...this.#plan, command, clockFolder };
+    this.#plan = { ...this.#plan, command };
     await this.create();
   }
 
-  /** Ends it by SIGTERM, and runs another container on its data. `clockFolder`: see {@link ContainerPlan}. */
-  async replace(command: NodeCommand, clockFolder: string): Promise<void> {
+  /** Ends it by SIGTERM, and runs another container on its data. */
+  async replace(command: NodeCommand): Promise<void> {
     const [former, next] = [`${this.name}-former`, `${this.name}-next`];
-    this.#plan = { ...this.#plan, command, clockFolder };
+    this.#plan = { ...this.#plan, command };
     await this.create(next, ['--volumes-from', this.name]);
     this.#agent?.close();
     this.#agent = undefined;

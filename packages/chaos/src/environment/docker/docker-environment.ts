@@ -1,16 +1,10 @@
-import { chmod, copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { ChaosError } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
-import {
-  awaitSetting,
-  checkClockSetting,
-  CLOCK_SHIM,
-  HOST_CLOCK,
-  readNodeClock,
-  shimSetting,
-} from '../clock/clock-control.ts';
+import type { TemporaryFolder } from '../cleanup/temporary-folder.ts';
+import { awaitSetting, checkClockSetting, HOST_CLOCK, readNodeClock } from '../clock/clock-control.ts';
 import type {
   Bypass,
   Capability,
@@ -29,7 +23,7 @@ import type {
 } from '../environment.ts';
 import { freePorts } from '../local/free-ports.ts';
 import type { ContainerSpec, NodeCommand, SystemUnderTest } from '../system.ts';
-import { clockFiles, type ClockFiles } from './clock-files.ts';
+import { clockFiles, stageClockFiles, type ClockFiles } from './clock-files.ts';
 import { ContainerNode } from './container-node.ts';
 import { engineVersion } from './docker-cli.ts';
 import { prepareImage } from './image.ts';
@@ -103,6 +97,7 @@ class DockerEnvironment implements Environment, NodePool {
   #sites: readonly Site[];
   #nodes: readonly ContainerNode[] = [];
   #clocks: Capability = AVAILABLE;
+  #clockFolder: TemporaryFolder | undefined;
   #clockSequence = 0;
   #ended = false;
 
@@ -164,10 +159,8 @@ class DockerEnvironment implements Environment, NodePool {
 
   async replace(node: string): Promise<void> {
     await this.#inTurn(node, async (container) => {
-      const clockFolder = await this.#stageClockFiles();
       const { peers, join } = this.#places.get(node) as Place;
-      await container.replace(this.#command(this.#site(node), peers, join), clockFolder);
-      await rm(clockFolder, { recursive: true, force: true });
+      await container.replace(this.#command(this.#site(node), peers, join));
     });
   }
 
@@ -205,15 +198,13 @@ class DockerEnvironment implements Environment, NodePool {
     const site = known ?? (await this.#makeSite(node));
     const members = join.map((id) => this.#site(id));
     const command = this.#command(site, [...members, site], members);
-    const clockFolder = await this.#stageClockFiles();
     if (known === undefined) {
-      const container = this.#container(site, command, clockFolder);
+      const container = this.#container(site, command);
       this.#sites = [...this.#sites, site];
       this.#nodes = [...this.#nodes, container];
       await container.create();
       await this.#network.admit();
-    } else await this.#node(node).renew(command, clockFolder);
-    await rm(clockFolder, { recursive: true, force: true });
+    } else await this.#node(node).renew(command);
     this.#released.delete(node);
     if (join.length === 0) this.#waiting.add(node);
     else this.#waiting.delete(node);
@@ -270,6 +261,7 @@ class DockerEnvironment implements Environment, NodePool {
     await Promise.all(this.#nodes.map((node) => node.kill().catch(() => undefined)));
     await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
     await removeRun(this.#options.runId);
+    await this.#clockFolder?.remove();
     this.#cancelTidyUp();
   }
 
@@ -277,11 +269,10 @@ class DockerEnvironment implements Environment, NodePool {
     const { runId, directory } = this.#options;
     await mkdir(join(directory, 'logs'), { recursive: true });
     await this.#network.create(runId);
-    const clockFolder = await this.#stageClockFiles();
+    this.#clockFolder = await stageClockFiles(directory);
     const sites = this.#sites;
-    this.#nodes = sites.map((site) => this.#container(site, this.#command(site, sites), clockFolder));
+    this.#nodes = sites.map((site) => this.#container(site, this.#command(site, sites)));
     await Promise.all(this.#nodes.map((node) => node.create()));
-    await rm(clockFolder, { recursive: true, force: true });
   }
 
   async #makeSite(id: string): Promise<Site> {
@@ -313,26 +304,18 @@ class DockerEnvironment implements Environment, NodePool {
     });
   }
 
-  #container(site: Site, command: NodeCommand, clockFolder: string): ContainerNode {
+  #container(site: Site, command: NodeCommand): ContainerNode {
+    if (this.#clockFolder === undefined) throw new Error('the environment has not been started');
     const { runId, image, spec, directory } = this.#options;
     const { id, hostPort } = site;
     return new ContainerNode({
-      ...{ id, runId, hostPort, command, clockFolder, image, spec },
+      ...{ id, runId, hostPort, command, image, spec },
+      clockFolder: this.#clockFolder.path,
       address: this.#addressOf(site),
       networks: networkNames(runId),
       clock: this.#clock,
       logFile: join(directory, 'logs', `${id}.log`),
     });
-  }
-
-  /** What the nodes find when they start: the host's time. */
-  async #stageClockFiles(): Promise<string> {
-    const folder = await mkdtemp(join(this.#options.directory, 'clocks-'));
-    await chmod(folder, 0o755);
-    await copyFile(CLOCK_SHIM, join(folder, 'clock-shim.cjs'));
-    await writeFile(join(folder, 'setting.json'), shimSetting(HOST_CLOCK, 0, 0));
-    await writeFile(join(folder, 'faketime'), '+0\n');
-    return folder;
   }
 
   /** Finds out what can be done here. */

@@ -1,6 +1,8 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
+import { removeAtExit } from '../../environment/cleanup/remove-at-exit.ts';
+import { ProcessTree } from '../../environment/processes/process-tree.ts';
 import { PROGRESS } from './serve-jobs.ts';
 
 /** Several times what a run needs, and little enough that as many fit as there are cores. */
@@ -58,6 +60,10 @@ export class WorkerProcess<Job extends object, Answer> {
       ],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
+    // A worker notices the end of its parent only between two steps, and never if it is stuck in one.
+    const { pid } = this.#child;
+    if (pid !== undefined)
+      this.#child.once('exit', removeAtExit({ kind: 'processes', tree: ProcessTree.of(pid).record }));
     this.#child.stderr?.on('data', (chunk: Buffer) => {
       this.#lastWords = (this.#lastWords + chunk.toString()).slice(-LAST_WORDS);
     });

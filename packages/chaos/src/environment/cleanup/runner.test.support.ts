@@ -1,0 +1,30 @@
+// A runner to be killed: it starts two nodes, pauses one, and prints a line. Arguments: the environment, the run's id and folder.
+import { chooseEnvironment, type EnvironmentChoice } from '../choose-environment.ts';
+import { httpStatus, seaworthyServer, type NodeCommand } from '../system.ts';
+import { until } from '../testing/stand-in.test.support.ts';
+import { temporaryFolder } from './temporary-folder.ts';
+
+const [choice, runId, directory] = process.argv.slice(2) as [EnvironmentChoice, string, string];
+/** A shell, a daemon and a child, each with the id of the run in its command line. */
+const command = (): NodeCommand => {
+  const waiter = `'${choice === 'local' ? process.execPath : 'node'}' -e 'setInterval(() => {}, 1000)' ${runId}`;
+  return { argv: ['sh', '-c', `(setsid ${waiter} &); ${waiter}; true`] };
+};
+const { container } = seaworthyServer();
+const environment = await chooseEnvironment(choice, {
+  system: {
+    ...{ name: 'waiter', electionTimeoutMs: 500, runtime: 'native', command, status: httpStatus },
+    ...(container === undefined ? {} : { container: { ...container, command, keepsClocks: true } }),
+  },
+  nodes: ['n1', 'n2'],
+  runId,
+  directory,
+});
+await temporaryFolder('scratch-', directory);
+(await temporaryFolder('kept-', directory)).keep();
+await environment.start();
+for (const { id } of environment.nodes)
+  await until(`the processes of ${id}`, async () => (await environment.processes?.(id))?.running === 3);
+await environment.pause('n2');
+console.log(JSON.stringify(await environment.processes?.('n2')));
+setInterval(() => undefined, 1000);
