@@ -107,8 +107,10 @@ export interface ExperimentRecord {
   readonly model: 'kv' | 'register';
   /** Workloads of ordered keys that ran beside it. */
   readonly besides?: readonly string[];
-  /** The kinds of faults that must take effect. */
+  /** The kinds of faults. */
   readonly nemeses: readonly string[];
+  /** Set if each of `nemeses` must take effect. Older releases stored what they planned there, whether it was asked for or not. */
+  readonly demandsEveryKind?: boolean;
   readonly seed: number;
   readonly timeLimitSeconds: number;
   readonly concurrency: number;

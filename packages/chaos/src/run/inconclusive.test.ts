@@ -158,6 +158,16 @@ describe('a run', () => {
     expect(wasAborted).toBe(false);
   });
 
+  it('of an older release, which did not store what was asked for, need not have had every planned kind', async () => {
+    const fault = { id: 'f1', kind: 'kill', nodes: [], description: '', status: 'installed' } as const;
+    const kill = nemesisOf(async ({ recorder }) => (recorder.startFault(fault), recorder.stopFault(fault)));
+    const { folder, experiment, results } = await run({ nemesis: { ...kill, names: ['kill', 'pause'] } });
+    const missed = 'the requested fault pause never took effect: it was never injected';
+    expect(results.reasons).toContain(missed);
+    await folder.writeJson('experiment', { ...experiment, demandsEveryKind: undefined });
+    expect((await analyzeRun(folder)).results.reasons).not.toContain(missed);
+  });
+
   it('warns of unknown options, and names the nearest known ones', async () => {
     const warnings = collectWarnings();
     await run({ timeLimit: 5 } as Partial<Experiment>, undefined, { checker: 1 } as Partial<RunOptions>);

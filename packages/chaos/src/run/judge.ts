@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { checkRun } from '../check/check-run.ts';
 import { readNodeLog } from '../check/node-log.ts';
 import type { ClockSample, ExperimentRecord, Results } from '../check/results.ts';
+import { findFaults } from '../check/timeline.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { ChaosError } from '../errors.ts';
 import { readHistoryFile, readHistoryFiles } from '../history/reader.ts';
@@ -27,8 +28,9 @@ export async function judge(
   { experiment, history, clocks }: Evidence,
   { timeLimitMs }: JudgeOptions = {},
 ): Promise<Results> {
-  const { model, nodes, nemeses, minOperations = 0, hasRaftLogs = true } = experiment;
+  const { model, nodes, minOperations = 0, hasRaftLogs = true } = experiment;
   const { troubles = [], laterNodes = [], ending } = experiment;
+  const nemeses = demandedKinds(experiment, history);
   const everybody = [...nodes, ...laterNodes];
   const logs = await Promise.all(everybody.map((node) => readNodeLog(node, folder.logFile(node))));
   const results = checkRun(
@@ -39,6 +41,15 @@ export async function judge(
   const logPaths = everybody.map((node) => ({ node, path: folder.logPath(node) }));
   await folder.writeReport(renderReport({ experiment, results, history, logs: logPaths }));
   return results;
+}
+
+/** Where a record does not tell what was asked for, only the kinds that were injected must have taken effect; all, if there is none. */
+function demandedKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
+  const { nemeses, demandsEveryKind = false } = experiment;
+  if (demandsEveryKind) return nemeses;
+  const { windows } = findFaults(history);
+  const injected = windows.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
+  return injected.length === 0 ? nemeses : injected;
 }
 
 const text = z.string();
@@ -54,6 +65,7 @@ const experimentRecord = z.looseObject({
   model: z.enum(['kv', 'register']),
   besides: z.array(text).optional(),
   nemeses: z.array(text),
+  demandsEveryKind: z.boolean().optional(),
   seed: whole,
   timeLimitSeconds: z.number(),
   concurrency: whole,

@@ -117,6 +117,7 @@ function describe(experiment: Experiment, environment: Environment, startedAt: s
     model: experiment.workload === 'register' ? 'register' : 'kv',
     ...(besides === undefined ? {} : { besides }),
     nemeses: experiment.nemesis?.namesIn?.(environment) ?? experiment.nemesis?.names ?? [],
+    demandsEveryKind: true,
     seed: experiment.seed,
     timeLimitSeconds,
     concurrency: experiment.concurrency,
