@@ -177,7 +177,10 @@ function withOperators(faults: Nemesis, operators: Operators): Nemesis {
   return {
     ...faults,
     names: [...faults.names, ...operators.names],
-    namesIn: (environment) => [...(faults.namesIn?.(environment) ?? faults.names), ...operators.names],
+    namesIn: async (environment) => [
+      ...((await faults.namesIn?.(environment)) ?? faults.names),
+      ...operators.names,
+    ],
     run: async (context) => {
       const timeIsUp = new AbortController();
       await Promise.all([

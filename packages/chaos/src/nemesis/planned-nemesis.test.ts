@@ -1,9 +1,10 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { ChaosError } from '../errors.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { plannedNemesis } from './planned-nemesis.ts';
 import { LEADER, one, play, type Line } from './play.test.support.ts';
-import { planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
+import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
 import { ScriptedCrew } from './scripted-crew.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
@@ -29,15 +30,17 @@ describe('a planned nemesis', () => {
     ]);
   });
 
-  it('demands only what the place supports if no kinds were asked for', () => {
+  it('demands only what the place supports if no kinds were asked for', async () => {
     const environment = new ScriptedEnvironment();
-    environment.unavailable.add('clock-wall');
-    const namesIn = (durationMs: number): readonly string[] | undefined =>
-      plannedNemesis(planFaults({ seed: 1, nodes, durationMs })).namesIn?.(environment);
-    expect(namesIn(90_000)).toHaveLength(7);
-    expect(namesIn(90_000)?.join()).not.toMatch(/clock|member/);
+    const namesIn = async (durationMs: number): Promise<string[] | undefined> =>
+      (await plannedNemesis(planFaults({ seed: 1, nodes, durationMs })).namesIn?.(environment))?.toSorted();
+    environment.unavailable.add('clock-monotonic');
+    const others = FAULT_KINDS.filter((kind) => !/clock|member/.test(kind)).sort();
+    expect(await namesIn(90_000)).toEqual(['clock-jump', ...others]);
+    environment.readClock = () => Promise.reject(new ChaosError('fault_unsupported', 'no clock'));
+    expect(await namesIn(90_000)).toEqual(others);
     // The time of the clock jump goes to the next kind.
-    expect(namesIn(14_000)?.toSorted()).toEqual(['kill', 'partition-leader']);
+    expect(await namesIn(14_000)).toEqual(['kill', 'partition-leader']);
   });
 
   it('refuses a plan by hand with an unknown kind', () => {

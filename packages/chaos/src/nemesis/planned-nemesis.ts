@@ -1,4 +1,5 @@
 import type { Environment, FaultClass } from '../environment/environment.ts';
+import { ChaosError } from '../errors.ts';
 import type { Nemesis, NemesisContext } from '../run/experiment.ts';
 import { runNemesis } from './run-nemesis.ts';
 import {
@@ -28,8 +29,19 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
   const namesOf = (faults: readonly PlannedFault[]): FaultKind[] => [
     ...new Set([...faults.map(({ action }) => action.kind), ...unplanned.keys()]),
   ];
-  const planFor = (environment: Environment): readonly PlannedFault[] =>
-    replan?.((action) => isSupported(action, environment)) ?? plan;
+  const planFor = async (environment: Environment): Promise<readonly PlannedFault[]> => {
+    if (replan === undefined) return plan;
+    const readsClocks = await canReadClocks(environment);
+    const can = (needed: FaultClass): boolean =>
+      environment.capability(needed).available && (readsClocks || !needed.startsWith('clock'));
+    const hasMembers = environment.pool !== undefined && environment.system.members !== undefined;
+    return replan((planned) => {
+      const action = can('clock-monotonic') ? planned : onWallClock(planned);
+      const isFit =
+        needsOf(action).every(can) && (hasMembers || !FAULT_GROUPS.membership.includes(action.kind));
+      return isFit ? action : undefined;
+    });
+  };
   // A plan may be written by hand.
   readKinds(namesOf(plan));
 
@@ -40,7 +52,7 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
       sink.startFault(record);
       sink.stopFault(record);
     };
-    const faults = planFor(environment);
+    const faults = await planFor(environment);
     for (const [kind, reason] of unplanned) skip(`unplanned-${kind}`, kind, reason);
     for (const { id, action } of faults.filter(({ startMs }) => startMs >= timeLimitMs))
       skip(id, action.kind, 'it was planned for after the time limit');
@@ -52,16 +64,28 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
   };
   return {
     names: namesOf(plan),
-    ...(replan === undefined ? {} : { namesIn: (environment) => namesOf(planFor(environment)) }),
+    ...(replan === undefined ? {} : { namesIn: async (environment) => namesOf(await planFor(environment)) }),
     overtimeMs: OVERTIME_MS,
     run,
   };
 }
 
-function isSupported(action: FaultAction, environment: Environment): boolean {
-  const hasMembers = environment.pool !== undefined && environment.system.members !== undefined;
-  if (FAULT_GROUPS.membership.includes(action.kind) && !hasMembers) return false;
-  return needsOf(action).every((needed) => environment.capability(needed).available);
+/** Without a node's own reading, a clock fault has no evidence. */
+async function canReadClocks(environment: Environment): Promise<boolean> {
+  const readings = await Promise.allSettled(environment.nodes.map(({ id }) => environment.readClock(id)));
+  return !readings.some(
+    (reading) =>
+      reading.status === 'rejected' &&
+      reading.reason instanceof ChaosError &&
+      reading.reason.code === 'fault_unsupported',
+  );
+}
+
+/** A jump of the wall clock alone, for a place that cannot set monotonic clocks. */
+function onWallClock(action: FaultAction): FaultAction {
+  return action.kind === 'clock-jump'
+    ? { ...action, setting: { ...action.setting, clocks: 'wall' } }
+    : action;
 }
 
 function needsOf(action: FaultAction): readonly FaultClass[] {

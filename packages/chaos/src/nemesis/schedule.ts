@@ -104,8 +104,8 @@ interface Draft {
 export interface PlanRequest {
   /** The kinds that were asked for and did not fit, each with the reason. */
   readonly unplanned: ReadonlyMap<FaultKind, string>;
-  /** Set if no kinds were asked for: the plan for a place that supports only some faults. */
-  readonly replan?: (isSupported: (action: FaultAction) => boolean) => readonly PlannedFault[];
+  /** Set if no kinds were asked for: the plan for a place that supports only some faults. `fit` gives what it can do of one. */
+  readonly replan?: (fit: (action: FaultAction) => FaultAction | undefined) => readonly PlannedFault[];
 }
 
 /** By plan, and by each of its actions, so that a plan that was copied or joined with another one still demands what did not fit. */
@@ -141,13 +141,14 @@ export function planFaults(options: PlanOptions): PlannedFault[] {
 /** A plan of those `kinds` that fit; none of them is demanded for its own sake. */
 export function planAmong(kinds: readonly FaultKind[], options: PlanOptions): PlannedFault[] {
   const plan = schedule(kinds, options);
-  const replan: PlanRequest['replan'] = (isSupported) => {
+  const replan: PlanRequest['replan'] = (fit) => {
     // A plan that was edited is the test's own.
     if (!isDeepStrictEqual(plan, schedule(kinds, options))) return plan;
     for (let left = kinds; ;) {
       const faults = schedule(left, options);
-      const unfit = faults.find(({ action }) => !isSupported(action));
-      if (unfit === undefined) return faults;
+      const unfit = faults.find(({ action }) => fit(action) === undefined);
+      if (unfit === undefined)
+        return faults.map((fault) => ({ ...fault, action: fit(fault.action) ?? fault.action }));
       left = left.filter((kind) => kind !== unfit.action.kind);
     }
   };

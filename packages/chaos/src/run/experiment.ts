@@ -21,8 +21,8 @@ export interface NemesisContext {
 export interface Nemesis {
   /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
   readonly names: readonly string[];
-  /** Replaces `names` where the kinds depend on what the environment and its system support. */
-  namesIn?(environment: Environment): readonly string[];
+  /** Replaces `names` where the kinds depend on what the environment and its system support. Called once the nodes are up. */
+  namesIn?(environment: Environment): Promise<readonly string[]>;
   /** Its signal is aborted so long after the time limit; until `run` has resolved, the clients go on. Default 0. */
   readonly overtimeMs?: number;
   /** Runs its schedule and undoes every fault of it; resolves early once the signal is aborted. */

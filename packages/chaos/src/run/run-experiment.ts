@@ -81,10 +81,11 @@ export async function runExperiment(experiment: Experiment, options: RunOptions)
   } finally {
     await run.windUp();
   }
-  const { troubles, ending } = run;
+  const { troubles, ending, nemeses = record.nemeses } = run;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const final: ExperimentRecord = {
     ...record,
+    nemeses,
     ...(troubles.length === 0 ? {} : { troubles }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
@@ -116,7 +117,7 @@ function describe(experiment: Experiment, environment: Environment, startedAt: s
     workload: experiment.workload,
     model: experiment.workload === 'register' ? 'register' : 'kv',
     ...(besides === undefined ? {} : { besides }),
-    nemeses: experiment.nemesis?.namesIn?.(environment) ?? experiment.nemesis?.names ?? [],
+    nemeses: experiment.nemesis?.names ?? [],
     demandsEveryKind: true,
     seed: experiment.seed,
     timeLimitSeconds,

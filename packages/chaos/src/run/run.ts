@@ -34,6 +34,8 @@ export class Run {
   readonly watcher: Watcher;
   readonly troubles: string[] = [];
   ending: Ending | undefined;
+  /** The kinds of faults that the nemesis named for this environment, if it did. */
+  nemeses: readonly string[] | undefined;
   readonly #experiment: Experiment;
   readonly #environment: Environment;
   readonly #guard: CallGuard;
@@ -145,6 +147,9 @@ export class Run {
     }
     const running = environment.nodes.length - this.#neverUp.size;
     this.#progress.say(`${running} nodes are running; ${leader.node} is the leader in term ${leader.term}.`);
+    const limits = { timeoutMs: this.#callTimeoutMs };
+    const { nemesis } = this.#experiment;
+    this.nemeses = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
     await this.#clients.open(environment.nodes);
   }
 
