@@ -1,4 +1,5 @@
-import { readdir, readFile, readlink } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { readdir, readlink } from 'node:fs/promises';
 
 import type { Bypass } from '../environment.ts';
 
@@ -21,8 +22,9 @@ interface NodeSocket extends SocketRow {
 export async function findBypasses(
   pidsByNode: ReadonlyMap<string, readonly number[]>,
 ): Promise<Bypass[] | undefined> {
-  const [tcp, udp, owners] = await Promise.all([readTable('tcp'), readTable('udp'), findOwners(pidsByNode)]);
+  const [tcp, udp] = [readTable('tcp'), readTable('udp')];
   if (tcp === undefined || udp === undefined) return undefined;
+  const owners = await findOwners(pidsByNode);
   const ofNodes = (rows: readonly SocketRow[]): NodeSocket[] =>
     rows.flatMap((row) => {
       const node = owners.get(row.inode);
@@ -53,10 +55,16 @@ function pairs(sockets: readonly NodeSocket[]): (readonly [from: NodeSocket, to:
   );
 }
 
-async function readTable(protocol: 'tcp' | 'udp'): Promise<SocketRow[] | undefined> {
-  const read = (name: string): Promise<string | undefined> =>
-    readFile(`/proc/net/${name}`, 'latin1').catch(() => undefined);
-  const [ipv4, ipv6 = ''] = await Promise.all([read(protocol), read(`${protocol}6`)]);
+/** Synchronous, as the kernel gives one page a read: on a busy computer, a turn of the event loop for each adds up to a minute. */
+function readTable(protocol: 'tcp' | 'udp'): SocketRow[] | undefined {
+  const read = (name: string): string | undefined => {
+    try {
+      return readFileSync(`/proc/net/${name}`, 'latin1');
+    } catch {
+      return undefined;
+    }
+  };
+  const [ipv4, ipv6 = ''] = [read(protocol), read(`${protocol}6`)];
   if (ipv4 === undefined) return undefined;
   const rows = `${ipv4}\n${ipv6}`.matchAll(/^ *\d+: \w+:(\w{4}) \w+:(\w{4})(?: +\S+){6} +(\d+)/gm);
   return [...rows].map(([, local = '', remote = '', inode = '']) => ({
