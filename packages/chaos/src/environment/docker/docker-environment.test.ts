@@ -6,10 +6,10 @@ import { promisify } from 'node:util';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
-import type { Environment } from '../environment.ts';
-import { seaworthyServer, type SystemUnderTest } from '../system.ts';
+import type { Environment, NodeAddress } from '../environment.ts';
+import { seaworthyServer, type ContainerSpec, type NodeCommand, type NodeContext, type SystemUnderTest } from '../system.ts';
 import { environmentContract } from '../testing/environment-contract.test.support.ts';
-import { standIn, standInFlags, STAND_IN_PROGRAM, until } from '../testing/stand-in.test.support.ts';
+import { ask, standIn, standInFlags, STAND_IN_PROGRAM, until } from '../testing/stand-in.test.support.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { removeLeftovers } from './labels.ts';
 
@@ -75,6 +75,31 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
       expect(Math.abs(reset.wallOffsetMs)).toBeLessThan(50 + reset.uncertaintyMs);
       const drift = single.setClock('n1', { offsetMs: 0, rate: 2, clocks: 'wall' });
       await expect(drift).rejects.toMatchObject({ code: 'fault_unsupported' });
+    } finally {
+      await single.stop();
+    }
+  });
+
+  it('pauses and kills every process of a node', async () => {
+    const system = await standInContainer();
+    const script = '(setsid sleep 600 &); setsid sleep 600 & "$@"; true';
+    const spec = system.container as ContainerSpec;
+    const command = (context: NodeContext): NodeCommand => ({
+      argv: ['sh', '-c', script, 'sh', ...spec.command(context).argv],
+    });
+    const options = { nodes: ['n1'], runId: `${runId}-tree`, directory };
+    const single = await createDockerEnvironment({ ...options, system: { ...system, container: { ...spec, command } } });
+    try {
+      await single.start();
+      const [node] = single.nodes as [NodeAddress];
+      await until('n1 answers', () => ask(node));
+      await single.pause('n1');
+      expect(await single.processes?.('n1')).toEqual({ running: 0, stopped: 4 });
+      await expect(ask(node)).rejects.toThrow();
+      await single.resume('n1');
+      expect(await single.processes?.('n1')).toEqual({ running: 4, stopped: 0 });
+      await single.kill('n1');
+      expect(await single.processes?.('n1')).toEqual({ running: 0, stopped: 0 });
     } finally {
       await single.stop();
     }

@@ -15,9 +15,13 @@ const SCRIPTS: Readonly<Record<string, string>> = {
   'a server behind a shell': `${SERVER}; true`,
   'a child in a session of its own': `setsid ${SERVER} & wait`,
   'a daemon whose launcher exits': `(setsid ${SERVER} &)`,
-  'an orphan without the environment': `(env -i PIDS="$PIDS" ${SERVER} &); exec sleep 600`,
+  'an orphan without the environment': `(env -i PIDS="$PIDS" ${SERVER} 3>&- &); exec sleep 600`,
   ...(existsSync('/usr/bin/prlimit')
-    ? { 'a daemon without the environment': `(setsid env -i PIDS="$PIDS" ${SERVER} &)` }
+    ? {
+        'a daemon that keeps only its limits': `(setsid env -i PIDS="$PIDS" ${SERVER} 3>&- &)`,
+        'a daemon that keeps only its environment': `(prlimit --locks=9: setsid ${SERVER} 3>&- &)`,
+        'a daemon that keeps only its files': `(prlimit --locks=9: setsid env -i PIDS="$PIDS" ${SERVER} &)`,
+      }
     : {}),
 };
 

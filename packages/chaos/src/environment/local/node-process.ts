@@ -1,12 +1,13 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
+import { dirname } from 'node:path';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import type { ProcessCount } from '../environment.ts';
-import { newMarker, withMarker, type Launch } from '../processes/marker.ts';
-import { isStopped, readProcessTable } from '../processes/process-table.ts';
+import { newMarker, openMarkerFile, withMarker, type Launch } from '../processes/marker.ts';
+import { HAS_PROC, isStopped, readProcessTable } from '../processes/process-table.ts';
 import { ProcessTree, type TreeRecord } from '../processes/process-tree.ts';
 import type { NodeCommand } from '../system.ts';
 
@@ -73,7 +74,7 @@ export class NodeProcess {
 
   /** Undefined where processes cannot be listed. */
   count(): ProcessCount | undefined {
-    if (readProcessTable() === undefined) return undefined;
+    if (!HAS_PROC && readProcessTable() === undefined) return undefined;
     const members = this.#started?.tree.members() ?? [];
     const stopped = members.filter(isStopped).length;
     return { running: members.length - stopped, stopped };
@@ -91,7 +92,7 @@ export class NodeProcess {
     // Before the spawn, since the runner may be killed right after it.
     this.#removeAtExit({ marker, since: 0, members: [] });
     try {
-      const child = this.#spawn(withMarker({ program, args, env: { ...inherited(), ...env } }, marker));
+      const child = this.#spawn({ program, args, env: { ...inherited(), ...env } }, marker);
       if (child.pid !== undefined) this.#follow(child, child.pid, marker);
       await once(child, 'spawn');
     } catch (cause) {
@@ -125,14 +126,22 @@ export class NodeProcess {
     this.#paused = false;
   }
 
-  #spawn({ program, args, env }: Launch): ChildProcess {
+  #spawn(launch: Launch, marker: number): ChildProcess {
+    const { program, args, env } = withMarker(launch, marker);
     const log = openSync(this.#logFile, 'a');
+    let markerFile: number | undefined;
     try {
-      // In a session of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
-      const detached = process.platform !== 'win32';
-      return spawn(program, args, { stdio: ['ignore', log, log], env, detached, windowsHide: true });
+      markerFile = openMarkerFile(dirname(this.#logFile), marker);
+      return spawn(program, args, {
+        stdio: ['ignore', log, log, markerFile],
+        env,
+        // In a session of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
+        detached: process.platform !== 'win32',
+        windowsHide: true,
+      });
     } finally {
       closeSync(log);
+      if (markerFile !== undefined) closeSync(markerFile);
     }
   }
 

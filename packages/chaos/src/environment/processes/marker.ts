@@ -1,9 +1,11 @@
-// A daemon leaves its parent and its session. It is recognized by a random number that all processes of a node inherit, in two
-// places: in the environment, and as the limit of file locks. Programs such as Redis and nginx overwrite their environment, but
-// not that limit, which Linux shows to every user and has not enforced since 2.4.25.
+// A daemon leaves its parent and its session. It is recognized by a random number that all processes of a node inherit. The number
+// is in three places, because each can be lost:
+// - the environment, which Redis and nginx overwrite;
+// - the limit of file locks, which Linux has not enforced since 2.4.25, and which `su -` resets along with the environment;
+// - the name of a deleted file that is open as descriptor 3, which many daemons close.
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { accessSync, constants, statSync } from 'node:fs';
+import { accessSync, constants, openSync, readlinkSync, statSync, unlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
 import { HAS_PROC, readProcFile } from './process-table.ts';
@@ -33,10 +35,24 @@ export function withMarker({ program, args, env }: Launch, marker: number): Laun
   return { program: PRLIMIT, args: [limit, '--', program, ...args], env: marked };
 }
 
+/** Opens what a node is given as descriptor 3, in a folder that can be written; undefined where it could not be read again. */
+export function openMarkerFile(folder: string, marker: number): number | undefined {
+  if (!HAS_PROC) return undefined;
+  const path = join(folder, `${VARIABLE}-${marker}`);
+  const file = openSync(path, 'wx');
+  unlinkSync(path);
+  return file;
+}
+
 export function hasMarker(pid: number, marker: number): boolean {
   if (!HAS_PROC) return false;
   if (/^Max file locks +(\d+)/m.exec(readProcFile(pid, 'limits'))?.[1] === String(marker)) return true;
-  return readProcFile(pid, 'environ').split('\0').includes(`${VARIABLE}=${marker}`);
+  if (readProcFile(pid, 'environ').split('\0').includes(`${VARIABLE}=${marker}`)) return true;
+  try {
+    return readlinkSync(`/proc/${pid}/fd/3`).endsWith(`/${VARIABLE}-${marker} (deleted)`);
+  } catch {
+    return false;
+  }
 }
 
 function isExecutable(program: string, path: string): boolean {
