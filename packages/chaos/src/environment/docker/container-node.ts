@@ -12,6 +12,7 @@ import { labelFlags } from './labels.ts';
 
 /** A node that has not ended by itself so long after it was asked to is killed. */
 const END_SECONDS = 10;
+const EXIT_MS = 10_000;
 
 export interface ContainerPlan {
   readonly id: string;
@@ -39,7 +40,6 @@ export class ContainerNode {
   readonly logFile: string;
   readonly name: string;
   #plan: ContainerPlan;
-  /** There from a start to a kill, though the container may have ended by itself meanwhile. */
   #agent: Agent | undefined;
   /** What it printed before is in its log file. */
   #savedUntil: string | undefined;
@@ -47,6 +47,8 @@ export class ContainerNode {
   #rules: string | undefined;
   readonly #unwritten = new Map<string, string>();
   #paused = false;
+  /** From a start to a kill, though the container may have ended by itself meanwhile. */
+  #isStarted = false;
 
   constructor(plan: ContainerPlan) {
     this.#plan = plan;
@@ -90,25 +92,30 @@ export class ContainerNode {
     await docker(['cp', clockFolder, `${name}:${clock.folder}`]);
   }
 
-  /** Resolves when its process runs and all that was cut is cut. */
+  /** Resolves when its process runs and all that was cut is cut, or when it has ended at once: {@link ContainerNode.fate} tells which. */
   async start(): Promise<void> {
     if (this.running) return;
     await docker(['start', this.name]);
+    this.#isStarted = true;
     this.#paused = false;
-    this.#agent = await Agent.start(this.name).catch(async (cause: unknown) => {
-      const said = await docker(['logs', '--tail', '5', this.name], { both: true }).catch(() => '');
-      const message = `${this.id} ended at once: ${said || messageOf(cause)}`;
-      throw new ChaosError('environment_failed', message, { cause });
-    });
-    // A container that starts anew has a network that knows no rules.
-    if (this.#rules !== undefined) await this.filter(this.#rules);
-    for (const [path, text] of this.#unwritten) await this.#agent.write(path, text);
-    this.#unwritten.clear();
+    try {
+      this.#agent = await Agent.start(this.name);
+      // A container that starts anew has a network that knows no rules.
+      if (this.#rules !== undefined) await this.filter(this.#rules);
+      for (const [path, text] of this.#unwritten) await this.#agent.write(path, text);
+      this.#unwritten.clear();
+    } catch (cause) {
+      // The helper ends with its container, a moment before the engine knows of it.
+      await docker(['wait', this.name], { timeoutMs: EXIT_MS }).catch(() => {
+        throw cause;
+      });
+    }
   }
 
   async kill(): Promise<void> {
-    if (this.#agent === undefined) return;
-    this.#agent.close();
+    if (!this.#isStarted) return;
+    this.#isStarted = false;
+    this.#agent?.close();
     this.#agent = undefined;
     this.#paused = false;
     await docker(['kill', '--signal', 'KILL', this.name]).catch((cause: unknown) => {
@@ -118,7 +125,7 @@ export class ContainerNode {
   }
 
   async fate(): Promise<Fate> {
-    if (this.#agent === undefined) return { runs: false };
+    if (!this.#isStarted) return { runs: false };
     const state = await docker(['inspect', '-f', '{{.State.Running}} {{.State.ExitCode}}', this.name]);
     const [running, code] = state.split(' ');
     return running === 'true' ? { runs: true } : { runs: false, exitCode: Number(code) };
@@ -156,6 +163,7 @@ export class ContainerNode {
     const [former, next] = [`${this.name}-former`, `${this.name}-next`];
     this.#plan = { ...this.#plan, command };
     await this.create(next, ['--volumes-from', this.name]);
+    this.#isStarted = false;
     this.#agent?.close();
     this.#agent = undefined;
     this.#paused = false;
@@ -207,8 +215,9 @@ export class ContainerNode {
     else await agent.write(path, text);
   }
 
-  async hasAny(paths: readonly string[]): Promise<boolean> {
-    return (await this.#live?.exists(paths)) ?? false;
+  /** Undefined if the container has ended. */
+  async hasAny(paths: readonly string[]): Promise<boolean | undefined> {
+    return await this.#live?.exists(paths).catch(() => undefined);
   }
 
   hear(name: string, timeoutMs: number): Promise<boolean | undefined> {

@@ -7,7 +7,13 @@ import { promisify } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
 
 import type { Environment, NodeAddress } from '../environment.ts';
-import { seaworthyServer, type ContainerSpec, type NodeCommand, type NodeContext, type SystemUnderTest } from '../system.ts';
+import {
+  seaworthyServer,
+  type ContainerSpec,
+  type NodeCommand,
+  type NodeContext,
+  type SystemUnderTest,
+} from '../system.ts';
 import { environmentContract } from '../testing/environment-contract.test.support.ts';
 import { ask, standIn, standInFlags, STAND_IN_PROGRAM, until } from '../testing/stand-in.test.support.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
@@ -88,7 +94,10 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
       argv: ['sh', '-c', script, 'sh', ...spec.command(context).argv],
     });
     const options = { nodes: ['n1'], runId: `${runId}-tree`, directory };
-    const single = await createDockerEnvironment({ ...options, system: { ...system, container: { ...spec, command } } });
+    const single = await createDockerEnvironment({
+      ...options,
+      system: { ...system, container: { ...spec, command } },
+    });
     try {
       await single.start();
       const [node] = single.nodes as [NodeAddress];
@@ -100,6 +109,19 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
       expect(await single.processes?.('n1')).toEqual({ running: 4, stopped: 0 });
       await single.kill('n1');
       expect(await single.processes?.('n1')).toEqual({ running: 0, stopped: 0 });
+    } finally {
+      await single.stop();
+    }
+  });
+
+  it('tells the exit code of a node that ends at once', async () => {
+    const system = await standInContainer();
+    const container = { ...(system.container as ContainerSpec), command: () => ({ argv: ['false'] }) };
+    const options = { nodes: ['n1'], runId: `${runId}-ends`, directory };
+    const single = await createDockerEnvironment({ ...options, system: { ...system, container } });
+    try {
+      await single.start();
+      expect(await single.pool?.fate('n1')).toEqual({ runs: false, exitCode: 1 });
     } finally {
       await single.stop();
     }

@@ -324,8 +324,8 @@ class DockerEnvironment implements Environment, NodePool {
     const { needs } = this.#clock;
     if (this.#options.spec.keepsClocks === true)
       this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };
-    const able = needs.length === 0 || (await this.#nodes[0]?.hasAny(needs)) === true;
-    if (!able) this.#clocks = { available: false, reason: `the image has no libfaketime` };
+    const found = needs.length === 0 ? [] : await Promise.all(this.#nodes.map((node) => node.hasAny(needs)));
+    if (found.includes(false)) this.#clocks = { available: false, reason: `the image has no libfaketime` };
   }
 
   /** Operators and faults may want something of a container at the same time. */

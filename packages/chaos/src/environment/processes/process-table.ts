@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 
 /** A process as the kernel lists it. Its id may be reused after its end; together with `started` it is unique. */
 export interface ProcessEntry {
@@ -16,6 +16,7 @@ export interface ProcessEntry {
 export const HAS_PROC: boolean = process.platform === 'linux' && existsSync('/proc/self/stat');
 
 const SIGSTOP_BIT = 1 << 18;
+const statBuffer = Buffer.alloc(2048);
 
 /** All processes of this computer that have not ended; undefined where they cannot be listed, as on Windows. */
 export function readProcessTable(): readonly ProcessEntry[] | undefined {
@@ -74,8 +75,17 @@ function readEntry(pid: number): ProcessEntry | undefined {
 
 /** The fields after the name of the program, which may contain anything; see proc_pid_stat(5). */
 function statFields(pid: number, name: string): readonly string[] {
-  const text = readProcFile(pid, name);
-  return text === '' ? [] : text.slice(text.lastIndexOf(')') + 2).split(' ');
+  let file: number | undefined;
+  try {
+    // One read into one buffer, since every look at a node reads this file of every process, and holds up the runner meanwhile.
+    file = openSync(`/proc/${pid}/${name}`, 'r');
+    const text = statBuffer.toString('latin1', 0, readSync(file, statBuffer));
+    return text === '' ? [] : text.slice(text.lastIndexOf(')') + 2).split(' ');
+  } catch {
+    return [];
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
 }
 
 function threadsOf(pid: number): readonly string[] {
