@@ -1,0 +1,79 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+import type { Carried, Environment } from '../environment.ts';
+import { seaworthyServer, type ContainerSpec } from '../system.ts';
+import { until } from '../testing/stand-in.test.support.ts';
+import { createDockerEnvironment } from './docker-environment.ts';
+import { readCounter } from './packet-filter.ts';
+
+it('reads the bytes of the nodes from a packet filter, and not those of the probes', () => {
+  const saved = [
+    '[3:150] -A SEAWORTHY_INPUT -s 198.18.0.11/32 -p udp -m udp --dport 17499 -j DROP',
+    '[1:70] -A SEAWORTHY_INPUT -s 198.18.0.11/32 -p icmp -j DROP',
+    '[2:120] -A SEAWORTHY_INPUT -s 198.18.0.11/32 -j DROP',
+    '[9:900] -A SEAWORTHY_INPUT -s 198.18.0.12/32 -j RETURN',
+  ].join('\n');
+  expect(['198.18.0.11', '198.18.0.12', '198.18.0.1'].map((from) => readCounter(saved, from))).toEqual([
+    { arrived: 0, lost: 120 },
+    { arrived: 900, lost: 0 },
+    undefined,
+  ]);
+});
+
+/** Listens for datagrams; if it is given an address, it sends some there. */
+const PROGRAM = `
+  const socket = dgram.createSocket('udp4').bind(7500);
+  const [host, port] = (process.argv[1] ?? '').split(':');
+  if (host) setInterval(() => socket.send('beat', Number(port), host, () => undefined), 20);`;
+
+describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('packet filters (SEAWORTHY_TEST_DOCKER=1)', () => {
+  let directory: string;
+  let environment: Environment;
+
+  beforeAll(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'seaworthy-filter-'));
+    const server = seaworthyServer();
+    const container: ContainerSpec = {
+      ...(server.container as ContainerSpec),
+      command: ({ id, peers }) => ({ argv: ['node', '-e', PROGRAM, id === 'n1' ? '' : (peers.get('n1') ?? '')] }),
+    };
+    const [system, runId] = [{ ...server, container }, `filter-${process.pid}`];
+    environment = await createDockerEnvironment({ system, nodes: ['n1', 'n2'], runId, directory });
+    await environment.start();
+  });
+  afterAll(async () => {
+    await environment.stop();
+    await rm(directory, { recursive: true });
+  });
+
+  const carried = async (link: string): Promise<Carried | undefined> => (await environment.witness?.())?.get(link);
+  const grows = (link: string, count: keyof Carried): Promise<boolean> =>
+    until(`bytes that ${count} on ${link}`, async () => ((await carried(link))?.[count] ?? 0) > 0);
+
+  it('count the datagrams of the nodes, and none of the probes', async () => {
+    await grows('n2>n1', 'arrived');
+    await until('a probe to arrive', () => environment.probe({ from: 'n1', to: 'n2' }));
+    expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
+    await environment.cut([
+      { from: 'n1', to: 'n2' },
+      { from: 'n2', to: 'n1' },
+    ]);
+    expect(await environment.probe({ from: 'n1', to: 'n2' })).toBe(false);
+    await grows('n2>n1', 'lost');
+    expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
+    await environment.cut([]);
+  });
+
+  it('count for a node that was restarted, and for one that was added', async () => {
+    await environment.kill('n1');
+    await environment.restart('n1');
+    await grows('n2>n1', 'arrived');
+    await environment.pool?.add('n3', ['n1']);
+    await grows('n3>n1', 'arrived');
+    expect(await carried('n1>n3')).toEqual({ arrived: 0, lost: 0 });
+  });
+});
