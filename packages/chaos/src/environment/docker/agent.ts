@@ -12,7 +12,8 @@ const PROGRAM = readFileSync(
   new URL('../../../src/environment/docker/agent-program.cjs', import.meta.url),
   'utf8',
 );
-const ANSWER_MS = 10_000;
+/** Long, as `docker exec` and the start of Node.js take many seconds on a busy computer. */
+const ANSWER_MS = 30_000;
 
 const answerSchema = z.object({
   id: z.number(),

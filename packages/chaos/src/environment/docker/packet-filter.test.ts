@@ -30,50 +30,56 @@ const PROGRAM = `
   const [host, port] = (process.argv[1] ?? '').split(':');
   if (host) setInterval(() => socket.send('beat', Number(port), host, () => undefined), 20);`;
 
-describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('packet filters (SEAWORTHY_TEST_DOCKER=1)', () => {
-  let directory: string;
-  let environment: Environment;
+describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
+  'packet filters (SEAWORTHY_TEST_DOCKER=1)',
+  () => {
+    let directory: string;
+    let environment: Environment;
 
-  beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'seaworthy-filter-'));
-    const server = seaworthyServer();
-    const container: ContainerSpec = {
-      ...(server.container as ContainerSpec),
-      command: ({ id, peers }) => ({ argv: ['node', '-e', PROGRAM, id === 'n1' ? '' : (peers.get('n1') ?? '')] }),
-    };
-    const [system, runId] = [{ ...server, container }, `filter-${process.pid}`];
-    environment = await createDockerEnvironment({ system, nodes: ['n1', 'n2'], runId, directory });
-    await environment.start();
-  });
-  afterAll(async () => {
-    await environment.stop();
-    await rm(directory, { recursive: true });
-  });
+    beforeAll(async () => {
+      directory = await mkdtemp(join(tmpdir(), 'seaworthy-filter-'));
+      const server = seaworthyServer();
+      const container: ContainerSpec = {
+        ...(server.container as ContainerSpec),
+        command: ({ id, peers }) => ({
+          argv: ['node', '-e', PROGRAM, id === 'n1' ? '' : (peers.get('n1') ?? '')],
+        }),
+      };
+      const [system, runId] = [{ ...server, container }, `filter-${process.pid}`];
+      environment = await createDockerEnvironment({ system, nodes: ['n1', 'n2'], runId, directory });
+      await environment.start();
+    });
+    afterAll(async () => {
+      await environment.stop();
+      await rm(directory, { recursive: true });
+    });
 
-  const carried = async (link: string): Promise<Carried | undefined> => (await environment.witness?.())?.get(link);
-  const grows = (link: string, count: keyof Carried): Promise<boolean> =>
-    until(`bytes that ${count} on ${link}`, async () => ((await carried(link))?.[count] ?? 0) > 0);
+    const carried = async (link: string): Promise<Carried | undefined> =>
+      (await environment.witness?.())?.get(link);
+    const grows = (link: string, count: keyof Carried): Promise<boolean> =>
+      until(`bytes that ${count} on ${link}`, async () => ((await carried(link))?.[count] ?? 0) > 0);
 
-  it('count the datagrams of the nodes, and none of the probes', async () => {
-    await grows('n2>n1', 'arrived');
-    await until('a probe to arrive', () => environment.probe({ from: 'n1', to: 'n2' }));
-    expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
-    await environment.cut([
-      { from: 'n1', to: 'n2' },
-      { from: 'n2', to: 'n1' },
-    ]);
-    expect(await environment.probe({ from: 'n1', to: 'n2' })).toBe(false);
-    await grows('n2>n1', 'lost');
-    expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
-    await environment.cut([]);
-  });
+    it('count the datagrams of the nodes, and none of the probes', async () => {
+      await grows('n2>n1', 'arrived');
+      await until('a probe to arrive', () => environment.probe({ from: 'n1', to: 'n2' }));
+      expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
+      await environment.cut([
+        { from: 'n1', to: 'n2' },
+        { from: 'n2', to: 'n1' },
+      ]);
+      expect(await environment.probe({ from: 'n1', to: 'n2' })).toBe(false);
+      await grows('n2>n1', 'lost');
+      expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
+      await environment.cut([]);
+    });
 
-  it('count for a node that was restarted, and for one that was added', async () => {
-    await environment.kill('n1');
-    await environment.restart('n1');
-    await grows('n2>n1', 'arrived');
-    await environment.pool?.add('n3', ['n1']);
-    await grows('n3>n1', 'arrived');
-    expect(await carried('n1>n3')).toEqual({ arrived: 0, lost: 0 });
-  });
-});
+    it('count for a node that was restarted, and for one that was added', async () => {
+      await environment.kill('n1');
+      await environment.restart('n1');
+      await grows('n2>n1', 'arrived');
+      await environment.pool?.add('n3', ['n1']);
+      await grows('n3>n1', 'arrived');
+      expect(await carried('n1>n3')).toEqual({ arrived: 0, lost: 0 });
+    });
+  },
+);

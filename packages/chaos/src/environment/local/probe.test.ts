@@ -20,7 +20,12 @@ it('a probe between local nodes opens no connection to them, and counts as no tr
   };
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-probe-'));
   const system: SystemUnderTest = { ...standIn(), runtime: 'native', command };
-  const environment = await createLocalEnvironment({ system, nodes: ['n1', 'n2'], runId: 'probe', directory });
+  const environment = await createLocalEnvironment({
+    system,
+    nodes: ['n1', 'n2'],
+    runId: 'probe',
+    directory,
+  });
   const accepted: Socket[] = [];
   const n2 = createServer((socket) => accepted.push(socket.on('error', () => undefined).end('hello')));
   onTestFinished(async () => {
