@@ -25,6 +25,8 @@ export interface ContainerPlan {
   readonly networks: { readonly clients: string; readonly peers: string };
   /** In the network of the peers. */
   readonly address: string;
+  /** The addresses there of the other nodes, by name. The engine would resolve a name to the network of the clients. */
+  readonly hosts: ReadonlyMap<string, string>;
   readonly clock: ClockFiles;
   /** A folder of this computer with the first version of the clock's files. */
   readonly clockFolder: string;
@@ -83,6 +85,7 @@ export class ContainerNode {
       ...['--name', name, '--hostname', id, ...labelFlags(runId)],
       ...['--init', '--cap-add', 'NET_ADMIN', '--no-healthcheck', '--restart', 'no'],
       ...['--network', networks.clients, '--publish', `127.0.0.1:${hostPort}:${spec.clientPort}`],
+      ...[...this.#plan.hosts].flatMap(([host, at]) => ['--add-host', `${host}:${at}`]),
       ...variables.flatMap(([key, value]) => ['--env', `${key}=${value}`]),
       ...(spec.folder === undefined ? [] : ['--volume', `${spec.folder.here}:${spec.folder.there}:ro`]),
       ...more,

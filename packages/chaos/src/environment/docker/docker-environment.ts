@@ -308,10 +308,12 @@ class DockerEnvironment implements Environment, NodePool {
     if (this.#clockFolder === undefined) throw new Error('the environment has not been started');
     const { runId, image, spec, directory } = this.#options;
     const { id, hostPort } = site;
+    const others = this.#sites.filter((other) => other.id !== id);
     return new ContainerNode({
       ...{ id, runId, hostPort, command, image, spec },
       clockFolder: this.#clockFolder.path,
       address: this.#addressOf(site),
+      hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
       networks: networkNames(runId),
       clock: this.#clock,
       logFile: join(directory, 'logs', `${id}.log`),

@@ -24,11 +24,10 @@ it('reads the bytes of the nodes from a packet filter, and not those of the prob
   ]);
 });
 
-/** Listens for datagrams; if it is given an address, it sends some there. */
+/** Listens for datagrams; all nodes but n1 send some to n1, by its name. */
 const PROGRAM = `
   const socket = dgram.createSocket('udp4').bind(7500);
-  const [host, port] = (process.argv[1] ?? '').split(':');
-  if (host) setInterval(() => socket.send('beat', Number(port), host, () => undefined), 20);`;
+  if (os.hostname() !== 'n1') setInterval(() => socket.send('beat', 7500, 'n1', () => undefined), 20);`;
 
 describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
   'packet filters (SEAWORTHY_TEST_DOCKER=1)',
@@ -41,9 +40,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       const server = seaworthyServer();
       const container: ContainerSpec = {
         ...(server.container as ContainerSpec),
-        command: ({ id, peers }) => ({
-          argv: ['node', '-e', PROGRAM, id === 'n1' ? '' : (peers.get('n1') ?? '')],
-        }),
+        command: () => ({ argv: ['node', '-e', PROGRAM] }),
       };
       const [system, runId] = [{ ...server, container }, `filter-${process.pid}`];
       environment = await createDockerEnvironment({ system, nodes: ['n1', 'n2'], runId, directory });
