@@ -144,18 +144,20 @@ export function replaceMember({ crew, node, note }: MemberFaultOptions, heir: st
 /** Finds a member that the cluster can do without. Fails with `fault_refused` if it cannot. */
 async function spare(crew: Crew, node: string): Promise<ClusterMember> {
   let mark: number | undefined;
+  let reason = '';
   const spared = await crew.until(SPARE_MS, async () => {
-    const members = await crew.list();
+    const members = await crew.list().catch((cause: unknown) => {
+      reason = `the members could not be listed: ${messageOf(cause)}`;
+      throw cause;
+    });
+    reason = `${node} is needed: without it, no majority of the voters has all data`;
     const member = members.find(({ name, votes }) => name === node && votes);
     mark ??= members[0]?.last;
     if (member === undefined || mark === undefined) return undefined;
     return canSpare(members, member.id, mark) ? member : undefined;
   });
   if (spared !== undefined) return spared;
-  throw new ChaosError(
-    'fault_refused',
-    `${node} is needed: without it, no majority of the voters has all data`,
-  );
+  throw new ChaosError('fault_refused', reason);
 }
 
 /** Lets a node that waits to be added take the place of a member. Fails with `fault_refused` if the cluster will not have it. */

@@ -25,6 +25,7 @@ export async function prepare(
   environment: Environment,
   cuts: Cuts,
   signal: AbortSignal,
+  wait: (milliseconds: number, signal: AbortSignal) => Promise<void>,
 ): Promise<Injection> {
   const ids = environment.nodes.map(({ id }) => id);
   const choose = async (target: Target): Promise<Chosen> =>
@@ -51,13 +52,12 @@ export async function prepare(
     }
     case 'partition-one':
     case 'partition-leader': {
-      const { node, instead } = await choose(action.target);
-      const who = action.kind === 'partition-leader' && instead === undefined ? `the leader ${node}` : node;
-      const description = `${who} separated from all others${remark(instead)}`;
+      const leader = action.kind === 'partition-leader' ? await awaitLeader() : undefined;
+      const node = leader ?? (await choose(action.target)).node;
+      const description = `${leader === undefined ? '' : 'the leader '}${node} separated from all others`;
       return partition({
         ...{ fault: fault.id, environment, cuts, description },
-        ...{ nodes: [node], links: isolate(ids, [node]) },
-        leader: action.kind === 'partition-leader' && instead === undefined ? node : undefined,
+        ...{ nodes: [node], links: isolate(ids, [node]), leader },
       });
     }
     case 'partition-one-way': {
@@ -94,6 +94,16 @@ export async function prepare(
       return emptyMember(await member(action.target));
   }
 
+  /** An election may be under way. Another node in the leader's place would be another kind of fault. */
+  async function awaitLeader(): Promise<string> {
+    for (let look = 0; look < LEADER_LOOKS && !signal.aborted; look++) {
+      const { leader } = await findRoles(environment);
+      if (leader !== undefined) return leader;
+      await wait(LEADER_LOOK_MS, signal);
+    }
+    throw new ChaosError('fault_refused', 'no node was the leader');
+  }
+
   async function member(target: Target): Promise<MemberFaultOptions> {
     const crew = new Crew(environment, signal);
     const { node, note } = await victim(target);
@@ -126,6 +136,8 @@ async function newName({ pool, environment }: Crew): Promise<string> {
 }
 
 const NAMES_TO_SPARE = 3;
+const LEADER_LOOKS = 20;
+const LEADER_LOOK_MS = 250;
 
 const list = (nodes: readonly string[]): string => nodes.join(', ');
 const remark = (instead: string | undefined): string => (instead === undefined ? '' : ` (${instead})`);

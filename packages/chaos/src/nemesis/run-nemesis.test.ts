@@ -39,10 +39,27 @@ describe('a nemesis', () => {
     });
   });
 
-  it('takes another node when nobody leads, and says so', async () => {
+  it('waits for a leader to cut off, and takes no other node for one', async () => {
+    const environment = new ScriptedEnvironment();
+    const plan = one({ kind: 'partition-leader', target: LEADER });
+    environment.leader = undefined;
+    const { lines } = await play(environment, plan);
+    expect(lines[1]?.value).toMatchObject({ status: 'skipped', reason: 'no node was the leader' });
+    const late = await play(
+      environment,
+      plan,
+      (nowMs) => void (nowMs === 2000 && (environment.leader = 'n2')),
+    );
+    expect(late.lines[1]?.value).toMatchObject({ status: 'installed', nodes: ['n2'] });
+  });
+
+  it('takes another node for a one-way partition when nobody leads, and says so', async () => {
     const environment = new ScriptedEnvironment();
     environment.leader = undefined;
-    const { lines } = await play(environment, one({ kind: 'partition-leader', target: LEADER }));
+    const { lines } = await play(
+      environment,
+      one({ kind: 'partition-one-way', target: LEADER, way: 'deaf' }),
+    );
     expect(lines[1]?.value).toMatchObject({
       nodes: ['n3'],
       description: expect.stringContaining('nobody led') as string,

@@ -134,11 +134,11 @@ class Nemesis {
   }
 
   async #start(fault: PlannedFault): Promise<void> {
-    const { environment, sink, signal } = this.#options;
+    const { environment, sink, signal, wait } = this.#options;
     const { id, action } = fault;
     let injection: Injection;
     try {
-      injection = await prepare(fault, environment, this.#cuts, signal);
+      injection = await prepare(fault, environment, this.#cuts, signal, wait);
     } catch (cause) {
       if (cause instanceof ChaosError && cause.code === 'fault_unsupported')
         this.#settledKinds.add(action.kind);
