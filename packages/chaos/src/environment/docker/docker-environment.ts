@@ -31,6 +31,8 @@ import { removeLeftovers, removeRun } from './labels.ts';
 import { ContainerNetwork } from './container-network.ts';
 import { networkNames } from './networks.ts';
 
+/** A busy engine answers slowly. The choice `auto` has made a quicker check before. */
+const ENGINE_MS = 30_000;
 /** The first addresses of a network belong to the engine. */
 const FIRST_ADDRESS = 11;
 
@@ -52,7 +54,7 @@ export async function createDockerEnvironment(
       `${system.name} does not tell how it runs in a container`,
     );
   }
-  const version = await engineVersion();
+  const version = await engineVersion(ENGINE_MS);
   const image = await prepareImage(system.container.image);
   const ports = await freePorts(options.nodes.length, [], options.firstPort);
   const description = `docker: ${options.nodes.length} containers of Docker ${version}, ${why}`;
