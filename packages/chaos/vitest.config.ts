@@ -1,3 +1,3 @@
 import { vitestConfig } from '../../.config/vitest.ts';
 
-export default vitestConfig({ exclude: ['**/node_modules/**', 'src/**/*.teeth.test.ts'] });
+export default vitestConfig({ exclude: ['**/node_modules/**', 'src/**/*.{teeth,examples}.test.ts'] });
