@@ -5,11 +5,12 @@ import { until } from '../testing/stand-in.test.support.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const [choice, runId, directory] = process.argv.slice(2) as [EnvironmentChoice, string, string];
-/** A shell, a daemon and a child, each with the id of the run in its command line. */
-const command = (): NodeCommand => {
-  const waiter = `'${choice === 'local' ? process.execPath : 'node'}' -e 'setInterval(() => {}, 1000)' ${runId}`;
-  return { argv: ['sh', '-c', `(setsid ${waiter} &); ${waiter}; true`] };
-};
+/** Its command line has the id of the run, as a file that does not exist. */
+const waiter = `tail -f /dev/null ${runId}`;
+/** A shell, a daemon and two children. */
+const command = (): NodeCommand => ({
+  argv: ['sh', '-c', `(setsid ${waiter} &); ${waiter} & ${waiter}; true`],
+});
 const { container } = seaworthyServer();
 const environment = await chooseEnvironment(choice, {
   system: {
@@ -24,7 +25,7 @@ await temporaryFolder('scratch-', directory);
 (await temporaryFolder('kept-', directory)).keep();
 await environment.start();
 for (const { id } of environment.nodes)
-  await until(`the processes of ${id}`, async () => (await environment.processes?.(id))?.running === 3);
+  await until(`the processes of ${id}`, async () => (await environment.processes?.(id))?.running === 4);
 await environment.pause('n2');
 console.log(JSON.stringify(await environment.processes?.('n2')));
 setInterval(() => undefined, 1000);

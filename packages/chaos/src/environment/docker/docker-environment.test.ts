@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
+import { startRunner } from '../cleanup/start-runner.test.support.ts';
 import type { Environment, NodeAddress } from '../environment.ts';
 import {
   seaworthyServer,
@@ -16,6 +17,7 @@ import {
 } from '../system.ts';
 import { environmentContract } from '../testing/environment-contract.test.support.ts';
 import { ask, standIn, standInFlags, STAND_IN_PROGRAM, until } from '../testing/stand-in.test.support.ts';
+import { docker, lines } from './docker-cli.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { removeLeftovers } from './labels.ts';
 
@@ -126,6 +128,27 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
       await single.stop();
     }
   });
+
+  it.runIf(process.platform === 'linux')(
+    'are removed with networks and volumes after SIGKILL of the runner',
+    async () => {
+      const runner = await startRunner('docker');
+      const ofRun = ['-q', '--filter', `label=seaworthy.chaos=${runner.runId}`];
+      const containers = lines(await docker(['ps', ...ofRun]));
+      const volumes = lines(
+        await docker(['inspect', '-f', '{{range .Mounts}}{{.Name}}{{end}}', ...containers]),
+      );
+      expect(volumes).toHaveLength(2);
+      process.kill(-runner.pid, 'SIGKILL');
+      await runner.ended();
+      expect(await docker(['ps', '-a', ...ofRun])).toBe('');
+      expect(await docker(['network', 'ls', ...ofRun])).toBe('');
+      expect(lines(await docker(['volume', 'ls', '-q'])).filter((name) => volumes.includes(name))).toEqual(
+        [],
+      );
+      expect(runner.folders()).toEqual(['kept', 'logs']);
+    },
+  );
 
   it('are found and removed when the process that made them has gone', async () => {
     const { stdout: host } = await run('hostname');

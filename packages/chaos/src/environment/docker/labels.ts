@@ -48,7 +48,8 @@ export async function removeLeftovers(): Promise<string[]> {
     .filter(([, owner]) => owner !== undefined && isDead(owner))
     .map(([runId]) => runId as string);
   const runs = [...new Set(dead)];
-  for (const runId of runs) await removeRun(runId);
+  // The watchdog of such a run may be removing it right now, and the engine refuses a second removal.
+  for (const runId of runs) await removeRun(runId).catch(() => undefined);
   return runs;
 }
 

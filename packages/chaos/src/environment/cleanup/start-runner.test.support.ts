@@ -1,0 +1,52 @@
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+
+import { expect, onTestFinished } from 'vitest';
+
+import { readProcessTable, readProcFile } from '../processes/process-table.ts';
+import { stateOf } from '../testing/process-state.test.support.ts';
+import { until } from '../testing/stand-in.test.support.ts';
+
+const RUNNER = fileURLToPath(new URL('runner.test.support.ts', import.meta.url));
+const SOURCE = ['--conditions', '@seaworthy/source', '--import', import.meta.resolve('tsx')];
+
+export interface Runner {
+  readonly pid: number;
+  readonly runId: string;
+  /** Waits until the runner's children, the watchdog among them, and all processes of its nodes have ended. */
+  ended(): Promise<void>;
+  /** What is in the folder of the run, without random suffixes. */
+  folders(): readonly string[];
+}
+
+/** Starts `runner.test.support.ts`, and resolves when one of its two nodes is paused. */
+export async function startRunner(environment: 'local' | 'docker'): Promise<Runner> {
+  const runId = `test-${randomUUID()}`;
+  const directory = mkdtempSync(join(tmpdir(), 'seaworthy-watchdog-'));
+  const child = spawn(process.execPath, [...SOURCE, RUNNER, environment, runId, directory], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    detached: true,
+  });
+  onTestFinished(() => {
+    child.kill('SIGKILL');
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const paused = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
+  expect(paused.value).toBe('{"running":0,"stopped":4}');
+  const pids = (readProcessTable() ?? [])
+    .filter(({ pid, parent }) => parent === child.pid || readProcFile(pid, 'cmdline').includes(runId))
+    .map(({ pid }) => pid);
+  if (environment === 'local') expect(pids.filter((pid) => stateOf(pid) === 'T')).toHaveLength(4);
+  return {
+    pid: child.pid as number,
+    runId,
+    ended: async () =>
+      void (await until('all processes to end', async () => pids.every((pid) => stateOf(pid) === 'gone'))),
+    folders: () => readdirSync(directory).map((name) => name.replace(/-.*/, '')),
+  };
+}
