@@ -27,5 +27,5 @@ await environment.start();
 for (const { id } of environment.nodes)
   await until(`the processes of ${id}`, async () => (await environment.processes?.(id))?.running === 4);
 await environment.pause('n2');
-console.log(JSON.stringify(await environment.processes?.('n2')));
+process.stdout.write(`${JSON.stringify(await environment.processes?.('n2'))}\n`);
 setInterval(() => undefined, 1000);
