@@ -65,6 +65,21 @@ describe.each([
   });
 });
 
+it('carries no watch into a new cluster through a server that had none when the client connected', async () => {
+  const world = new World(0);
+  const old = place(world, 'n1:1', 'a');
+  await using client = world.client({ endpoints: 'n1:1' });
+  const watch = (await world.until(client.watch({ key: 'k' }).ready())).revisions().next();
+  watch.catch(() => undefined);
+  const { server } = place(world, 'n1:1', 'b');
+  Object.assign(server, { identity: undefined, leader: null });
+  old.server.cutAll();
+  await world.clock.advance(2_000);
+  Object.assign(server, { identity: 'b', leader: 'n1' });
+  await world.clock.advance(5_000);
+  expect(await world.failure(watch)).toMatchObject({ code: 'compacted' });
+});
+
 it('does not go back to the cluster that a restored one replaced', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');

@@ -54,6 +54,11 @@ export class ClusterIdentity {
     return identity === undefined || identity === this.#identity;
   }
 
+  /** Whether a server cannot tell its cluster yet, as it still reads its data or waits to join. It may end up in another one. */
+  isUndecided({ identity, leader }: Welcome): boolean {
+    return identity === undefined && leader === null && (this.#identity ?? '') !== '';
+  }
+
   /** Throws unless the client may work with the server, be it, with `mayChangeOver`, after changing over to its cluster. */
   admit(endpoint: Endpoint, welcome: Welcome, now: number, mayChangeOver: boolean): void {
     const { cluster, identity, floor = 0, leader } = welcome;
@@ -70,7 +75,7 @@ export class ClusterIdentity {
     }
     this.#identity = identity ?? this.#identity;
     this.#floor = Math.max(this.#floor, floor);
-    this.heard(now);
+    if (!this.isUndecided(welcome)) this.heard(now);
     // What is left of a cluster that has lost its majority must not keep the client from the recovered one.
     if (leader !== null) this.#confirm();
   }

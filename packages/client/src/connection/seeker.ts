@@ -119,7 +119,11 @@ export class Seeker implements LinkOwner {
       this.#drop(link, error);
       return;
     }
-    if (!this.#options.leader || welcome.leader === welcome.node) this.#found(link);
+    // A server names its cluster only once, so a link to an undecided one could carry a watch into another cluster unnoticed.
+    const willDo = this.#options.leader
+      ? welcome.leader === welcome.node
+      : !book.cluster.isUndecided(welcome);
+    if (willDo) this.#found(link);
     else if (welcome.leader === null)
       this.#drop(link, new SeaworthyError('unavailable', `${welcome.node} knows no leader`));
     else this.#goOn(link, welcome, welcome.leader);
