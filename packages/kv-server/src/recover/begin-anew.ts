@@ -14,7 +14,7 @@ import {
 import { stampChecked } from '@seaworthy/client/wire';
 import type { Storage } from '@seaworthy/storage-fs';
 import { encodeAccess } from '../machine/access/changes.ts';
-import { encodeSuccession } from '../machine/entries/succession.ts';
+import { encodeSuccession, floorAbove, successionIn } from '../machine/entries/succession.ts';
 import { drawLife, laterId } from '../members/member-id.ts';
 import { encodeRecord, newRecord } from '../members/record.ts';
 
@@ -40,6 +40,8 @@ export interface NewCluster {
   readonly member: NodeId;
   /** Everything up to here is kept. */
   readonly kept: LogPosition;
+  /** Whether the data hold numbers above the founder's floor, so that the clock does not keep two successors apart. */
+  readonly isAheadOfClock: boolean;
 }
 
 /**
@@ -97,7 +99,20 @@ export async function beginAnew(
         : []),
     ],
   });
-  return { identity, member, kept };
+  return {
+    identity,
+    member,
+    kept,
+    isAheadOfClock: highestIn(stored, founder.committed ?? 0) >= founder.floor,
+  };
+}
+
+/** About the highest number in a log that follows a snapshot at `revision`: only successions raise numbers by much. */
+function highestIn({ entries }: StoredLog, revision: number): number {
+  return entries.reduce((highest, { kind, data }) => {
+    const succession = kind === 'command' ? successionIn(data) : null;
+    return succession === null ? highest : floorAbove(highest, succession.floor);
+  }, revision);
 }
 
 function disableAccessAt(position: LogPosition): Entry {

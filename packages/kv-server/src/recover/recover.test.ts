@@ -2,10 +2,12 @@ import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { systemClock } from '@seaworthy/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import type { Address } from '../address.ts';
 import { EXIT } from '../daemon/exit-codes.ts';
+import { AHEAD_OF_CLOCK } from '../machine/entries/succession.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
@@ -109,6 +111,30 @@ async function get(server: KvServer, key: string): Promise<unknown> {
     return response.status === 503 ? undefined : body.value;
   });
 }
+
+describe('a recovery on a machine whose clock is behind the data', () => {
+  it.each([
+    { where: 'log', puts: 1 },
+    { where: 'snapshot', puts: 30 },
+  ])('warns where the $where holds the numbers of an earlier recovery', async ({ puts }) => {
+    const cluster = await Cluster.of('n1');
+    const recoverOnce = () => run(join(directory, 'n1'), '--yes', '--disable-access');
+    const first = await cluster.boot('n1');
+    await put(first, 'key', 'old');
+    await halt(first);
+    expect(await recoverOnce()).toMatchObject({ code: EXIT.ok, errors: '' });
+    const second = await cluster.boot('n1');
+    for (let count = 0; count < puts; count++) await put(second, 'key', 'new');
+    await eventually(() => (puts === 1 || (second.node?.status().snapshot ?? 0) > 0 ? true : undefined));
+    await halt(second);
+
+    vi.spyOn(systemClock, 'wallNow').mockReturnValue(Date.now() - 3_600_000);
+    expect(await recoverOnce()).toMatchObject({
+      code: EXIT.ok,
+      errors: `seaworthy-server recover: ${AHEAD_OF_CLOCK}\n`,
+    });
+  });
+});
 
 describe('a cluster that lost two of its three nodes for good', () => {
   it('goes on with what the third has, refuses the old members, and takes them in when they come back empty', async () => {

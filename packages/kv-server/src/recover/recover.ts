@@ -2,6 +2,7 @@ import { systemClock, systemRandom } from '@seaworthy/core';
 import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
 
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
+import { AHEAD_OF_CLOCK } from '../machine/entries/succession.ts';
 import { describeReport } from './describe.ts';
 import { lookAtAll, recoverBest } from './recover-best.ts';
 import { Refusal } from './refusal.ts';
@@ -33,6 +34,8 @@ export async function recover(argv: readonly string[]): Promise<number> {
     const report = argv.includes('--yes')
       ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock, disablesAccess)
       : await lookAtAll(directories, new NodeFileSystem(), disablesAccess);
+    if (report.recovered?.isAheadOfClock === true)
+      process.stderr.write(`seaworthy-server recover: ${AHEAD_OF_CLOCK}\n`);
     process.stdout.write(
       argv.includes('--json') ? `${JSON.stringify(report, null, 2)}\n` : describeReport(report),
     );

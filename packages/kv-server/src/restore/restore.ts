@@ -8,6 +8,7 @@ import { isNodeId, systemClock, systemRandom } from '@seaworthy/core';
 import { NodeFileSystem, openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
+import { AHEAD_OF_CLOCK } from '../machine/entries/succession.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { SnapshotError } from '../machine/snapshot/snapshot-records.ts';
 import { commandToStart } from '../recover/commands.ts';
@@ -37,10 +38,6 @@ const OPTIONS = {
   'drop-access': { type: 'boolean', default: false },
   verify: { type: 'boolean', default: false },
 } as const;
-
-const AHEAD_OF_CLOCK =
-  'revisions go on above the time of day in microseconds, for the clock is behind the backup or --skip-revisions is large. ' +
-  'Until the clock has caught up, another restore of these data may repeat revisions and fencing tokens';
 
 /** Leaves 10^15 revisions before numbers stop being exact: 35 years at a million a second. */
 const MAX_FLOOR = 2 ** 53 - 2 ** 50;

@@ -7,6 +7,11 @@
 /** How far above the highest known number a successor goes on where the clock is behind that number. */
 export const BLIND_MARGIN = 1_000_000_000;
 
+/** The warning of `restore` and `recover` where numbers go on above the clock. */
+export const AHEAD_OF_CLOCK: string =
+  'revisions go on above the time of day in microseconds, because the clock of this machine is behind the data, or revisions were skipped. ' +
+  'Until the clock has caught up, another restore or recovery of these data may repeat revisions and fencing tokens';
+
 /** The first byte of the entry; one or two floats of 8 bytes follow, little-endian. Servers alone write it. */
 const SUCCESSION_OPERATION = 0xf5;
 const COMMITTED_AT = 9;
