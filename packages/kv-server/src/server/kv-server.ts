@@ -70,6 +70,7 @@ export class KvServer {
   /** Made when somebody asks for it. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
+  readonly #headroom: Headroom;
   readonly #tracer: Tracer | null;
   #listener: ClientDoors | null = null;
   readonly #certificates: Certificates[] = [];
@@ -92,6 +93,7 @@ export class KvServer {
     this.#options = options;
     this.#peerAddress = () => options.listenPeers;
     this.#members = membersIn(options);
+    this.#headroom = new Headroom(options.memoryBytes);
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
@@ -105,7 +107,7 @@ export class KvServer {
       clock,
       limits,
       maxRequestMemoryBytes,
-      headroom: new Headroom(options.memoryBytes),
+      headroom: this.#headroom,
       maxQueueDelayMs: options.maxQueueDelayMs,
       rates: options.rates,
       audit: options.audit,
@@ -224,6 +226,7 @@ export class KvServer {
       changeMembers: (change) => this.#changeMembers(change),
       accounts,
       backups: this.#backups,
+      headroom: this.#headroom,
       certificates: this.#keep(await openClientCertificates(this.#options)),
     });
     this.#observer.connections = () => this.#listener?.connections ?? 0;

@@ -4,17 +4,29 @@ import { usedBytes } from '../used-bytes.ts';
 const UNCOUNTED_BYTES = 64 * 1_048_576;
 /** The allocator wastes some of the rest, and memory grows between two checks. */
 const USABLE_SHARE = 0.9;
-/** Further work begins only below this share of the usable memory, so that work under way has room to grow. */
-const BEGINNING_SHARE = 0.75;
-/** So many may wait even if memory has run out: a store that fills the memory must still serve reads. */
+
+// The thresholds that the comment of `Headroom` explains.
+const SHORT_SHARE = 0.75;
+const ANSWERS_SHARE = 0.5;
+const BACKUPS_SHARE = 0.25;
 const FEW_WAITING = 16;
-/** Shorter answers are always given, and so many bytes of longer ones after memory has become short, so that reads under way can end. */
 const LONG_ANSWER_BYTES = 65_536;
 const GRACE_BYTES = 16 * 1_048_576;
 
 type Work<T> = (reserve: (bytes: number) => void) => Promise<T>;
 
-/** The memory that is left for work whose size no option limits: long answers and open backups. */
+/**
+ * The memory that is left for work whose size no option limits: long answers and open backups. A server has one. Its thresholds are
+ * shares of the usable memory, and it acts in two stages:
+ *
+ * - Memory is short above `SHORT_SHARE`, which leaves work under way room to grow. Long ranges of etcd's API wait for their turn.
+ *   Answers of `LONG_ANSWER_BYTES` or more to reads are refused after `GRACE_BYTES` of them, with which reads under way can end.
+ * - Memory is exhausted above all of it. Long ranges are refused, and open backups end.
+ *
+ * A store that fills the memory by itself must still be read and backed up. So one range always has its turn and `FEW_WAITING` may
+ * wait; answers are refused only if more than `ANSWERS_SHARE` is in use beside the store, and backups end only above `BACKUPS_SHARE`.
+ * What ranges have reserved counts as in use, except for those two shares and for answers, which are made already.
+ */
 export class Headroom {
   readonly #usableBytes: number;
   readonly #used: () => number;
@@ -35,9 +47,9 @@ export class Headroom {
     return this.#usableBytes < Infinity && this.#used() + this.#reserved > this.#usableBytes;
   }
 
-  /** Whether memory has run out, and not for the `storeBytes` alone: a store that fills the memory must still allow a backup. */
+  /** Whether memory has run out, and not for the `storeBytes` alone. */
   isExhaustedBeside(storeBytes: number): boolean {
-    return this.isExhausted && this.#used() - storeBytes > this.#usableBytes / 4;
+    return this.isExhausted && this.#used() - storeBytes > this.#usableBytes * BACKUPS_SHARE;
   }
 
   /** Whether a read may keep an answer of so many `bytes` until its client takes it. Each connection has a limit, but not their sum. */
@@ -45,7 +57,7 @@ export class Headroom {
     if (bytes < LONG_ANSWER_BYTES || this.#usableBytes === Infinity) return true;
     const used = this.#used();
     const isShort =
-      used > this.#usableBytes * BEGINNING_SHARE && used - store.heldBytes > this.#usableBytes / 2;
+      used > this.#usableBytes * SHORT_SHARE && used - store.heldBytes > this.#usableBytes * ANSWERS_SHARE;
     this.#overdrawn = isShort ? this.#overdrawn + bytes : 0;
     return this.#overdrawn <= GRACE_BYTES;
   }
@@ -76,7 +88,7 @@ export class Headroom {
     const fits =
       this.#reserved === 0 ||
       this.#usableBytes === Infinity ||
-      this.#used() + this.#reserved + bytes <= this.#usableBytes * BEGINNING_SHARE;
+      this.#used() + this.#reserved + bytes <= this.#usableBytes * SHORT_SHARE;
     if (fits) this.#reserved += bytes;
     return fits;
   }
