@@ -172,7 +172,7 @@ function addTokenCommands(program: Command, context: CommandContext): void {
     .option(
       '--ttl <time>',
       'time until it expires, such as 90d (default: never)',
-      timeParser('--ttl', context.stderr, Infinity),
+      timeParser('--ttl', context.stderr, { maxMs: Infinity }),
     )
     .option('--note <text>', 'what it is for')
     .action(async (user: string, { ttl, note }: { ttl?: number; note?: string }) => {

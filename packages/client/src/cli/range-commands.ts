@@ -7,6 +7,7 @@ import { describeEvent, describeKey, eventLine, keyLine } from './key-lines.ts';
 import { parsePositive } from './numbers.ts';
 import { describeBytes } from './printer.ts';
 import { inLine } from './safe-text.ts';
+import { MIN_SILENCE_MS } from '../keys/check-plan.ts';
 import { timeParser } from './times.ts';
 
 /** Adds the commands on many keys. */
@@ -40,7 +41,7 @@ export function addRangeCommands(program: Command, context: CommandContext): voi
     .option(
       '--max-silence <time>',
       'fail when no server serves the watch for so long (default: 30s)',
-      timeParser('--max-silence', context.stderr),
+      timeParser('--max-silence', context.stderr, { minMs: MIN_SILENCE_MS }),
     )
     .addHelpText('after', `\nPrints a line per change: revision, put or delete, key and value. ${QUOTING}`)
     .action((prefix: string | undefined, options: WatchFlags) => watch(context, prefix, options));

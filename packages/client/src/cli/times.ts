@@ -9,19 +9,33 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h:
 /** No server on the other side of a network answers within less. */
 const LIKELY_SECONDS = 100;
 
+export interface TimeLimits {
+  /** Default: any time above 0. */
+  readonly minMs?: number;
+  /** Default: the longest wait of a timer. */
+  readonly maxMs?: number;
+}
+
 /** A time above 0, in milliseconds. */
-export function parseTime(text: string, maxMs: number = MAX_TIMER_MS): number {
+function parseTime(text: string, { minMs = 0, maxMs = MAX_TIMER_MS }: TimeLimits): number {
   const ms = millisecondsOf(text);
-  if (!(ms > 0 && ms <= maxMs)) throw new InvalidArgumentError(EXPECTED);
+  if (Number.isNaN(ms)) throw new InvalidArgumentError(EXPECTED);
+  if (ms < minMs) throw new InvalidArgumentError(`Expected a time of at least ${inTimeUnits(minMs)}.`);
+  if (ms === 0) throw new InvalidArgumentError('Expected a time above 0.');
+  if (ms > maxMs) throw new InvalidArgumentError(`Expected a time of at most ${inTimeUnits(maxMs)}.`);
   return ms;
 }
 
 /** The same, for the option `name`; says so where a time without a unit was hardly meant in milliseconds. */
-export function timeParser(name: string, stderr: CliIo['stderr'], maxMs?: number): (text: string) => number {
+export function timeParser(
+  name: string,
+  stderr: CliIo['stderr'],
+  limits: TimeLimits = {},
+): (text: string) => number {
   return (text) => {
     if (/^[1-9]\d*$/.test(text) && Number(text) < LIKELY_SECONDS)
       stderr.write(`${name} ${text} without a unit means ${text} ms; for seconds write ${text}s\n`);
-    return parseTime(text, maxMs);
+    return parseTime(text, limits);
   };
 }
 

@@ -2,6 +2,9 @@ import { invalidArgument, SeaworthyError } from '../errors.ts';
 import { checkTimeout, MAX_TIMER_MS } from '../options.ts';
 import { MAX_DEPTH } from '../wire/index.ts';
 
+/** The least `maxSilenceMs` of a watch. */
+export const MIN_SILENCE_MS = 100;
+
 /*
  * Types do not reach plain JavaScript, parsed JSON, or a variable that happens to be undefined. Taken as it comes, a misspelt condition
  * would always hold, and a misspelt range would be all keys.
@@ -61,8 +64,9 @@ const WATCH = shape({
   key: bytes,
   since: whole,
   maxSilenceMs: expecting(
-    `from 100 to ${MAX_TIMER_MS} milliseconds, or Infinity`,
-    (value) => value === Infinity || (typeof value === 'number' && value >= 100 && value <= MAX_TIMER_MS),
+    `from ${MIN_SILENCE_MS} to ${MAX_TIMER_MS} milliseconds, or Infinity`,
+    (value) =>
+      value === Infinity || (typeof value === 'number' && value >= MIN_SILENCE_MS && value <= MAX_TIMER_MS),
   ),
   previous: flag,
   only: oneOf('puts', 'deletes'),

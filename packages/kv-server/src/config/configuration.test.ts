@@ -381,8 +381,23 @@ describe('configurationHelp', () => {
   });
 });
 
+describe('the allowed hosts', () => {
+  it.each(['.example.com', 'kv..example.com', 'kv.example.com:80'])(
+    'cannot be %s, which no host would match',
+    (name) => {
+      expect(mistakes({ argv: ['--allowed-hosts', name] }).join()).toContain(`wrong: "${name}"`);
+    },
+  );
+});
+
 describe('the memory of a server', () => {
   const small = ['--memory-bytes', String(512 * 2 ** 20)];
+
+  it('is named in a warning where it is too little for the process itself', () => {
+    expect(read({ argv: ['--memory-bytes', '2000000'] })).toMatchObject({
+      warnings: [expect.stringContaining('raise --memory-bytes')],
+    });
+  });
 
   it('lowers the defaults of buffers, but not what was given', () => {
     expect(good({ argv: [...small, '--max-log-memory-bytes=99000000'] })).toMatchObject({

@@ -3,7 +3,7 @@ import type { Limits } from '@seaworthy/client/wire';
 
 import { given, type EngineOptions } from '../server/engine-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
-import { buffersFor, stateMemoryOf, whyNotFitting } from '../server/memory-budget.ts';
+import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../server/memory-budget.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { RateLimits } from '../service/rate-limiter.ts';
@@ -136,6 +136,10 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
 function memoryWarnings(configuration: Configuration): readonly Mistake[] {
   const { memoryBytes, settings } = configuration;
   if (memoryBytes === undefined) return [];
+  if (memoryBytes <= RUNTIME_BYTES)
+    return [
+      `memory-bytes: ${memoryBytes} bytes are too few, as the server needs about ${RUNTIME_BYTES} without any data. Backups and long reads may fail: raise --memory-bytes or the limit of the container`,
+    ];
   const why = whyNotFitting(stateMemoryOf(memoryBytes, configuration), settings);
   return why === null ? [] : [why];
 }

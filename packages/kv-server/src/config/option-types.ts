@@ -124,7 +124,7 @@ export function hostNames(): OptionType<readonly string[]> {
     (input, blame) => {
       if (typeof input !== 'string') return undefined;
       const names = partsOf(input);
-      const wrong = names.find((name) => !/^(?:\*|(?:\*\.)?[\w.-]{1,253})$/.test(name));
+      const wrong = names.find((name) => !/^(?:\*|(?:\*\.)?[\w-]+(?:\.[\w-]+)*\.?)$/.test(name));
       return wrong === undefined ? names : blame(JSON.stringify(wrong));
     },
   );

@@ -19,7 +19,7 @@ function isRefused(
   method = 'GET',
 ): boolean {
   const request = { method, url: '/v1/kv/a', headers, socket } as IncomingMessage;
-  return refusalOfPage(request, ['KV.example.com', '*.example.net']) !== null;
+  return refusalOfPage(request, ['KV.example.com', '*.example.net', 'dotted.example.']) !== null;
 }
 
 it.each<[string, IncomingHttpHeaders, object?]>([
@@ -53,6 +53,7 @@ it.each([
   'kv.default.svc',
   'kv.example.com:80',
   'a.example.net',
+  'dotted.example',
 ])('takes a browser under %s', (name) => {
   expect(isRefused({ host: name, ...CHROME })).toBe(false);
 });

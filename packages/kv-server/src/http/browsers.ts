@@ -65,7 +65,6 @@ function hostNameIn(host: string): string {
 }
 
 function matches(pattern: string, name: string): boolean {
-  return pattern.startsWith('*')
-    ? name.endsWith(pattern.slice(1).toLowerCase())
-    : pattern.toLowerCase() === name;
+  const allowed = pattern.toLowerCase().replace(/\.$/, '');
+  return allowed.startsWith('*') ? name.endsWith(allowed.slice(1)) : allowed === name;
 }

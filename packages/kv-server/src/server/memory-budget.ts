@@ -3,7 +3,7 @@ import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
 
 const MIB = 1_048_576;
 /** Node.js, the code, connections, and garbage that waits to be collected. */
-const RUNTIME_BYTES = 128 * MIB;
+export const RUNTIME_BYTES: number = 128 * MIB;
 export const DEFAULT_LOG_MEMORY_BYTES: number = 32 * MIB;
 /** How far the log of a small store grows between two snapshots unless the node is told otherwise. */
 const DEFAULT_REPLAY_BYTES = 160 * MIB;

@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest';
+
+import { timeParser } from './times.ts';
+
+it.each([
+  ['5x', {}, 'Expected a time such as 500ms'],
+  ['0s', {}, 'Expected a time above 0.'],
+  ['30d', {}, 'Expected a time of at most 24 days.'],
+  ['50ms', { minMs: 100 }, 'Expected a time of at least 100 ms.'],
+])('says why %s is not a time for an option', (text, limits, message) => {
+  expect(() => timeParser('--time', process.stderr, limits)(text)).toThrow(message);
+});
