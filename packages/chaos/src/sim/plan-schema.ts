@@ -114,12 +114,12 @@ const load = z.strictObject({
 const featureEvent = z.discriminatedUnion(
   'type',
   [
-    z.strictObject({ type: z.literal('backup'), atMs: ms }),
+    z.strictObject({ type: z.enum(['backup', 'sample-backups']), atMs: ms }),
     z.strictObject({ type: z.literal('restore'), atMs: ms, forMs: ms, node }),
     z.strictObject({ type: z.literal('recover'), atMs: ms, forMs: ms, node, isRepeated: z.boolean() }),
     z.strictObject({ type: z.literal('delete-locks'), atMs: ms, share: chance }),
     z.strictObject({ type: z.enum(['revoke', 'grant']), atMs: ms }),
-    z.strictObject({ type: z.literal('quiet'), atMs: ms, forMs: ms }),
+    z.strictObject({ type: z.enum(['quiet', 'wipe']), atMs: ms, forMs: ms }),
   ],
   { error: 'expected an event with a known "type"' },
 );

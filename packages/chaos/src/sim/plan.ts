@@ -172,6 +172,10 @@ export interface Load {
 /** Something that the operator does in a plan with {@link Features}, or a quiet time. */
 export type FeatureEvent =
   | { readonly type: 'backup'; readonly atMs: number }
+  /** Every node is asked for a current backup and for one that may be stale. Neither is kept. */
+  | { readonly type: 'sample-backups'; readonly atMs: number }
+  /** All nodes are lost. After `forMs`, they form a new, empty cluster. Nothing happens with access control, as the users would be lost. */
+  | { readonly type: 'wipe'; readonly atMs: number; readonly forMs: number }
   /** All nodes are lost. After `forMs`, `node` is restored from the latest backup, and the others join it. */
   | { readonly type: 'restore'; readonly atMs: number; readonly forMs: number; readonly node: number }
   /** All disks but that of `node` are lost. After `forMs` it is recovered, and the others join it. */

@@ -1,6 +1,8 @@
 import type { PlantedBug } from './planted-bug.test.support.ts';
 
 const STATE_MACHINE = 'kv-server/src/machine/kv-state-machine.ts';
+const IDENTITY = 'client/src/connection/cluster-identity.ts';
+const BACKUPS = 'kv-server/src/service/backups.ts';
 const LEASES = 'kv-server/src/machine/leases/leases.ts';
 
 const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides'>[] = [
@@ -74,7 +76,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'a client refuses a restored cluster for 30 s',
     edits: [
       {
-        file: 'client/src/connection/cluster-identity.ts',
+        file: IDENTITY,
         find: 'if (!(isSuccessor || isTheOnlyOne) ||',
         replace: 'if (now < this.#heardAt + FORGOTTEN_MS ||',
       },
@@ -145,6 +147,80 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
         file: 'kv-server/src/etcd/watch.ts',
         find: 'this.#admitted = pastLogin(caller);',
         replace: 'this.#admitted = caller;',
+      },
+    ],
+  },
+  {
+    id: 'renewal-ends-with-login',
+    what: "the lease renewals of etcd's clients end when their login expires",
+    edits: [{ file: 'kv-server/src/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' }],
+  },
+  {
+    id: 'client-refuses-empty-cluster',
+    what: 'a client refuses a new, empty cluster for 30 s, although that answers at all its endpoints',
+    edits: [
+      { file: IDENTITY, find: 'this.#endpoints.every((each) => endpoints.has(each)) || ', replace: '' },
+    ],
+  },
+  {
+    id: 'ids-carried-to-empty-cluster',
+    what: 'a client takes its session, leases and watches along to a new, empty cluster',
+    edits: [
+      {
+        file: IDENTITY,
+        find: 'this.#onChange(endpoint,',
+        replace: 'if (isSuccessor) this.#onChange(endpoint,',
+      },
+    ],
+  },
+  {
+    id: 'watch-on-undecided-node',
+    what: 'a watch stays on a node that had no cluster when the client connected, and goes on in the new one',
+    edits: [
+      {
+        file: 'client/src/connection/seeker.ts',
+        find: '!book.cluster.isUndecided(welcome)',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    id: 'deposed-leader-gives-backup',
+    what: 'a leader begins a backup without asking whether it still leads',
+    edits: [
+      {
+        file: BACKUPS,
+        find: 'await this.#readAnyKey(serializable);',
+        replace: 'if (!this.#service.leads) await this.#readAnyKey(serializable);',
+      },
+    ],
+  },
+  {
+    id: 'stale-backup-unmarked',
+    what: 'the backup of a node without a majority is not marked as possibly stale',
+    edits: [
+      { file: BACKUPS, find: 'const possiblyStale = serializable;', replace: 'const possiblyStale = false;' },
+    ],
+  },
+  {
+    id: 'doctor-needs-own-addresses',
+    what: 'doctor takes members for dead whose advertised address it cannot reach',
+    edits: [
+      {
+        file: 'client/src/doctor/examine.ts',
+        find: 'if (own.status !== null) return own;',
+        replace: 'return own;',
+      },
+    ],
+  },
+  {
+    id: 'status-not-passed-on',
+    what: 'the status of a member is asked for at its own address only',
+    edits: [
+      {
+        file: 'client/src/members/membership.ts',
+        find: 'askThroughEndpoints(this.#settings,',
+        replace: 'askThroughEndpoints({ ...this.#settings, endpoints: [member.clientUrl] },',
       },
     ],
   },

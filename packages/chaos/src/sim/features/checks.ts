@@ -30,7 +30,7 @@ export class Checks {
     this.watches = new Watches(this.deadlines, violate);
   }
 
-  /** Grows with every restore and recovery. */
+  /** Grows with every restore, recovery and wipe. */
   get cluster(): number {
     return this.#cluster;
   }
@@ -41,8 +41,11 @@ export class Checks {
   }
 
   /** The old cluster is gone, its last answers have arrived, and the new one is about to start. */
-  onNewCluster(nowMs: number): void {
+  onNewCluster(nowMs: number, isEmpty = false): void {
     this.#cluster++;
+    if (isEmpty)
+      for (const check of [this.revisions, this.leaseIds, this.sessionIds, this.holders])
+        check.onEmptyCluster();
     this.writes.onNewCluster();
     this.holders.onNewCluster();
     this.watches.onNewCluster(nowMs);

@@ -6,6 +6,8 @@ import { boundSeconds } from './scenario.ts';
 
 /** The share of seeds whose plans have {@link Features}. */
 const SHARE = 1 / 8;
+/** The share of the plans without access control and quiet that end with an empty cluster. */
+const WIPE_SHARE = 0.5;
 const MINUTE_MS = 60_000;
 /** Beyond the default time for which history is kept, beyond that of a session, beyond that of a login, and hours. */
 const QUIET_MINUTES = [7, 20, 65, 130] as const;
@@ -23,7 +25,8 @@ const LIMITS: Limits = {
   chunkBytes: 4_096,
 };
 
-type Episode = 'restore' | 'recover' | 'delete-locks' | 'rights' | 'short-fault' | 'long-fault' | 'quiet';
+type Episode =
+  'restore' | 'recover' | 'wipe' | 'delete-locks' | 'rights' | 'short-fault' | 'long-fault' | 'quiet';
 
 /** The plan of a seed in which features meet; null for the other seeds. It has a random source of its own, so that theirs stay the same. */
 export function chooseFeaturePlan(seed: number): Plan | null {
@@ -47,6 +50,8 @@ export function chooseFeaturePlan(seed: number): Plan | null {
   if (isQuiet) episodes.splice(random.below(2), 0, 'quiet');
   const timeline = new Timeline(random, size, pace.electionTimeoutMs);
   for (const episode of episodes) timeline.add(episode);
+  // Last, as the numbers of an empty cluster are not checked.
+  if (!isQuiet && !settings.hasAccessControl && random.chance(WIPE_SHARE)) timeline.add('wipe');
   return {
     seed,
     durationMs: timeline.endMs,
@@ -98,6 +103,11 @@ class Timeline {
       case 'recover':
         this.#rebuild(episode);
         break;
+      case 'wipe': {
+        const forMs = random.pick([100, 1_000, 7_000]);
+        this.events.push({ type: 'wipe', atMs: this.#pass(forMs + 8_000), forMs });
+        break;
+      }
       case 'delete-locks':
         for (let round = 0; round < 3; round++)
           this.events.push({ type: 'delete-locks', atMs: this.#pass(1_500), share: random.pick([0.5, 1]) });
@@ -154,6 +164,8 @@ class Timeline {
     const atMs = this.#pass(forMs + 1_000);
     const node = random.pick(['leader', 'leader', 'random'] as const);
     const when = random.pick(['write', 'sync'] as const);
+    // A leader that was paused finds the request when it wakes up, before it hears of its successor.
+    this.events.push({ type: 'sample-backups', atMs: atMs + forMs - 100 });
     this.faults.push(
       random.pick<Fault>([
         { type: 'crash', atMs, forMs, nodes: [node], survival: random.pick([null, 0, 1]), when },
@@ -170,6 +182,7 @@ class Timeline {
     const forMs = 1_000 * (boundSeconds(this.#electionTimeoutMs) + 13);
     const atMs = this.#pass(forMs + 2_000);
     const node = 1 + random.below(this.#size);
+    this.events.push({ type: 'sample-backups', atMs: atMs + 4_000 });
     // A follower with a full disk applies entries from its memory. It stalls when it has missed so many that it needs a snapshot.
     const stall: readonly Fault[] = [
       { type: 'partition', atMs, forMs: 5_000, isolate: [node], direction: 'both' },

@@ -10,7 +10,8 @@ const RETRY_MS = 300;
 /** A lease that is renewed until it is disposed of, as `concurrency.Session` of etcd's Go client. */
 export async function etcdSession(host: Host, gateway: EtcdGateway, ttlMs: number): Promise<HeldLease> {
   const askedMs = host.nowMs;
-  const { ID } = await gateway.call('lease/grant', { TTL: Math.ceil(ttlMs / 1_000) });
+  const call = await gateway.underOneLogin();
+  const { ID } = await call('lease/grant', { TTL: Math.ceil(ttlMs / 1_000) });
   const ended = new AbortController();
   const endAfter = (sentMs: number): (() => void) =>
     host.clock.schedule(sentMs + ttlMs - host.nowMs, () => ended.abort());
@@ -19,7 +20,8 @@ export async function etcdSession(host: Host, gateway: EtcdGateway, ttlMs: numbe
     await host.wait(ttlMs / RENEWALS);
     while (!ended.signal.aborted) {
       const sentMs = host.nowMs;
-      const answer = await attempt(gateway.call('lease/keepalive', { ID }));
+      const answer = await attempt(call('lease/keepalive', { ID }));
+      if (isSeaworthyError(answer) && answer.code === 'unauthenticated') return ended.abort(answer);
       if (!isSeaworthyError(answer)) {
         if (answer.TTL === undefined) return ended.abort();
         cancelEnd();

@@ -65,6 +65,12 @@ export class EtcdGateway {
     return await this.#post(path, body, await this.#logIn());
   }
 
+  /** Like {@link call}, but all calls have the login of now, as the messages of one gRPC stream have. */
+  async underOneLogin(): Promise<EtcdGateway['call']> {
+    const headers = await this.#logIn();
+    return (path, body) => this.#post(path, body, headers);
+  }
+
   /** Resolves with the headers of a call. Like the Go client, it keeps a token until a server refuses it. */
   async #logIn(): Promise<Headers> {
     const { user } = this.#access;
@@ -82,11 +88,16 @@ export class EtcdGateway {
     const fields = (answer?.body ?? {}) as Partial<EtcdAnswer> & { result?: EtcdAnswer; code?: number };
     if (fields.result !== undefined) return fields.result;
     if (fields.header !== undefined) return fields as EtcdAnswer;
-    if (JSON.stringify(fields).includes(INVALID_TOKEN)) this.#token = null;
+    const isLoggedOut = JSON.stringify(fields).includes(INVALID_TOKEN);
+    if (isLoggedOut) this.#token = null;
     this.#turn++;
-    throw new SeaworthyError('unavailable', `${path} failed: ${JSON.stringify(fields)}`, {
-      outcome: UNCERTAIN.has(fields.code) ? 'unknown' : 'none',
-    });
+    throw new SeaworthyError(
+      isLoggedOut ? 'unauthenticated' : 'unavailable',
+      `${path} failed: ${JSON.stringify(fields)}`,
+      {
+        outcome: UNCERTAIN.has(fields.code) ? 'unknown' : 'none',
+      },
+    );
   }
 
   /**

@@ -40,7 +40,17 @@ describe('plans with features', () => {
   it('have every kind of event, and hours of quiet', () => {
     const events = PLANS.flatMap(({ features }) => features?.events ?? []);
     expect(new Set(events.map(({ type }) => type))).toEqual(
-      new Set(['backup', 'restore', 'recover', 'delete-locks', 'revoke', 'grant', 'quiet']),
+      new Set([
+        'backup',
+        'sample-backups',
+        'restore',
+        'recover',
+        'wipe',
+        'delete-locks',
+        'revoke',
+        'grant',
+        'quiet',
+      ]),
     );
     expect(events.some((event) => event.type === 'quiet' && event.forMs > 2 * 3_600_000)).toBe(true);
   });

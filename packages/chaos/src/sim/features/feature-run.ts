@@ -8,10 +8,12 @@ import { simulatedAgent } from '../world/simulated-agent.ts';
 import { CLIENT_PORT } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import { Host } from './host.ts';
+import { whyMisjudged } from './outside-view.ts';
 import { Rebuilder } from './rebuilder.ts';
 import { Scenario } from './scenario.ts';
 
 const BALANCER = `balancer:${CLIENT_PORT}`;
+const EXAMINATION_MS = 120_000;
 /** What the operator's wall clock shows at the beginning. */
 const WALL_MS = 1_800_000_000_000;
 
@@ -44,8 +46,8 @@ export class FeatureRun {
           world,
           host,
           token,
-          onNewCluster: () => {
-            tellChecks();
+          onNewCluster: (isEmpty) => {
+            tellChecks(isEmpty);
             onNewCluster();
           },
         }),
@@ -65,10 +67,24 @@ export class FeatureRun {
       world.run(world.scheduler.nowMs + limitMs, condition),
     );
     await converge(world, () => this.#whyIncomplete());
+    if (this.#hasBalancer) await this.#examineFromOutside();
   }
 
   close(): void {
     this.#host.close();
+  }
+
+  async #examineFromOutside(): Promise<void> {
+    const world = this.#world;
+    let why: string | null = `doctor and status did not end within ${EXAMINATION_MS / 1_000} s`;
+    let isDone = false;
+    this.#host.spawn('the doctor', async () => {
+      await using client = this.#scenario.connectRoot(true);
+      why = await whyMisjudged(client);
+      isDone = true;
+    });
+    await world.run(world.scheduler.nowMs + EXAMINATION_MS, () => isDone);
+    if (why !== null) world.violate('one-address', why);
   }
 
   #nodeAddresses(): readonly string[] {

@@ -56,6 +56,11 @@ export class Holders {
     for (const holding of this.#held) this.#checkDeletion(holding);
   }
 
+  /** Lease ids, and so the keys of locks, are given out again. */
+  onEmptyCluster(): void {
+    this.#deletions.clear();
+  }
+
   onNewCluster(): void {
     for (const holding of this.#held)
       this.#expectSignal(

@@ -1,4 +1,4 @@
-import { createClient, type Client } from '@seaworthy/client';
+import { createClient, type Client, type RequestJson } from '@seaworthy/client';
 import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Headers, Host } from './host.ts';
@@ -13,6 +13,8 @@ export interface Access {
   readonly user: string | null;
   /** After so long a silent server is given up. */
   readonly attemptTimeoutMs: number;
+  /** Whether HTTP requests reach only the endpoints, as from outside of the nodes' network. Default false. */
+  readonly isOutside?: boolean;
 }
 
 export function headersOf({ token }: Access): Headers {
@@ -23,6 +25,10 @@ export function headersOf({ token }: Access): Headers {
 export function connectLibrary(host: Host, access: Access): Client {
   const { endpoints, token, attemptTimeoutMs } = access;
   const headers = headersOf(access);
+  const requestJson: RequestJson = (request, signal) =>
+    access.isOutside === true && !endpoints.includes(new URL(request.url).origin)
+      ? Promise.reject(new Error(`no route to ${request.url}`))
+      : host.requestJson(request, headers, signal);
   const client = createClient({
     endpoints,
     token: token ?? undefined,
@@ -30,8 +36,8 @@ export function connectLibrary(host: Host, access: Access): Client {
     timeoutMs: 5 * attemptTimeoutMs,
     clock: host.clock,
     random: new SeededRandom(host.random.uint32()),
-    requestJson: (request, signal) => host.requestJson(request, headers, signal),
-    fetchJson: async (url, signal) => (await host.requestJson({ method: 'GET', url }, headers, signal)).body,
+    requestJson,
+    fetchJson: async (url, signal) => (await requestJson({ method: 'GET', url }, signal)).body,
   });
   host.onClose(() => void client.close());
   return client;

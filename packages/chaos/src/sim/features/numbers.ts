@@ -6,6 +6,7 @@ export class Numbers {
   readonly #violate: Violate;
   readonly #owners = new Map<number, string>();
   #highest = 0;
+  #isChecked = true;
 
   constructor(kind: string, violate: Violate) {
     this.#kind = kind;
@@ -17,10 +18,16 @@ export class Numbers {
     return this.#highest;
   }
 
+  /** An empty cluster begins at 1 again, and calls that are under way have floors of the old one: no number is checked any more. */
+  onEmptyCluster(): void {
+    this.#highest = 0;
+    this.#isChecked = false;
+  }
+
   /** `owner` got a new number from a call that began at `floor`. */
   given(number: number, owner: string, floor: number): void {
     const other = this.#owners.get(number) ?? owner;
-    if (other !== owner)
+    if (this.#isChecked && other !== owner)
       this.#violate('numbers-grow', `${this.#kind} ${number} was given to ${other} and to ${owner}`);
     this.#owners.set(number, owner);
     this.seen(number, owner, floor + 1);
@@ -28,7 +35,7 @@ export class Numbers {
 
   /** `who` was told the current number, which cannot be below `least`. */
   seen(number: number, who: string, least: number): void {
-    if (number < least)
+    if (this.#isChecked && number < least)
       this.#violate('numbers-grow', `${who} got ${this.#kind} ${number}, but at least ${least} was due`);
     this.#highest = Math.max(this.#highest, number);
   }

@@ -13,8 +13,9 @@ import type { Workload } from './workload.ts';
 /** Less than the 10 s after which a server tells an idle watch its progress, and would refuse it then at the latest. */
 const REFUSAL_SECONDS = 7;
 
-/** What takes backups, and puts new clusters in the place of the old one. */
-export type Rebuilds = Pick<Rebuilder, 'backUp' | 'restore' | 'recover'>;
+/** What takes backups, and puts new clusters in the place of the old one. Only simulated plans have the events of the optional methods. */
+export type Rebuilds = Pick<Rebuilder, 'backUp' | 'restore' | 'recover'> &
+  Partial<Pick<Rebuilder, 'sampleBackups' | 'wipe'>>;
 
 export interface OperatorOptions {
   readonly run: RunContext;
@@ -52,6 +53,10 @@ export class Operator {
     switch (event.type) {
       case 'backup':
         return await rebuilder.backUp();
+      case 'sample-backups':
+        return await this.#sampleBackups();
+      case 'wipe':
+        return await rebuilder.wipe?.(event);
       case 'restore':
         return await rebuilder.restore(event);
       case 'recover':
@@ -67,6 +72,19 @@ export class Operator {
         run.exercised.quietMinutes += Math.max(0, Math.floor((untilMs - host.nowMs) / 60_000));
         return workload.keepQuiet(untilMs);
       }
+    }
+  }
+
+  async #sampleBackups(): Promise<void> {
+    const { run, checks, rebuilder } = this.#options;
+    const due = checks.revisions.highest;
+    for (const { id, revision, possiblyStale } of (await rebuilder.sampleBackups?.()) ?? []) {
+      run.note(`backup ${id} holds revision ${revision}${possiblyStale ? ', possibly stale' : ''}`);
+      if (revision < due && !possiblyStale)
+        checks.violate(
+          'backup-current',
+          `backup ${id} is said to be current at revision ${revision}, but clients had seen ${due}`,
+        );
     }
   }
 

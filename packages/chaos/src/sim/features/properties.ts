@@ -5,7 +5,7 @@ export const FEATURE_PROPERTIES = {
   'true-outcome':
     'a write takes effect at most once, and never after an error that denies it; disposing never throws',
   'new-cluster-noticed':
-    'after a restore or recovery, leases and locks signal their loss, watches end, and writers go on',
+    'after a restore, recovery or wipe, leases and locks signal their loss, watches end, and writers go on',
   'one-holder': 'a lock has one holder at a time, through both APIs',
   'loss-signalled': 'the holder of a lock whose key was deleted gets its signal',
   'watch-complete': 'a watch delivers every change once and in order',
@@ -13,6 +13,9 @@ export const FEATURE_PROPERTIES = {
   'watch-accepted': 'a watch from the revision of a read is accepted, and ends only for a reason',
   'watch-rights': 'a watch delivers no change that was made after its user lost the right to read',
   'lease-rights': 'revoking a lease deletes no key that the user may not write',
+  'lease-outlives-login': "the renewals of a lease of etcd's clients go on when their login expires",
+  'backup-current': 'a backup holds every acknowledged write, or is marked as possibly stale',
+  'one-address': 'through a balancer alone, doctor and status find every member of a healed cluster running',
 } as const;
 
 export type FeatureProperty = keyof typeof FEATURE_PROPERTIES;

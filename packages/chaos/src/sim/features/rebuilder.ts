@@ -1,3 +1,4 @@
+import type { JsonAnswer } from '@seaworthy/client';
 import { KvStateMachine, recoverBest, writeSuccessor } from '@seaworthy/kv-server';
 import { openStorage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
@@ -5,9 +6,10 @@ import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import type { FeatureEvent } from '../plan.ts';
 import { CLIENT_PORT, DIRECTORY, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import type { Host } from './host.ts';
+import type { Headers, Host } from './host.ts';
 
 const BACKUP_MS = 3_000;
+const SAMPLE_MS = 900;
 /** The last answers of the old cluster have arrived by then. */
 const MIN_OUTAGE_MS = 50;
 
@@ -17,7 +19,14 @@ export interface RebuilderOptions {
   /** The token of root; null without access control. */
   readonly token: string | null;
   /** Called right before a new cluster starts. */
-  readonly onNewCluster: () => void;
+  readonly onNewCluster: (isEmpty: boolean) => void;
+}
+
+/** What a node says of a backup that it has begun. */
+export interface BackupSample {
+  readonly id: string;
+  readonly revision: number;
+  readonly possiblyStale: boolean;
 }
 
 /** Takes backups, and puts new clusters in the place of the old one, at the same addresses, with the code of the server's commands. */
@@ -40,6 +49,35 @@ export class Rebuilder {
     const pieces = await host.within(BACKUP_MS, (signal) => this.#download(url, signal)).catch(() => null);
     world.note(pieces === null ? 'the backup failed' : 'the backup is complete');
     this.#backup = pieces ?? this.#backup;
+  }
+
+  /** Begins a backup of each consistency on every node, and ends it again. Nodes that refuse or are silent are left out. */
+  async sampleBackups(): Promise<readonly BackupSample[]> {
+    const { world, host } = this.#options;
+    const ask = (method: 'POST' | 'DELETE', url: string): Promise<JsonAnswer | null> =>
+      host
+        .within(SAMPLE_MS, (signal) => host.requestJson({ method, url }, this.#headers, signal))
+        .catch(() => null);
+    const samples = world.nodes.flatMap((node) =>
+      ['linearizable', 'serializable'].map(async (consistency) => {
+        const url = `http://${node.host}:${CLIENT_PORT}/v1/backups`;
+        const answer = await ask('POST', `${url}?consistency=${consistency}`);
+        if (answer?.status !== 200) return [];
+        const sample = answer.body as BackupSample;
+        await ask('DELETE', `${url}/${sample.id}`);
+        return [sample];
+      }),
+    );
+    return (await Promise.all(samples)).flat();
+  }
+
+  /** Nothing happens with access control. */
+  async wipe({ forMs }: FeatureEvent & { readonly type: 'wipe' }): Promise<void> {
+    const { world, token } = this.#options;
+    const [first] = world.nodes;
+    if (first === undefined || token !== null) return;
+    await this.#destroyCluster(forMs);
+    this.#startCluster(first, null);
   }
 
   /** Nothing happens without a backup. */
@@ -84,9 +122,13 @@ export class Rebuilder {
     this.#startCluster(node, disk);
   }
 
+  get #headers(): Headers {
+    const { token } = this.#options;
+    return token === null ? {} : { authorization: `Bearer ${token}` };
+  }
+
   async #download(url: string, signal: AbortSignal): Promise<readonly Uint8Array[] | null> {
-    const { host, token } = this.#options;
-    const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+    const [{ host }, headers] = [this.#options, this.#headers];
     const begun = await host.requestJson({ method: 'POST', url }, headers, signal);
     if (begun.status !== 200) return null;
     const { id } = begun.body as { id: string };
@@ -111,11 +153,11 @@ export class Rebuilder {
     await host.wait(Math.max(MIN_OUTAGE_MS, forMs));
   }
 
-  #startCluster(first: SimulatedNode, disk: SimulatedFileSystem): void {
+  #startCluster(first: SimulatedNode, disk: SimulatedFileSystem | null): void {
     const { world, onNewCluster } = this.#options;
     world.exercised.rebuilds++;
     world.note(`${first.host} begins a new cluster`);
-    onNewCluster();
+    onNewCluster(disk === null);
     for (const node of world.nodes) {
       node.replaceDisk(node === first ? disk : null);
       node.launch = node === first ? { type: 'alone' } : { type: 'joins', by: [first.host], as: 'voter' };

@@ -1,4 +1,6 @@
-import type { Features } from '../plan.ts';
+import type { Client } from '@seaworthy/client';
+
+import type { FeatureEvent, Features } from '../plan.ts';
 import { createUsers, NO_TOKENS, persist, type Tokens } from './accounts.ts';
 import { Checks } from './checks.ts';
 import { etcdClient } from './etcd-client.ts';
@@ -26,7 +28,7 @@ export interface ScenarioOptions {
   /** What clients are given, as `host:port`. */
   readonly addresses: readonly string[];
   /** `token` is that of root, if any; `onNewCluster` is to be called right before a new cluster starts. */
-  readonly makeRebuilder: (token: string | null, onNewCluster: () => void) => Rebuilds;
+  readonly makeRebuilder: (token: string | null, onNewCluster: (isEmpty?: boolean) => void) => Rebuilds;
 }
 
 /** The clients, the operator and the checks of a run with {@link Features}. It knows the cluster only by its addresses. */
@@ -66,30 +68,38 @@ export class Scenario {
     this.#workload.stop();
   }
 
+  connectRoot(isOutside = false): Client {
+    return connectLibrary(this.#options.host, { ...this.#accessOf('root'), isOutside });
+  }
+
   async #operate(): Promise<void> {
     const { run, host, features, makeRebuilder } = this.#options;
     const [checks, workload] = [this.#checks, this.#workload];
     const { hasAccessControl, events } = features;
     if (hasAccessControl) this.#tokens = await this.#createUsers();
-    const root = connectLibrary(host, this.#accessOf('root'));
+    const root = this.connectRoot();
     if (hasAccessControl) await persist(host, () => root.access.enable());
     // History begins with feature level 2, as ranges do: no watch can deliver a write from before that.
     await persist(host, () => root.count({ prefix: 'data/' }));
     this.#startClients();
-    const rebuilder = makeRebuilder(this.#tokens.root, () => checks.onNewCluster(host.nowMs));
+    const rebuilder = makeRebuilder(this.#tokens.root, (isEmpty) => checks.onNewCluster(host.nowMs, isEmpty));
     const connectGuest = () => connectLibrary(host, this.#accessOf('guest'));
     await new Operator({ run, host, checks, workload, rebuilder, root, connectGuest }).carryOut(events);
     this.#isOperatorDone = true;
   }
 
   async #createUsers(): Promise<Tokens> {
-    await using client = connectLibrary(this.#options.host, this.#accessOf('root'));
+    await using client = this.connectRoot();
     return await createUsers(this.#options.host, client);
   }
 
   #startClients(): void {
     const [host, workload] = [this.#options.host, this.#workload];
-    const { nativeClients, etcdClients, endpoints, hasAccessControl } = this.#options.features;
+    const { nativeClients, etcdClients, endpoints, hasAccessControl, events } = this.#options.features;
+    const has = (type: FeatureEvent['type']): boolean => events.some((event) => event.type === type);
+    // A login expires only in a quiet time, which a lease must span.
+    if (hasAccessControl && etcdClients > 0 && has('quiet'))
+      workload.addKeeper(etcdClient('etcd-keeper', host, this.#accessOf('app')));
     if (this.#options.hasKeeper === true)
       workload.addKeeper(nativeClient('keeper', host, this.#accessOf('app')));
     for (let number = 0; number < nativeClients + etcdClients; number++) {
@@ -97,6 +107,8 @@ export class Scenario {
       const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];
       const client = connect(`${api}-${number}`, host, this.#accessOf('app'));
       workload.addWriter(client);
+      // As with etcd itself, the leases and watches of its clients cannot tell an empty cluster from their own.
+      if (!isNative && has('wipe')) continue;
       workload.addHolder(client);
       const isGuest = hasAccessControl && number % 2 === 1;
       const access = this.#accessOf(isGuest ? 'guest' : 'app');

@@ -211,6 +211,13 @@ export class Workload {
     const { holders, violate } = this.#checks;
     const holding = { client: name, signal: held.signal, ttlMs: this.#ttlMs, lock };
     holders.acquired(holding);
+    const { cluster } = this.#checks;
+    held.signal.addEventListener('abort', () => {
+      const reason: unknown = held.signal.reason;
+      // A new cluster may not know the login.
+      if (isSeaworthyError(reason) && reason.code === 'unauthenticated' && cluster === this.#checks.cluster)
+        violate('lease-outlives-login', `${name} has lost its lease: ${reason.message}`);
+    });
     await this.#think(lock === null ? 6_000 : 2_500);
     if (lock === null) await this.#outwaitQuiet(HEAD_START_MS);
     while (holders.isOwedSignal(holding) || (isKept && !held.signal.aborted && !this.#isStopped))
