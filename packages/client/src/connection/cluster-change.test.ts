@@ -75,8 +75,8 @@ it('carries no watch into a new cluster through a server that had none when the 
   Object.assign(server, { identity: undefined, leader: null });
   old.server.cutAll();
   await world.clock.advance(2_000);
+  expect(server.received).toEqual([]);
   Object.assign(server, { identity: 'b', leader: 'n1' });
-  await world.clock.advance(5_000);
   expect(await world.failure(watch)).toMatchObject({ code: 'compacted' });
 });
 

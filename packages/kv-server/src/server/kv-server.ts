@@ -26,7 +26,6 @@ import { Backups } from '../service/backups.ts';
 import { Accounts } from '../service/accounts.ts';
 import { KvService } from '../service/kv-service.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
-import { Headroom } from '../service/headroom.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from '../tls/open-certificates.ts';
 import type { ClientDoors } from './client-listener.ts';
@@ -70,7 +69,6 @@ export class KvServer {
   /** Made when somebody asks for it. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
-  readonly #headroom: Headroom;
   readonly #tracer: Tracer | null;
   #listener: ClientDoors | null = null;
   readonly #certificates: Certificates[] = [];
@@ -93,7 +91,6 @@ export class KvServer {
     this.#options = options;
     this.#peerAddress = () => options.listenPeers;
     this.#members = membersIn(options);
-    this.#headroom = new Headroom(options.memoryBytes);
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
@@ -107,7 +104,7 @@ export class KvServer {
       clock,
       limits,
       maxRequestMemoryBytes,
-      headroom: this.#headroom,
+      headroom: options.headroom,
       maxQueueDelayMs: options.maxQueueDelayMs,
       rates: options.rates,
       audit: options.audit,
@@ -226,7 +223,6 @@ export class KvServer {
       changeMembers: (change) => this.#changeMembers(change),
       accounts,
       backups: this.#backups,
-      headroom: this.#headroom,
       certificates: this.#keep(await openClientCertificates(this.#options)),
     });
     this.#observer.connections = () => this.#listener?.connections ?? 0;

@@ -17,7 +17,6 @@ import { LineDoor } from '../lines/line-door.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { Backups } from '../service/backups.ts';
-import type { Headroom } from '../service/headroom.ts';
 import type { Accounts } from '../service/accounts.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { refusal, tooFast } from '../service/refusals.ts';
@@ -38,7 +37,6 @@ export interface Interior {
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
-  readonly headroom: Headroom;
   /** For all connections of clients; null where they are not encrypted. */
   readonly certificates: Certificates | null;
 }
@@ -47,11 +45,12 @@ export interface Interior {
 export async function openDoors(options: CompleteOptions, interior: Interior): Promise<ClientDoors> {
   const { listenClients, listenHealth: health, clock, onWarning, openDoors: open } = options;
   const { service, machine, native, observer } = interior;
-  const { readMetrics, changeMembers, accounts, backups, headroom, certificates } = interior;
+  const { readMetrics, changeMembers, accounts, backups, certificates } = interior;
   if (open !== undefined) return await open(native);
   const watchers = new Watchers();
   const onInternal = (error: unknown): void =>
     onWarning({ component: 'server', code: 'internal', message: 'a request could not be answered', error });
+  const { headroom } = options;
   const message =
     'the open backups were ended, as what was overwritten since they began fills the memory. Take the backup again';
   backups.limitBy(headroom, () => onWarning({ component: 'server', code: 'backups_ended', message }));

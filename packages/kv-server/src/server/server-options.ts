@@ -18,6 +18,7 @@ import type { PeerHooks } from '../members/peers.ts';
 import type { Note } from '../members/record-keeper.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
+import { Headroom } from '../service/headroom.ts';
 import type { AuditOptions } from '../service/audit.ts';
 import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service-options.ts';
@@ -160,6 +161,8 @@ export interface KvServerOptions extends EngineOptions {
 export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
   Pick<KvServerOptions, OptionalParts> & {
     readonly id: NodeId;
+    /** Shared by all doors of the server. */
+    readonly headroom: Headroom;
     /** The part of `memoryBytes` that is left for the replicated state; null where that is unknown. */
     readonly stateMemory: number | null;
   };
@@ -218,6 +221,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     ...(memoryBytes === undefined ? {} : buffersFor(memoryBytes)),
     ...options,
     limits,
+    headroom: new Headroom(memoryBytes),
     stateMemory: memoryBytes === undefined ? null : stateMemoryOf(memoryBytes, options),
     id: nodeId(options.nodeId),
   };

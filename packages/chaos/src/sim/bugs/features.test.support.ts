@@ -185,13 +185,13 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     ],
   },
   {
-    id: 'deposed-leader-gives-backup',
-    what: 'a leader begins a backup without asking whether it still leads',
+    id: 'cut-off-node-gives-current-backup',
+    what: 'a node begins a backup without asking a majority, and calls it current',
     edits: [
       {
         file: BACKUPS,
         find: 'await this.#readAnyKey(serializable);',
-        replace: 'if (!this.#service.leads) await this.#readAnyKey(serializable);',
+        replace: 'await this.#readAnyKey(true);',
       },
     ],
   },

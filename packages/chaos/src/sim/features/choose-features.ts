@@ -164,7 +164,7 @@ class Timeline {
     const atMs = this.#pass(forMs + 1_000);
     const node = random.pick(['leader', 'leader', 'random'] as const);
     const when = random.pick(['write', 'sync'] as const);
-    // A leader that was paused finds the request when it wakes up, before it hears of its successor.
+    // Shortly before the fault ends, its node is furthest behind.
     this.events.push({ type: 'sample-backups', atMs: atMs + forMs - 100 });
     this.faults.push(
       random.pick<Fault>([
