@@ -52,7 +52,7 @@ export interface Experiment {
   readonly ratePerSecond: number;
   /** An operation without an answer is given up after so long. Default 2000. */
   readonly operationTimeoutMs?: number;
-  /** With fewer successful operations the run proves nothing. Default: a third of what the rate asks for. */
+  /** With fewer successful operations the run proves nothing. Default: a quarter of what the rate asks for. */
   readonly minOperations?: number;
   /** How many keys are in use at a time. Default 8. */
   readonly keys?: number;

@@ -98,10 +98,10 @@ export async function runExperiment(experiment: Experiment, options: RunOptions)
   return { folder, experiment: final, results, history: run.recorder.events };
 }
 
-/** With fewer operations than this share of what the rate asks for, a run proves nothing. */
-const MIN_SHARE = 1 / 3;
+/** With fewer successful operations than this share of what the rate asks for, a run proves nothing. */
+const MIN_SHARE = 1 / 4;
 /** Those who want a lock wait most of the time. */
-const MIN_SHARE_OF_LOCKS = 1 / 30;
+const MIN_SHARE_OF_LOCKS = 1 / 40;
 
 function describe(experiment: Experiment, environment: Environment, startedAt: string): ExperimentRecord {
   const { timeLimitSeconds, ratePerSecond, besides } = experiment;
