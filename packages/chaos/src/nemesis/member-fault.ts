@@ -3,8 +3,8 @@ import { ChaosError, messageOf } from '../errors.ts';
 import { canSpare, type Crew } from './crew.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
 
-/** A newcomer has to find the others, to get all that they have, and to be given its vote. */
-const VOTE_MS = 20_000;
+/** A newcomer has to find the others, to get all that they have, and to be given its vote. On a busy computer its start alone takes 20 s. */
+const VOTE_MS = 45_000;
 /** Who was away when it was removed is the last to hear of it. */
 const END_MS = 15_000;
 const SPARE_MS = 5000;

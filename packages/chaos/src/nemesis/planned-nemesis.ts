@@ -12,7 +12,7 @@ import {
 } from './schedule.ts';
 
 /** The longest that late and repeated faults prolong a run. */
-const OVERTIME_MS = 120_000;
+const OVERTIME_MS = 180_000;
 
 export interface PlannedNemesisOptions {
   /** How often a kind of fault that was refused or left no evidence is tried again after the plan. Default 2. */
