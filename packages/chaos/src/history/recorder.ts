@@ -2,6 +2,7 @@ import { strict as assert } from 'node:assert';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 
+import { ChaosError } from '../errors.ts';
 import {
   isOfKeys,
   type FaultRecord,
@@ -13,6 +14,7 @@ import {
   type OperationEvent,
 } from './event.ts';
 import type { KeysAnswer, KeysRequest } from './keys.ts';
+import { readShape } from './schema.ts';
 
 /** What a client process is about to ask of one key. */
 export interface Invocation extends Pick<OperationEvent, 'key' | 'value'> {
@@ -139,11 +141,14 @@ export class Recorder {
     this.#record(Object.assign({ index, time, process, type: completion.type, f, key, value }, completion));
   }
 
+  /** Like {@link stopFault}, throws `bad_arguments` for a record that could not be read from the history file. */
   startFault(fault: FaultRecord): void {
+    checkFault('start', fault);
     this.#recordNemesis('start', fault);
   }
 
   stopFault(fault: FaultRecord): void {
+    checkFault('stop', fault);
     this.#recordNemesis('stop', fault);
   }
 
@@ -180,4 +185,10 @@ export class Recorder {
     sink?.write(JSON.stringify(event));
     for (const listener of this.#listeners) listener(event);
   }
+}
+
+function checkFault(f: 'start' | 'stop', value: FaultRecord): void {
+  const shape = readShape(JSON.parse(JSON.stringify({ process: 'nemesis', type: 'info', f, value })));
+  if (!shape.ok)
+    throw new ChaosError('bad_arguments', `${f}Fault(): expected ${shape.expected}, found ${shape.found}`);
 }

@@ -1,6 +1,7 @@
 import type { Environment, FaultClass } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import type { Nemesis, NemesisContext } from '../run/experiment.ts';
+import { warn } from '../unknown-names.ts';
 import { runNemesis } from './run-nemesis.ts';
 import {
   FAULT_GROUPS,
@@ -53,6 +54,8 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
       sink.stopFault(record);
     };
     const faults = await planFor(environment);
+    if (replan !== undefined && faults.length === 0)
+      warn('no fault fits the time limit and this environment, so the run injects none');
     for (const [kind, reason] of unplanned) skip(`unplanned-${kind}`, kind, reason);
     for (const { id, action } of faults.filter(({ startMs }) => startMs >= timeLimitMs))
       skip(id, action.kind, 'it was planned for after the time limit');

@@ -5,6 +5,8 @@ import { formatDuration } from '../temporal.ts';
 
 /** After its signal, a call has a moment to say in its own words how it ended; less than `withDeadline` gives the guard. */
 const GRACE_MS = 50;
+/** A timer of Node.js that is set to more fires at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface CallLimits {
   readonly timeoutMs: number;
@@ -34,7 +36,8 @@ export class CallGuard {
 
   /** Awaits `act`, which may throw at once or never settle. Rejects with `no_answer`, which names the call, when the time is up. */
   call<Result>(name: string, limits: CallLimits, act: () => Result | Promise<Result>): Promise<Result> {
-    const { timeoutMs, signal, isQuestion = false } = limits;
+    const { signal, isQuestion = false } = limits;
+    const timeoutMs = Math.min(limits.timeoutMs, MAX_TIMER_MS);
     const ended = (): ChaosError => new ChaosError('interrupted', `${name}: the run has ended`);
     if (this.#isClosed) return Promise.reject(ended());
     // One signal may serve a call to every node.

@@ -15,17 +15,26 @@ const KNOWN: Record<keyof Experiment, true> = {
 /** Fails with `bad_arguments` where an experiment cannot be carried out as it is, before anything is started. */
 export function checkExperiment(experiment: Experiment): void {
   warnOfUnknownOptions('runExperiment', experiment, KNOWN);
-  const { nemesis, name, nodes, workload, timeLimitSeconds, concurrency, ratePerSecond } = experiment;
+  const { nemesis, name, nodes, workload, timeLimitSeconds, concurrency, ratePerSecond, keys } = experiment;
   // Experiments also come from JavaScript.
   const names: readonly string[] = WORKLOAD_NAMES;
   if (!names.includes(workload)) throw wrong('workload', `one of ${names.join(', ')}`, workload);
-  if (!/^[\w.-]+$/.test(name)) throw wrong('name', 'letters, digits, dots and dashes', name);
+  if (typeof name !== 'string' || !/^[\w.-]+$/.test(name))
+    throw wrong('name', 'letters, digits, dots and dashes', name);
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
     throw wrong('nodes', 'ids, each once', nodes.join(', '));
   for (const [what, value] of Object.entries({ timeLimitSeconds, concurrency, ratePerSecond }))
     if (!(value > 0)) throw wrong(what, 'a number above 0', value);
-  if (nemesis && typeof nemesis.run !== 'function')
+  if (keys !== undefined && keys < 1) throw wrong('keys', 'at least 1', keys);
+  if (nemesis && (typeof nemesis.run !== 'function' || !Array.isArray(nemesis.names ?? [])))
     throw wrong('nemesis', '{ names, run }, as plannedNemesis makes it', inspect(nemesis, { depth: 0 }));
+}
+
+/** The same for the options of a run. */
+export function checkRunOptions({ store, command }: { store?: unknown; command?: unknown }): void {
+  if (typeof store !== 'string') throw wrong('store', 'the path of a folder', store);
+  if (command !== undefined && typeof command !== 'function')
+    throw wrong('command', 'a function that returns the command', inspect(command));
 }
 
 function wrong(what: string, expected: string, found: unknown): ChaosError {

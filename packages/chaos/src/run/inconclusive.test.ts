@@ -6,6 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
+import type { FaultRecord } from '../history/event.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
 import { planFaults, type PlanOptions } from '../nemesis/schedule.ts';
 import type { Experiment, Nemesis } from './experiment.ts';
@@ -101,6 +102,12 @@ describe('a run is inconclusive if', () => {
     expect(doubts.join()).toMatch(/environment\.cut\(\) did not return within/);
   });
 
+  it('a nemesis records a fault that the history file cannot hold', async () => {
+    const fault = { kind: 'mine', status: 'installed' } as FaultRecord;
+    const nemesis = nemesisOf(async ({ recorder }) => recorder.startFault(fault));
+    expect((await doubtsOf(run({ nemesis }))).join()).toContain('startFault(): expected "value.id"');
+  });
+
   it('windUp never returns, or throws at once', async () => {
     expect((await doubtsOf(run({ windUp: never, ...SHORT }))).join()).toMatch(/windUp\(\) did not return/);
     const windUp = (): never => {
@@ -121,7 +128,23 @@ describe('a run fails with a typed error if', () => {
       makeClient: () => Object.assign(new FakeClient(cluster), { invoke }),
     };
     await expect(run(more, (made) => (cluster = made))).rejects.toMatchObject({ code: 'bad_client' });
-    await expect(analyzeRun(new RunFolder(directory))).rejects.toMatchObject({ code: 'bad_run_folder' });
+    await expect(analyzeRun(new RunFolder(directory))).rejects.toMatchObject({
+      code: 'bad_run_folder',
+      message: expect.stringContaining('did not finish') as string,
+    });
+  });
+
+  it.each([
+    ['name', { name: undefined }, {}],
+    ['keys', { keys: 0 }, {}],
+    ['nemesis', { nemesis: { names: 'kill', run: never } }, {}],
+    ['store', {}, { store: undefined }],
+    ['command', {}, { command: 'node test.mjs' }],
+  ])('the option %s is wrong', async (name, more: object, options: object) => {
+    await expect(run(more, undefined, options)).rejects.toMatchObject({
+      code: 'bad_arguments',
+      message: expect.stringContaining(`${name}: expected`) as string,
+    });
   });
 
   it('makeEnvironment never returns', async () => {
@@ -148,6 +171,33 @@ describe('a run fails with a typed error if', () => {
 });
 
 describe('a run', () => {
+  it('stops its environment if the option command throws', async () => {
+    const stop = vi.fn(() => Promise.resolve());
+    const command = (): never => {
+      throw new Error('no command');
+    };
+    await expect(run({}, (cluster) => (cluster.stop = stop), { command })).rejects.toThrow('no command');
+    expect(stop).toHaveBeenCalledOnce();
+  });
+
+  it('calls windUp even if its environment has no stop', async () => {
+    const windUp = vi.fn(() => Promise.resolve([]));
+    await expect(run({ windUp }, (cluster) => Object.assign(cluster, { stop: undefined }))).rejects.toThrow();
+    expect(windUp).toHaveBeenCalledOnce();
+  });
+
+  it('takes a deadline that is longer than a timer can be', async () => {
+    const warnings = collectWarnings();
+    await run({ callTimeoutMs: Infinity });
+    expect(warnings()).toEqual([]);
+  });
+
+  it('warns if no kind of fault was named and none fits', async () => {
+    const warnings = collectWarnings();
+    await run({ nemesis: plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 })) });
+    expect(warnings()).toEqual([expect.stringContaining('the run injects none')]);
+  });
+
   it('goes on past the time limit for a nemesis that has overtime', async () => {
     let wasAborted: boolean | undefined;
     const late = nemesisOf(async ({ elapsedMs, signal }) => {

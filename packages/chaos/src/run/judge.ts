@@ -99,6 +99,12 @@ export async function analyzeRun(
   options: JudgeOptions = {},
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const experiment = parse(folder, 'experiment', experimentRecord, await folder.readText('experiment'));
+  // The clocks are written after the troubles of a run. Without those, a verdict could be a false `valid`.
+  if (!existsSync(folder.file('clocks')))
+    throw new ChaosError(
+      'bad_run_folder',
+      `the run in ${folder.path} did not finish, so it has no verdict; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks its history alone`,
+    );
   const samples = (await folder.readText('clocks')).split('\n').filter((line) => line !== '');
   const clocks = samples.map((line) => parse(folder, 'clocks', clockSample, line));
   const [file, keysFile] = [folder.file('history'), folder.file('keys')];

@@ -8,7 +8,7 @@ import { warnOfUnknownOptions } from '../unknown-names.ts';
 import { VERSION } from '../version.ts';
 import { planWork } from '../workload/plan-work.ts';
 import { CallGuard } from './call-guard.ts';
-import { checkExperiment } from './check-experiment.ts';
+import { checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { guardEnvironment } from './guard-environment.ts';
 import { judge } from './judge.ts';
@@ -50,6 +50,7 @@ export async function runExperiment(experiment: Experiment, options: RunOptions)
     ...{ store: true, output: true, signal: true },
     ...{ keepData: true, checkTimeLimitMs: true, command: true },
   });
+  checkRunOptions(options);
   checkExperiment(experiment);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
@@ -68,14 +69,15 @@ export async function runExperiment(experiment: Experiment, options: RunOptions)
       throw error;
     });
   const environment = guardEnvironment(made, guard, callTimeoutMs);
-  await folder.becomeLatest();
-  const record: ExperimentRecord = {
-    ...describe(experiment, environment, toIso(instant)),
-    ...(options.command === undefined ? {} : { command: options.command(environment) }),
-  };
   const { output, signal } = options;
   const run = new Run(experiment, { environment, guard, folder, callTimeoutMs, output, signal });
+  let record: ExperimentRecord;
   try {
+    await folder.becomeLatest();
+    record = {
+      ...describe(experiment, environment, toIso(instant)),
+      ...(options.command === undefined ? {} : { command: options.command(environment) }),
+    };
     await folder.writeJson('experiment', record);
     await run.perform();
   } finally {

@@ -112,7 +112,13 @@ export class Run {
       () => this.#callWindUp(),
     ];
     const failures: unknown[] = [];
-    for (const step of steps) await step().catch((error: unknown) => failures.push(error));
+    for (const step of steps) {
+      try {
+        await step();
+      } catch (error) {
+        failures.push(error);
+      }
+    }
     this.#progress.stop();
     this.troubles.push(...this.#guard.troubles);
     if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import type { NodeCommand } from '../system.ts';
 import { stateOf } from '../testing/process-state.test.support.ts';
 import { until } from '../testing/stand-in.test.support.ts';
 import { NodeProcess } from './node-process.ts';
@@ -89,5 +90,18 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     await node.start();
     expect(node.pids()).toEqual(daemon);
     expect(node.exitCode).toBeUndefined();
+  });
+});
+
+describe('the start of a node', () => {
+  it.each([
+    ['throws', () => JSON.parse('') as unknown],
+    ['returns a list', () => ['sleep', '600']],
+    ['returns a promise', () => Promise.resolve({ argv: ['sleep', '600'] })],
+  ])('fails with a typed error if the command %s', async (_, command) => {
+    await expect(new NodeProcess('n1', command as () => NodeCommand, 'log').start()).rejects.toMatchObject({
+      code: 'bad_arguments',
+      message: expect.stringContaining('system.command() failed for n1') as string,
+    });
   });
 });

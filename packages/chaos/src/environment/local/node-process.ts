@@ -83,7 +83,7 @@ export class NodeProcess {
   /** Resolves when the process exists. */
   async start(): Promise<void> {
     if (this.running) return;
-    const { argv, env } = this.#command();
+    const { argv, env } = this.#readCommand();
     const [program, ...args] = argv;
     if (program === undefined) throw new RangeError(`expected a command for ${this.#id}, found an empty one`);
     const marker = newMarker();
@@ -124,6 +124,18 @@ export class NodeProcess {
   resume(): void {
     this.#started?.tree.resume();
     this.#paused = false;
+  }
+
+  /** The command comes from a test, which may be JavaScript. */
+  #readCommand(): NodeCommand {
+    try {
+      const command = this.#command();
+      if (!Array.isArray(command.argv)) throw new TypeError('it must return { argv }, and not as a promise');
+      return command;
+    } catch (cause) {
+      const text = `system.command() failed for ${this.#id}: ${messageOf(cause)}`;
+      throw new ChaosError('bad_arguments', text, { cause });
+    }
   }
 
   #spawn(launch: Launch, marker: number): ChildProcess {
