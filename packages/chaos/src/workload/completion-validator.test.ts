@@ -91,6 +91,7 @@ describe('what a client returns', () => {
   it.each([READ, CAS])('may lack the value of a $f sometimes, but not always', (invocation) => {
     const checked = validator();
     checked.ofKey(invocation, { type: 'ok' });
+    checked.ofKey(invocation, { type: 'ok', value: undefined });
     expect(() => checked.expectValues()).toThrow(mistake(/never returned a value/));
     checked.ofKey(invocation, { type: 'ok', value: invocation === CAS ? true : 1 });
     checked.ofKey(invocation, { type: 'ok' });

@@ -31,14 +31,13 @@ export class CompletionValidator {
   ofKey(invocation: Invocation, returned: unknown): Completion {
     const common = commonFields(invocation, returned);
     if (common.type !== 'ok') return common;
-    const fields = returned as Fields;
-    const { value, current } = fields;
+    const { value, current } = returned as Fields;
     const { f } = invocation;
     let stored: Pick<StoreCompletion, 'value' | 'current'> = {};
     let result = {};
     if (f === 'read' || f === 'get') {
       // `Map.get` and many drivers answer undefined for a missing key.
-      this.#note(f, 'value' in fields);
+      this.#note(f, value !== undefined);
       stored = { value: this.#storedValue(invocation, 'value', value ?? null) };
     } else if (f === 'cas') {
       if (value && value !== true)
