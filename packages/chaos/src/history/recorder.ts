@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 
-import { ChaosError } from '../errors.ts';
+import { warn } from '../unknown-names.ts';
 import {
   isOfKeys,
   type FaultRecord,
@@ -141,7 +141,7 @@ export class Recorder {
     this.#record(Object.assign({ index, time, process, type: completion.type, f, key, value }, completion));
   }
 
-  /** Like {@link stopFault}, throws `bad_arguments` for a record that could not be read from the history file. */
+  /** Like {@link stopFault}, warns of a record that could not be read from the history file. */
   startFault(fault: FaultRecord): void {
     checkFault('start', fault);
     this.#recordNemesis('start', fault);
@@ -187,8 +187,9 @@ export class Recorder {
   }
 }
 
+/** Only warns, because the run itself can be judged all the same. */
 function checkFault(f: 'start' | 'stop', value: FaultRecord): void {
   const shape = readShape(JSON.parse(JSON.stringify({ process: 'nemesis', type: 'info', f, value })));
   if (!shape.ok)
-    throw new ChaosError('bad_arguments', `${f}Fault(): expected ${shape.expected}, found ${shape.found}`);
+    warn(`${f}Fault(): expected ${shape.expected}, found ${shape.found}; \`analyze\` will refuse this run`);
 }

@@ -1,7 +1,6 @@
 import type { Environment, FaultClass } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import type { Nemesis, NemesisContext } from '../run/experiment.ts';
-import { warn } from '../unknown-names.ts';
 import { runNemesis } from './run-nemesis.ts';
 import {
   FAULT_GROUPS,
@@ -55,7 +54,10 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
     };
     const faults = await planFor(environment);
     if (replan !== undefined && faults.length === 0)
-      warn('no fault fits the time limit and this environment, so the run injects none');
+      throw new ChaosError(
+        'fault_unsupported',
+        'no fault fits the time limit and this environment; the shortest needs about 8 s',
+      );
     for (const [kind, reason] of unplanned) skip(`unplanned-${kind}`, kind, reason);
     for (const { id, action } of faults.filter(({ startMs }) => startMs >= timeLimitMs))
       skip(id, action.kind, 'it was planned for after the time limit');

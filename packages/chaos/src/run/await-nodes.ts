@@ -26,7 +26,7 @@ export async function awaitNodes(
       } catch (error) {
         if (signal.aborted) break;
         const { runs = true, exitCode } = (await environment.pool?.fate(node).catch(() => undefined)) ?? {};
-        const ended = `its process has ended${exitCode === undefined ? '' : ` with exit code ${exitCode}`}`;
+        const ended = describeEnd(exitCode);
         // A launcher that exits with 0 may have left a server that is still starting.
         if (!runs && exitCode !== 0) return [{ node, why: ended }];
         if (performance.now() > end)
@@ -37,4 +37,18 @@ export async function awaitNodes(
     return [];
   };
   return (await Promise.all(environment.nodes.map(awaitNode))).flat();
+}
+
+/** The nodes whose process has ended. */
+export async function findEnded({ nodes, pool }: Pick<Environment, 'nodes' | 'pool'>): Promise<AbsentNode[]> {
+  const fates = await Promise.all(
+    nodes.map(async ({ id }) => ({ node: id, ...(await pool?.fate(id).catch(() => undefined)) })),
+  );
+  return fates
+    .filter(({ runs }) => runs === false)
+    .map(({ node, exitCode }) => ({ node, why: describeEnd(exitCode) }));
+}
+
+function describeEnd(exitCode: number | undefined): string {
+  return `its process has ended${exitCode === undefined ? '' : ` with exit code ${exitCode}`}`;
 }

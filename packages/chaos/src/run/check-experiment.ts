@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 
+import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import { warnOfUnknownOptions } from '../unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
@@ -35,6 +36,12 @@ export function checkRunOptions({ store, command }: { store?: unknown; command?:
   if (typeof store !== 'string') throw wrong('store', 'the path of a folder', store);
   if (command !== undefined && typeof command !== 'function')
     throw wrong('command', 'a function that returns the command', inspect(command));
+}
+
+/** The same for what `makeEnvironment` returned. */
+export function checkEnvironment(environment: Environment | undefined): Environment {
+  if (environment?.system !== undefined) return environment;
+  throw wrong('makeEnvironment', 'it to return an environment', inspect(environment, { depth: 0 }));
 }
 
 function wrong(what: string, expected: string, found: unknown): ChaosError {

@@ -102,10 +102,17 @@ describe('a run is inconclusive if', () => {
     expect(doubts.join()).toMatch(/environment\.cut\(\) did not return within/);
   });
 
-  it('a nemesis records a fault that the history file cannot hold', async () => {
-    const fault = { kind: 'mine', status: 'installed' } as FaultRecord;
-    const nemesis = nemesisOf(async ({ recorder }) => recorder.startFault(fault));
-    expect((await doubtsOf(run({ nemesis }))).join()).toContain('startFault(): expected "value.id"');
+  it('no kind of fault was named and none fits', async () => {
+    const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 }));
+    expect((await doubtsOf(run({ nemesis }))).join()).toContain('no fault fits the time limit');
+  });
+
+  it("a client's teardown fails", async () => {
+    let cluster: FakeCluster;
+    const makeClient = (): FakeClient =>
+      Object.assign(new FakeClient(cluster), { teardown: () => Promise.reject(new Error('no table')) });
+    const reasons = await doubtsOf(run({ makeClient }, (made) => (cluster = made)));
+    expect(reasons).toContain("the client's teardown() failed: no table");
   });
 
   it('windUp never returns, or throws at once', async () => {
@@ -137,6 +144,7 @@ describe('a run fails with a typed error if', () => {
   it.each([
     ['name', { name: undefined }, {}],
     ['keys', { keys: 0 }, {}],
+    ['makeEnvironment', { makeEnvironment: () => undefined }, {}],
     ['nemesis', { nemesis: { names: 'kill', run: never } }, {}],
     ['store', {}, { store: undefined }],
     ['command', {}, { command: 'node test.mjs' }],
@@ -192,10 +200,23 @@ describe('a run', () => {
     expect(warnings()).toEqual([]);
   });
 
-  it('warns if no kind of fault was named and none fits', async () => {
+  it('warns of a fault without evidence, and of one that the history file cannot hold', async () => {
     const warnings = collectWarnings();
-    await run({ nemesis: plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 })) });
-    expect(warnings()).toEqual([expect.stringContaining('the run injects none')]);
+    const fault = { id: 'f', kind: 'mine', nodes: [], description: 'mine', status: 'installed' } as const;
+    const nemesis = nemesisOf(async ({ recorder }) => {
+      recorder.startFault({ ...fault, description: undefined } as unknown as FaultRecord);
+      recorder.stopFault(fault);
+    });
+    await run({ nemesis });
+    expect(warnings()).toEqual([
+      expect.stringContaining('startFault(): expected "value.description"'),
+      expect.stringContaining('mine as installed without evidence'),
+    ]);
+  });
+
+  it('can be analyzed if it had no seed, and its time limit as text', async () => {
+    const { folder, results } = await run({ seed: undefined, timeLimitSeconds: '0.1' } as object);
+    expect((await analyzeRun(folder)).results.verdict).toBe(results.verdict);
   });
 
   it('goes on past the time limit for a nemesis that has overtime', async () => {

@@ -8,7 +8,7 @@ import { warnOfUnknownOptions } from '../unknown-names.ts';
 import { VERSION } from '../version.ts';
 import { planWork } from '../workload/plan-work.ts';
 import { CallGuard } from './call-guard.ts';
-import { checkExperiment, checkRunOptions } from './check-experiment.ts';
+import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { guardEnvironment } from './guard-environment.ts';
 import { judge } from './judge.ts';
@@ -63,7 +63,9 @@ export async function runExperiment(experiment: Experiment, options: RunOptions)
     keepData: options.keepData ?? false,
   };
   const made = await guard
-    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, () => experiment.makeEnvironment(place))
+    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
+      checkEnvironment(await experiment.makeEnvironment(place)),
+    )
     .catch(async (error: unknown) => {
       await folder.remove();
       throw error;

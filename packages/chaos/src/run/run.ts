@@ -3,12 +3,14 @@ import { once, setMaxListeners } from 'node:events';
 import type { Ending } from '../check/results.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import type { HistoryEvent } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
 import { recordRun } from '../live/record-run.ts';
 import { pauseFor } from '../pause-for.ts';
+import { warn } from '../unknown-names.ts';
 import { planWork } from '../workload/plan-work.ts';
 import { WorkloadRun } from '../workload/run-workload.ts';
-import { awaitNodes } from './await-nodes.ts';
+import { awaitNodes, findEnded } from './await-nodes.ts';
 import { CallGuard } from './call-guard.ts';
 import { awaitUnity } from './ending.ts';
 import type { Experiment } from './experiment.ts';
@@ -103,7 +105,7 @@ export class Run {
     this.#over.abort();
     this.recorder.abandonOpen('the run ended');
     const steps = [
-      () => this.#clients.close(),
+      () => this.#clients.close().catch((error: unknown) => void this.troubles.push(messageOf(error))),
       () => this.watcher.stop(),
       () => this.#endLive(),
       () => this.#environment.stop(),
@@ -166,9 +168,16 @@ export class Run {
     const leader = await Promise.race([
       this.watcher.waitForLeader(timeoutMs, this.#interrupted),
       mistaken,
-    ]).catch((error: unknown) => {
-      if (!this.#interrupted.aborted) throw error;
-      return undefined;
+    ]).catch(async (error: unknown) => {
+      if (this.#interrupted.aborted) return undefined;
+      const ended = await findEnded(this.#environment);
+      if (ended.length === 0 || !(error instanceof ChaosError)) throw error;
+      const details = ended.map(({ node, why }) => `; ${node}: ${why}`).join('');
+      throw new ChaosError(
+        error.code,
+        `${error.message}${details}; see ${this.#environment.logFile(ended[0]?.node ?? '')}`,
+        { cause: error },
+      );
     });
     mistake.throwIfAborted();
     return leader;
@@ -223,6 +232,7 @@ export class Run {
     } catch (error) {
       this.troubles.push(`the nemesis failed: ${messageOf(error)}`);
     }
+    warnOfUnprovedFaults(this.recorder.events);
   }
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
@@ -258,4 +268,15 @@ export class Run {
     this.recorder.note({ kind: 'phase', description: `${name}: ${description}` });
     this.#progress.phase(name);
   }
+}
+
+/** The runner cannot check the fault of a test's own nemesis, and refusing one without evidence would break working tests. */
+function warnOfUnprovedFaults(history: readonly HistoryEvent[]): void {
+  const unproved = history.flatMap((event) => {
+    if (event.process !== 'nemesis' || event.f !== 'stop' || !('status' in event.value)) return [];
+    const { kind, status, evidence, measured } = event.value;
+    return status === 'installed' && evidence === undefined && measured === undefined ? [kind] : [];
+  });
+  for (const kind of new Set(unproved))
+    warn(`the nemesis recorded ${kind} as installed without evidence; the verdict relies on its word`);
 }
