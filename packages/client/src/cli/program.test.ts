@@ -201,7 +201,7 @@ describe('wrong usage', () => {
     [['cas', '--absent', 'k', 'a', 'b'], /--absent takes no expected value/],
     [['fetch', 'k'], /unknown command 'fetch'/],
     [['--timeout', 'soon', 'get', 'k'], /such as 500ms/],
-    [['--timeout', '0', 'get', 'k'], /such as 500ms/],
+    [['--timeout', '0', 'get', 'k'], /a time above 0/],
     [['--endpoints', 'nowhere', 'get', 'k'], /host:port/],
     [['get', ''], /at least one byte/],
   ])('%j is told', async (args, message) => {
