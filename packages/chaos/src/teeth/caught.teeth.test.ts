@@ -84,7 +84,7 @@ async function runMutant(mutant: Bug | null, play: Play): Promise<RunOutcome> {
   return await run(seaworthyServer({ program }), makeSeaworthyClient, play);
 }
 
-/** The operations that an explanation names, as they were invoked. */
+/** The operations that the explanations name. A single one need not name a write: two reads may contradict each other. */
 function named({
   results,
   history,
@@ -92,8 +92,7 @@ function named({
   results: RunOutcome['results'];
   history: RunOutcome['history'];
 }): string[] {
-  const [anomaly] = results.linearizability.anomalies;
-  const indices = new Set(anomaly?.operations);
+  const indices = new Set(results.linearizability.anomalies.flatMap(({ operations }) => operations));
   return history.flatMap((event) =>
     event.process !== 'nemesis' && indices.has(event.index) ? [event.f] : [],
   );
