@@ -12,7 +12,7 @@ export function vitestConfig(test: NonNullable<ViteUserConfig['test']> = {}): Vi
     resolve: { conditions, alias: [{ find: /^fast-check$/, replacement: seeded }] },
     ssr: { resolve: { conditions } },
     test: {
-      include: ['src/**/*.test.ts'],
+      include: ['{src,selftest}/**/*.test.ts'],
       // Ends what hangs, never what is slow: beside sixteen busy processes some tests take minutes.
       testTimeout: 1_200_000,
       hookTimeout: 1_200_000,

@@ -14,7 +14,7 @@ async function load() {
   try {
     const outfile = join(folder, 'main.mjs');
     await build({
-      entryPoints: [join(here, 'src', 'mutants', 'main.test.support.ts')],
+      entryPoints: [join(here, 'selftest', 'mutants', 'main.ts')],
       outfile,
       bundle: true,
       platform: 'node',

@@ -33,7 +33,7 @@ const folder = await mkdtemp(join(here, 'node_modules', '.plant-bugs-'));
 try {
   const outfile = join(folder, 'main.mjs');
   await build({
-    entryPoints: [join(here, 'src', 'sim', 'bugs', 'plant-bugs.test.support.ts')],
+    entryPoints: [join(here, 'selftest', 'bugs', 'plant-bugs.ts')],
     outfile,
     bundle: true,
     platform: 'node',

@@ -2,6 +2,6 @@ import { vitestConfig } from '../../.config/vitest.ts';
 
 /** Whole runs on local processes, one after another: they would hurt each other's timing. */
 export default vitestConfig({
-  include: ['src/**/*.teeth.test.ts'],
+  include: ['{src,selftest}/**/*.teeth.test.ts'],
   fileParallelism: false,
 });

@@ -1,11 +1,11 @@
 // Plants every known bug in a copy of the checker, in turn, and prints which history caught it on which way through the
-// checker. `node plant-bugs.mjs [ID …]` tries only some. Exits with 1 if one is not caught, or if the sound checker is
+// checker. `tsx plant-bugs.mjs [ID …]` tries only some. Exits with 1 if one is not caught, or if the sound checker is
 // caught over the same histories.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { BUGS } from './dist/bugs/bugs.test.support.js';
-import { huntSound, plantBugs } from './dist/bugs/plant.test.support.js';
+import { BUGS } from './selftest/bugs/bugs.ts';
+import { huntSound, plantBugs } from './selftest/bugs/plant.ts';
 
 /** Of each model. */
 const SEEDS = 5_000;

@@ -1,0 +1,25 @@
+import { ELECTION_BUGS } from './elections.ts';
+import { FEATURE_BUGS } from './features.ts';
+import { KEYS_BUGS } from './keys.ts';
+import { LOG_BUGS } from './log.ts';
+import { MEMBER_IDENTITY_BUGS } from './member-identity.ts';
+import { MEMBERSHIP_BUGS } from './membership.ts';
+import type { PlantedBug } from './planted-bug.ts';
+import { READ_BUGS } from './reads.ts';
+import { SERVICE_BUGS } from './service.ts';
+import { SNAPSHOT_BUGS } from './snapshots.ts';
+import { STORAGE_BUGS } from './storage.ts';
+
+/** Every bug that can be planted. */
+export const PLANTED_BUGS: readonly PlantedBug[] = [
+  ...ELECTION_BUGS,
+  ...LOG_BUGS,
+  ...READ_BUGS,
+  ...SNAPSHOT_BUGS,
+  ...STORAGE_BUGS,
+  ...MEMBERSHIP_BUGS,
+  ...MEMBER_IDENTITY_BUGS,
+  ...SERVICE_BUGS,
+  ...KEYS_BUGS,
+  ...FEATURE_BUGS,
+];

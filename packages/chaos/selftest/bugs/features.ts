@@ -1,0 +1,234 @@
+import type { PlantedBug } from './planted-bug.ts';
+
+const STATE_MACHINE = 'kv-server/src/machine/kv-state-machine.ts';
+const IDENTITY = 'client/src/connection/cluster-identity.ts';
+const BACKUPS = 'kv-server/src/service/backups.ts';
+const LEASES = 'kv-server/src/machine/leases/leases.ts';
+
+const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides'>[] = [
+  {
+    id: 'recover-keeps-numbers',
+    what: 'a recovered cluster goes on with the revisions, leases and sessions of its survivor',
+    edits: [
+      { file: 'kv-server/src/recover/recover-best.ts', find: 'floorAt(clock.wallNow())', replace: '1' },
+      {
+        file: STATE_MACHINE,
+        find: 'if (succession !== null) return',
+        replace:
+          'if (succession?.floor === 1) return this.#answer(true);\n    if (succession !== null) return',
+      },
+    ],
+  },
+  {
+    id: 'uncommitted-revisions-kept',
+    what: 'a recovered leader keeps the revisions of entries that it could not commit',
+    edits: [
+      { file: STATE_MACHINE, find: 'if (committed !== null) renumber(', replace: 'if (false) renumber(' },
+    ],
+  },
+  {
+    id: 'successors-share-numbers',
+    what: 'numbers go on at a fixed distance above the data, so two clusters of the same data give out the same ones',
+    edits: [
+      {
+        file: 'kv-server/src/machine/entries/succession.ts',
+        find: 'return Math.max(0, Math.floor(wallMs)) * 1_000;',
+        replace: 'return 0;',
+      },
+    ],
+  },
+  {
+    id: 'lease-ids-repeat',
+    what: 'a restored cluster goes on with the lease ids of its backup',
+    edits: [{ file: LEASES, find: 'this.#chosen = floor;', replace: '' }],
+  },
+  {
+    id: 'session-ids-repeat',
+    what: 'a restored or recovered cluster numbers its sessions by the indexes of its own log',
+    edits: [{ file: STATE_MACHINE, find: 'this.#sessionBase = floor - index;', replace: '' }],
+  },
+  {
+    id: 'old-leases-renewed',
+    what: 'leases of the old cluster can be renewed in the new one',
+    edits: [{ file: LEASES, find: 'lease.isInherited = true;', replace: '' }],
+  },
+  {
+    id: 'first-revision-compacted',
+    what: 'a watch cannot begin at the first revision of a restored cluster',
+    edits: [
+      { file: STATE_MACHINE, find: 'this.succeed(floor - 1, true);', replace: 'this.succeed(floor, true);' },
+      { file: STATE_MACHINE, find: 'this.#store.passRevision();', replace: '' },
+    ],
+  },
+  {
+    id: 'quiet-store-refuses-watch',
+    what: 'compaction forgets the changes of the revision that reads return',
+    edits: [
+      {
+        file: 'kv-server/src/machine/keys/compaction.ts',
+        find: 'if (level >= SUCCESSION_LEVEL)',
+        replace: 'if (false)',
+      },
+    ],
+  },
+  {
+    id: 'client-waits-for-old-cluster',
+    what: 'a client refuses a restored cluster for 30 s',
+    edits: [
+      {
+        file: IDENTITY,
+        find: 'if (!(isSuccessor || isTheOnlyOne) ||',
+        replace: 'if (now < this.#heardAt + FORGOTTEN_MS ||',
+      },
+    ],
+  },
+  {
+    id: 'lock-ignores-etcd-holders',
+    what: "a native lock does not count the keys of etcd's clients",
+    edits: [
+      {
+        file: 'client/src/keys/lock-key.ts',
+        find: ' || suffix === lease.toString(16) || suffix === String(lease)',
+        replace: '',
+      },
+    ],
+  },
+  {
+    id: 'deleted-lock-unnoticed',
+    what: 'the holder of a lock does not watch its key',
+    edits: [{ file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(caller, encoding);', replace: '' }],
+  },
+  {
+    id: 'release-throws',
+    what: 'releasing rejects where the cluster cannot be reached, over any error of the block',
+    edits: [{ file: 'client/src/keys/lease.ts', find: 'onError?.(error);', replace: 'throw error;' }],
+  },
+  {
+    id: 'watch-tied-to-endpoint',
+    what: 'a watch waits for its only configured endpoint, although the client knows other members',
+    edits: [
+      { file: 'client/src/connection/seeker.ts', find: 'if (!anyMember) return [];', replace: 'return [];' },
+    ],
+  },
+  {
+    id: 'stalled-follower-keeps-watches',
+    what: 'a follower that cannot apply keeps its watches, which stay silent',
+    edits: [
+      {
+        file: 'kv-server/src/service/kv-service.ts',
+        find: '(isStalled) => this.#watches.stall(isStalled)',
+        replace: '() => undefined',
+      },
+    ],
+  },
+  {
+    id: 'denied-watch-stays-silent',
+    what: 'a watch that is denied the changes that waited for it does not end',
+    edits: [
+      { file: 'kv-server/src/service/guard-watch.ts', find: 'if (why !== null) open.end();', replace: '' },
+    ],
+  },
+  {
+    id: 'rights-judged-on-arrival',
+    what: 'a write is judged when it arrives, and not again when it is applied',
+    edits: [
+      {
+        file: 'kv-server/src/machine/access/admit.ts',
+        find: 'sender === null ? null : replyOf(whyDenied(state, sender, command))',
+        replace: 'null',
+      },
+    ],
+  },
+  {
+    id: 'watch-ends-with-login',
+    what: "a watch of etcd's clients ends when their login expires",
+    edits: [
+      {
+        file: 'kv-server/src/etcd/watch.ts',
+        find: 'this.#admitted = pastLogin(caller);',
+        replace: 'this.#admitted = caller;',
+      },
+    ],
+  },
+  {
+    id: 'renewal-ends-with-login',
+    what: "the lease renewals of etcd's clients end when their login expires",
+    edits: [{ file: 'kv-server/src/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' }],
+  },
+  {
+    id: 'client-refuses-empty-cluster',
+    what: 'a client refuses a new, empty cluster for 30 s, although that answers at all its endpoints',
+    edits: [
+      { file: IDENTITY, find: 'this.#endpoints.every((each) => endpoints.has(each)) || ', replace: '' },
+    ],
+  },
+  {
+    id: 'ids-carried-to-empty-cluster',
+    what: 'a client takes its session, leases and watches along to a new, empty cluster',
+    edits: [
+      {
+        file: IDENTITY,
+        find: 'this.#onChange(endpoint,',
+        replace: 'if (isSuccessor) this.#onChange(endpoint,',
+      },
+    ],
+  },
+  {
+    id: 'watch-on-undecided-node',
+    what: 'a watch stays on a node that had no cluster when the client connected, and goes on in the new one',
+    edits: [
+      {
+        file: 'client/src/connection/seeker.ts',
+        find: '!book.cluster.isUndecided(welcome)',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    id: 'cut-off-node-gives-current-backup',
+    what: 'a node begins a backup without asking a majority, and calls it current',
+    edits: [
+      {
+        file: BACKUPS,
+        find: 'await this.#readAnyKey(serializable);',
+        replace: 'await this.#readAnyKey(true);',
+      },
+    ],
+  },
+  {
+    id: 'stale-backup-unmarked',
+    what: 'the backup of a node without a majority is not marked as possibly stale',
+    edits: [
+      { file: BACKUPS, find: 'const possiblyStale = serializable;', replace: 'const possiblyStale = false;' },
+    ],
+  },
+  {
+    id: 'doctor-needs-own-addresses',
+    what: 'doctor takes members for dead whose advertised address it cannot reach',
+    edits: [
+      {
+        file: 'client/src/doctor/examine.ts',
+        find: 'if (own.status !== null) return own;',
+        replace: 'return own;',
+      },
+    ],
+  },
+  {
+    id: 'status-not-passed-on',
+    what: 'the status of a member is asked for at its own address only',
+    edits: [
+      {
+        file: 'client/src/members/membership.ts',
+        find: 'askThroughEndpoints(this.#settings,',
+        replace: 'askThroughEndpoints({ ...this.#settings, endpoints: [member.clientUrl] },',
+      },
+    ],
+  },
+];
+
+/** Bugs that show where features meet. None has a schedule of its own: generated plans must find them. */
+export const FEATURE_BUGS: readonly PlantedBug[] = BUGS.map((bug) => ({
+  ...bug,
+  precedent: 'earlier versions of Seaworthy',
+  needsFeatures: true,
+}));

@@ -1,0 +1,38 @@
+import { chooseFeaturePlan } from '../../src/sim/features/choose-features.ts';
+import type { Plan } from '../../src/sim/plan.ts';
+import { chooseOrdinaryPlan } from '../../src/sim/world/choose-plan.ts';
+import { simulate } from '../../src/sim/world/simulate.ts';
+
+/** What a hunting process is told, as JSON in its first argument. */
+export interface Hunt {
+  readonly overrides: Partial<Plan>;
+  /** Whether only the seeds are run whose plans have features. Otherwise every seed gets a plan without. */
+  readonly needsFeatures: boolean;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** What it prints: the first run that was not as it should be, or null. */
+export interface Catch {
+  readonly seed: number;
+  readonly property: string;
+  readonly message: string;
+  /** Virtual time of all runs together until then. */
+  readonly virtualMs: number;
+  readonly wallMs: number;
+}
+
+const { overrides, needsFeatures, from, to } = JSON.parse(process.argv[2] ?? '{}') as Hunt;
+const beganMs = performance.now();
+let virtualMs = 0;
+let caught: Catch | null = null;
+for (let seed = from; seed <= to && caught === null; seed++) {
+  const plan = needsFeatures ? chooseFeaturePlan(seed) : chooseOrdinaryPlan(seed, overrides);
+  if (plan === null) continue;
+  const { violation, virtualMs: took } = await simulate(plan);
+  virtualMs += violation?.atMs ?? took;
+  if (violation === null) continue;
+  const wallMs = performance.now() - beganMs;
+  caught = { seed, property: violation.property, message: violation.message, virtualMs, wallMs };
+}
+process.stdout.write(`${JSON.stringify(caught)}\n`);

@@ -1,0 +1,253 @@
+import type { Fault, Plan } from '../../src/sim/plan.ts';
+import type { PlantedBug } from './planted-bug.ts';
+
+const CHANGES = 'kv-server/src/members/changes.ts';
+const CHORES = 'kv-server/src/members/chores.ts';
+const MEMBERSHIP = 'kv-server/src/members/membership.ts';
+const SEARCH = 'kv-server/src/members/search.ts';
+
+/** Every 6 s, what `chosen` gives for that moment. */
+function every6s(chosen: (atMs: number, round: number) => readonly Fault[]): readonly Fault[] {
+  return Array.from({ length: 8 }, (_, round) => chosen(3_000 + 6_000 * round, round)).flat();
+}
+
+/** Nodes come and go by the commands of the server. */
+const COMING: Partial<Plan> = {
+  size: 3,
+  spares: 2,
+  changedBy: 'operators',
+  operationsPerSecond: 60,
+  faults: every6s((atMs, round) => [
+    {
+      type: 'join',
+      atMs,
+      node: 4 + (round % 2),
+      as: round % 4 === 3 ? 'learner' : 'voter',
+      invited: false,
+      replaces: null,
+    },
+    { type: 'member', atMs: atMs + 3_000, change: 'remove', member: 4 + (round % 2) },
+  ]),
+};
+
+/** Copies of disks are put back, and used a second time. */
+const COPIED: Partial<Plan> = {
+  size: 3,
+  spares: 0,
+  changedBy: 'operators',
+  operationsPerSecond: 60,
+  faults: every6s((atMs, round) => [
+    { type: 'crash', atMs: atMs - 1_000, forMs: 100, nodes: [1 + (round % 3)], survival: 1 },
+    { type: 'old-disk', atMs: atMs + 2_000, forMs: 400, node: 1 + (round % 3), copiedMs: atMs - 1_500 },
+  ]),
+};
+
+/** One disk is emptied while the others are upgraded, whose data do not say yet that they have a place. */
+const UPGRADED: Partial<Plan> = {
+  size: 3,
+  spares: 0,
+  changedBy: 'operators',
+  isOld: true,
+  faults: [
+    { type: 'upgrade', atMs: 3_000, nodes: [1] },
+    { type: 'emptied-disk', atMs: 6_000, forMs: 2_000, nodes: [1] },
+    { type: 'slow-disk', atMs: 7_800, forMs: 4_000, node: 2, factor: 400 },
+    { type: 'slow-disk', atMs: 7_800, forMs: 4_000, node: 3, factor: 400 },
+    { type: 'upgrade', atMs: 7_900, nodes: [2, 3] },
+  ],
+};
+
+/** Bugs in how nodes find, keep and lose their place in a cluster. */
+export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
+  {
+    id: 'emptied-node-keeps-its-id',
+    what: 'a founder whose disk was emptied takes its old place again, known by its name alone',
+    precedent: 'etcd: a member that lost its data directory',
+    edits: [
+      {
+        file: SEARCH,
+        find: '.find((it) => it?.founders[name] === life);',
+        replace: '.find((it) => it?.founders[name] !== undefined);',
+      },
+    ],
+  },
+  {
+    id: 'id-used-twice',
+    what: 'a newcomer gets its plain name as its id, whoever had it before',
+    precedent: 'found by this simulation',
+    edits: [
+      {
+        file: CHANGES,
+        find: 'unstarted === null ? laterId(name, life)',
+        replace: 'unstarted === null ? name',
+      },
+    ],
+    overrides: COMING,
+  },
+  {
+    id: 'birth-without-all',
+    what: 'a node begins a cluster without those of its list that do not answer',
+    precedent: 'Consul: bootstrap without bootstrap_expect',
+    edits: [
+      {
+        file: SEARCH,
+        find: '    if (silent.length > 0)\n      return this.#wait(',
+        replace: '    if (silent.length > members.size)\n      return this.#wait(',
+      },
+      {
+        file: SEARCH,
+        find: '    const wrong = [...members].find(',
+        replace: '    const wrong = [...members].slice(members.size).find(',
+      },
+    ],
+  },
+  {
+    id: 'birth-beside-silent-addresses',
+    what: 'empty nodes begin a cluster once they are as many as expected, although other addresses of their DNS name are silent',
+    precedent: 'this server, grown from three nodes to five, after three volumes were lost',
+    edits: [
+      {
+        file: SEARCH,
+        find: '    if (silent.length > 0)\n      return (\n',
+        replace: '    if (silent.length < 0)\n      return (\n',
+      },
+    ],
+  },
+  {
+    id: 'no-birth-beyond-expected',
+    what: 'empty nodes that are more than expected wait for ever',
+    precedent: 'this server, with five replicas and --expect 3',
+    edits: [{ file: SEARCH, find: 'if (names.length < count)', replace: 'if (names.length !== count)' }],
+  },
+  {
+    id: 'unborn-while-reading',
+    what: 'a node that still reads its data answers like one that has none',
+    precedent: 'a node that is asked before it has recovered',
+    edits: [
+      {
+        file: MEMBERSHIP,
+        find: '        if (!this.#isDecided)\n',
+        replace: '        if (!this.#isDecided && this.#search !== null)\n',
+      },
+      {
+        file: MEMBERSHIP,
+        find: '      search: this.#search,',
+        replace:
+          '      search: this.#search ?? { party: [...this.#options.listed.keys()].sort(), sees: {} } as never,',
+      },
+    ],
+    overrides: UPGRADED,
+  },
+  {
+    id: 'lineage-not-looked-at',
+    what: 'others do not look whether the data of a node descend from those that they saw',
+    precedent: 'a virtual machine put back to an earlier state',
+    edits: [
+      {
+        file: 'kv-server/src/members/lineage.ts',
+        find: '  return recent[place] === seen.start;',
+        replace: '  return recent[place] !== null;',
+      },
+      {
+        file: MEMBERSHIP,
+        find: 'if (holdsAll && ',
+        replace: 'if (',
+      },
+      {
+        file: 'kv-server/src/members/roll-call.ts',
+        find: 'if (isBehind || ',
+        replace: 'if (',
+      },
+    ],
+    overrides: COPIED,
+  },
+  {
+    id: 'newcomer-votes-at-once',
+    what: 'a newcomer is made a voter before it has caught up',
+    precedent: 'thesis 4.2.1',
+    edits: [
+      {
+        file: CHANGES,
+        find: "{ type: 'add-learner', id, address } as const",
+        replace: "{ type: 'add-voter', id, address } as const",
+      },
+      {
+        file: 'core/src/raft/membership.ts',
+        find: 'leadership.catchUps.get(voter)?.done === true,',
+        replace: 'leadership.catchUps.get(voter) !== undefined,',
+      },
+    ],
+    overrides: COMING,
+  },
+  {
+    id: 'predecessor-stays',
+    what: 'who comes back with an empty disk votes beside the member that it was',
+    precedent: 'etcd: a member that is never removed',
+    edits: [
+      {
+        file: CHANGES,
+        find: '(other) => other !== id && (other === replaces || isNamed(other, nameOf(id))),',
+        replace: '(other) => other !== id && other === replaces && isNamed(other, nameOf(id)),',
+      },
+    ],
+  },
+  {
+    id: 'removed-learner-never-hears',
+    what: 'a node that cannot campaign takes its silent leader for alive, and never asks whether it is a member',
+    precedent: 'found by this simulation',
+    edits: [
+      {
+        file: 'core/src/raft/raft.ts',
+        find: '      if (state.leader !== null) state.setRole(state.current, null);',
+        replace: '',
+      },
+    ],
+    overrides: {
+      ...COMING,
+      size: 1,
+      faults: every6s((atMs, round) => [
+        { type: 'join', atMs, node: 2 + (round % 2), as: 'learner', invited: false, replaces: null },
+        { type: 'member', atMs: atMs + 400, change: 'remove', member: 2 + (round % 2) },
+      ]),
+    },
+  },
+  {
+    id: 'no-news-of-members',
+    what: 'who was away while all others were replaced does not ask who they are now',
+    precedent: 'found by this simulation',
+    edits: [
+      {
+        file: CHORES,
+        find: 'if (id !== node.id && address !== null) tellAddress(network, id as NodeId, address);',
+        replace: 'if (id === node.id && address === null) network.setPeer?.(id as NodeId, address ?? id);',
+      },
+    ],
+    overrides: {
+      size: 5,
+      spares: 0,
+      changedBy: 'operators',
+      faults: [
+        { type: 'crash', atMs: 3_000, forMs: 35_000, nodes: [5], survival: 1 },
+        ...[1, 2, 3, 4].map((node) => ({
+          type: 'emptied-disk' as const,
+          atMs: 8_000 * node - 4_000,
+          forMs: 100,
+          nodes: [node],
+        })),
+      ],
+    },
+  },
+  {
+    id: 'wrong-list-believed',
+    what: 'a list that names a stranger is no reason not to start, and its names are members from then on',
+    precedent: 'what this server did before its members belonged to the data',
+    edits: [
+      {
+        file: 'kv-server/src/server/kv-server.ts',
+        find: '    await this.#takePart(id, Object.keys(founders).map(nodeId));',
+        replace:
+          '    await this.#takePart(this.#options.id, [...this.#members.keys()].length > 0 ? [...this.#members.keys()] : Object.keys(founders).map(nodeId));',
+      },
+    ],
+  },
+];

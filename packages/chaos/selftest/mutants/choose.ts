@@ -1,0 +1,49 @@
+import { createHash } from 'node:crypto';
+
+import { RULES, type Mutant, type Rule } from './mutant.ts';
+
+export interface Choice {
+  readonly seed: number;
+  /** How many are wanted. */
+  readonly count: number;
+  /** The rule that begins: where the number cannot be divided, those that come first have one more. */
+  readonly firstRule: number;
+  /** Asked of each that is drawn; another one takes the place of what is refused. */
+  readonly accepts: (mutant: Mutant) => boolean;
+}
+
+/**
+ * Draws mutants, as many by each rule and no two in one function. What is drawn depends on the names of the mutants, not on
+ * their number: most of the choice stays the same as the code changes.
+ */
+export function chooseMutants(mutants: readonly Mutant[], choice: Choice): readonly Mutant[] {
+  const { seed, count, firstRule, accepts } = choice;
+  const waiting = new Map(RULES.map((rule) => [rule, shuffle(mutants, rule, seed)]));
+  const places = new Set<string>();
+  const chosen: Mutant[] = [];
+  for (let turn = firstRule; chosen.length < count && waiting.size > 0; turn++) {
+    const rule = RULES[turn % RULES.length] as Rule;
+    const next = draw(waiting.get(rule) ?? [], places, accepts);
+    if (next === null) waiting.delete(rule);
+    else chosen.push(next);
+  }
+  return chosen;
+}
+
+function draw(waiting: Mutant[], places: Set<string>, accepts: Choice['accepts']): Mutant | null {
+  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+    const place = `${next.file} ${next.place}`;
+    if (places.has(place) || !accepts(next)) continue;
+    places.add(place);
+    return next;
+  }
+  return null;
+}
+
+function shuffle(mutants: readonly Mutant[], rule: Rule, seed: number): Mutant[] {
+  return mutants
+    .filter((mutant) => mutant.rule === rule)
+    .map((mutant) => ({ mutant, rank: createHash('sha256').update(`${seed} ${mutant.id}`).digest('hex') }))
+    .sort((a, b) => (a.rank < b.rank ? -1 : 1))
+    .map(({ mutant }) => mutant);
+}

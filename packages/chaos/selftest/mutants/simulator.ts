@@ -1,0 +1,135 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { WorkerPool, type Outcome } from '../../src/sim/pool/worker-pool.ts';
+import { choosePlan } from '../../src/sim/world/choose-plan.ts';
+import { bundle } from '../planting/bundle.ts';
+import type { Copy } from './copy.ts';
+
+const WORKER = 'chaos/src/sim/pool/worker.ts';
+const PROCESSES = 2;
+/** Minutes for a run of a second: it still gets somewhere, or the pool would have ended it, but not to its end. */
+const RUN_MS = 300_000;
+
+/** The first run that was not as it should be. */
+export interface SimulatorCatch {
+  readonly by: 'simulator';
+  readonly seed: number;
+  readonly property: string;
+  readonly message: string;
+  /** Virtual time of all runs of that hunt together until then. */
+  readonly virtualMs: number;
+}
+
+/** Runs the seeds that everybody runs, with a mutant in the code. */
+export class Simulator {
+  readonly #copy: Copy;
+  readonly #seeds: number;
+  readonly #sound: string;
+  readonly #signal: AbortSignal;
+  /** Seeds that fail without any mutant. */
+  readonly alarms = new Map<number, string>();
+  readonly #quiet = new Set<number>();
+
+  private constructor(copy: Copy, seeds: number, sound: string, signal: AbortSignal) {
+    this.#copy = copy;
+    this.#seeds = seeds;
+    this.#sound = sound;
+    this.#signal = signal;
+  }
+
+  /** `copy` is without mutants at this time. */
+  static async of(copy: Copy, seeds: number, signal: AbortSignal): Promise<Simulator> {
+    const sound = join(copy.root, 'sound.mjs');
+    await bundle({ packages: copy.packages, entry: WORKER, outfile: sound, bug: null });
+    return new Simulator(copy, seeds, sound, signal);
+  }
+
+  /** Hunts for what was changed in the copy, with seeds `from` and up `to`. Null if no seed fails, or none runs what was changed. */
+  async hunt(from = 1, to = Infinity): Promise<SimulatorCatch | null> {
+    const program = join(this.#copy.root, 'mutant.mjs');
+    await bundle({ packages: this.#copy.packages, entry: WORKER, outfile: program, bug: null });
+    if ((await readFile(program)).equals(await readFile(this.#sound))) return null;
+    for (;;) {
+      const caught = await this.#run(program, from, Math.min(to, this.#seeds));
+      if (caught === null || (await this.#isQuiet(caught.seed))) return caught;
+    }
+  }
+
+  /** Finds the lowest seed that fails: each process takes the next one, and finishes it. */
+  async #run(program: string, from: number, to: number): Promise<SimulatorCatch | null> {
+    const took = new Map<number, number>();
+    const found: Omit<SimulatorCatch, 'virtualMs'>[] = [];
+    let next = from;
+    await withPool(program, this.#signal, async (pool) => {
+      const hunt = async (): Promise<void> => {
+        while (found.length === 0 && next <= to) {
+          const seed = next++;
+          if (this.alarms.has(seed)) continue;
+          const outcome = await runSeed(pool, seed);
+          this.#signal.throwIfAborted();
+          took.set(seed, virtualMsOf(outcome));
+          const wrong = whatIsWrong(outcome);
+          if (wrong !== null) found.push({ by: 'simulator', seed, ...wrong });
+        }
+      };
+      await Promise.all(Array.from({ length: PROCESSES }, hunt));
+    });
+    const [first] = found.sort((a, b) => a.seed - b.seed);
+    if (first === undefined) return null;
+    const until = [...took].filter(([seed]) => seed <= first.seed);
+    return { ...first, virtualMs: until.reduce((sum, [, virtualMs]) => sum + virtualMs, 0) };
+  }
+
+  /** Whether a seed runs as it should without a mutant. */
+  async #isQuiet(seed: number): Promise<boolean> {
+    if (this.#quiet.has(seed)) return true;
+    const outcome = await withPool(this.#sound, this.#signal, (pool) => runSeed(pool, seed));
+    this.#signal.throwIfAborted();
+    const wrong = whatIsWrong(outcome);
+    if (wrong === null) this.#quiet.add(seed);
+    else this.alarms.set(seed, `${wrong.property}: ${wrong.message}`);
+    return wrong === null;
+  }
+}
+
+async function runSeed(pool: WorkerPool, seed: number): Promise<Outcome> {
+  let timer: NodeJS.Timeout | undefined;
+  const tooLong = new Promise<Outcome>((resolve) => {
+    const reason = `took more than ${RUN_MS / 1_000} s`;
+    timer = setTimeout(() => resolve({ type: 'crash', reason }), RUN_MS);
+  });
+  try {
+    return await Promise.race([pool.run(choosePlan(seed)), tooLong]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+async function withPool<Result>(
+  program: string,
+  signal: AbortSignal,
+  use: (pool: WorkerPool) => Promise<Result>,
+): Promise<Result> {
+  signal.throwIfAborted();
+  const pool = new WorkerPool({ size: PROCESSES, program });
+  const close = (): void => pool.close();
+  signal.addEventListener('abort', close);
+  try {
+    return await use(pool);
+  } finally {
+    signal.removeEventListener('abort', close);
+    pool.close();
+  }
+}
+
+function whatIsWrong(outcome: Outcome): { readonly property: string; readonly message: string } | null {
+  if (outcome.type === 'abandoned') return null;
+  if (outcome.type === 'crash') return { property: 'no end', message: outcome.reason };
+  const { violation } = outcome.result;
+  return violation === null ? null : { property: violation.property, message: violation.message };
+}
+
+function virtualMsOf(outcome: Outcome): number {
+  return outcome.type === 'result' ? (outcome.result.violation?.atMs ?? outcome.result.virtualMs) : 0;
+}
