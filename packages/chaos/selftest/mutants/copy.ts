@@ -40,6 +40,7 @@ export class Copy {
         await symlink(join(from, name), join(to, name), 'junction');
     for (const name of await readdir(this.packages))
       await symlink(join(this.packages, name), join(to, SCOPE, name), 'junction');
+    await symlink(join(from, SCOPE, 'test-support'), join(to, SCOPE, 'test-support'), 'junction');
   }
 
   /** `file` is below the packages. */
