@@ -1,5 +1,5 @@
 import { SeaworthyError } from '../errors.ts';
-import { Slab } from '../slab.ts';
+import { Slab } from '../util/slab.ts';
 import type { Answer, Refusal, Reply, Request, Session, SessionMark, TraceContext } from '../wire/index.ts';
 import { commandBytes, stampSession, writeCommand } from '../wire/index.ts';
 import { Pending, type Failing, type PendingOptions } from './pending.ts';

@@ -2,7 +2,7 @@ import type { Endpoint } from '../endpoint.ts';
 import { socketUrl } from '../endpoint.ts';
 import { messageOf, SeaworthyError } from '../errors.ts';
 import type { Cancel, ClientPorts, Socket } from '../ports.ts';
-import { Slab } from '../slab.ts';
+import { Slab } from '../util/slab.ts';
 import {
   decodeReply,
   decodeWelcome,

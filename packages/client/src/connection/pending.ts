@@ -1,5 +1,5 @@
-import { onAbort } from '../abort.ts';
 import { SeaworthyError } from '../errors.ts';
+import { onAbort } from '../util/abort.ts';
 import type { Expiring, OpenCalls, Place } from './open-calls.ts';
 
 export interface PendingOptions {

@@ -1,6 +1,7 @@
-import { linkSignals } from '../abort.ts';
+import { keyBytes, valueBytes, type Bytes } from '../bytes.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
 import type { ClientClock, ClientRandom } from '../ports.ts';
+import { linkSignals } from '../util/abort.ts';
 import {
   encodeTransaction,
   toTransaction,
@@ -8,7 +9,6 @@ import {
   type Encoding,
   type PlainTransaction,
 } from '../wire/index.ts';
-import { keyBytes, valueBytes, type Bytes } from '../bytes.ts';
 import { checkPlan } from './check-plan.ts';
 
 /** A watch that is under way. */

@@ -1,7 +1,7 @@
-import { linkSignals } from '../abort.ts';
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
+import { linkSignals } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
 import { bodyOf, pause, type Caller, type TransactionPlan } from './caller.ts';
 import { onlyOutcome } from './results.ts';

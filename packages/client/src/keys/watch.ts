@@ -1,6 +1,6 @@
-import { linkSignals } from '../abort.ts';
 import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { linkSignals } from '../util/abort.ts';
 import {
   encodeTransaction,
   encodeWatch,

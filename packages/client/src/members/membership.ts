@@ -1,9 +1,9 @@
-import { linkSignals } from '../abort.ts';
 import type { Endpoint } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { withConnection, type KeptConnection } from '../kept-connection.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../options.ts';
 import { readStatus, type ServerStatus } from '../status.ts';
+import { linkSignals } from '../util/abort.ts';
 import { abortedBy, pause } from '../within.ts';
 import {
   addition,

@@ -1,4 +1,4 @@
-import { Slab } from '../slab.ts';
+import { Slab } from '../util/slab.ts';
 import { WireError } from './errors.ts';
 import { writeFloat64 } from './numbers.ts';
 

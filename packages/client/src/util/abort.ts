@@ -1,5 +1,3 @@
-import type { Cancel } from './ports.ts';
-
 /** Who waits for each signal. They share one listener: Node warns of an eleventh, and takes longer to add each. */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
@@ -8,7 +6,7 @@ function tellAll(this: AbortSignal): void {
 }
 
 /** Calls `listener` when a signal is aborted that is not yet. */
-export function onAbort(signal: AbortSignal, listener: () => void): Cancel {
+export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const listeners = waiting.get(signal) ?? new Set();
   if (listeners.size === 0) {
     waiting.set(signal, listeners);
@@ -23,13 +21,13 @@ export function onAbort(signal: AbortSignal, listener: () => void): Cancel {
 /** A signal that is aborted with the first of some others, until it is unlinked from them. */
 export interface LinkedSignal {
   readonly signal: AbortSignal;
-  readonly unlink: Cancel;
+  readonly unlink: () => void;
 }
 
 /** In Node 20, `AbortSignal.any` leaves something behind in each of them for ever, and that of a client lives long. */
 export function linkSignals(...signals: readonly (AbortSignal | undefined)[]): LinkedSignal {
   const linked = new AbortController();
-  const cancels: Cancel[] = [];
+  const cancels: (() => void)[] = [];
   for (const signal of signals) {
     if (signal === undefined) continue;
     if (signal.aborted) linked.abort(signal.reason);
