@@ -11,10 +11,8 @@ import { SessionKeeper } from './connection/session-keeper.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
 import { examine, type Finding } from './doctor/examine.ts';
-import { parseEndpoint, type Endpoint } from './endpoint.ts';
 import { invalidArgument, isSeaworthyError, SeaworthyError } from './errors.ts';
 import type { ClientEvents, ClientListener } from './events.ts';
-import { Emitter } from './util/emitter.ts';
 import { JsonApi } from './json-api.ts';
 import { bodyOf, encodingOf, type Caller } from './keys/caller.ts';
 import { Keyspace } from './keys/keyspace.ts';
@@ -28,7 +26,9 @@ import type { CallOptions, ClientOptions, GetOptions, Settings } from './options
 import { toCasResult, toDeleteResult, toFoundValue, toWriteResult } from './results.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './results.ts';
 import { fetchStatus, type EndpointStatus, type ServerStatus } from './status.ts';
-import { traceCall } from './tracing.ts';
+import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
+import { traceCall } from './system/tracing.ts';
+import { Emitter } from './util/emitter.ts';
 import { Slab } from './util/slab.ts';
 import { encodeWatch, type Answer, type Request, type Welcome } from './wire/index.ts';
 

@@ -21,7 +21,7 @@ export type { BackupHeader } from './backup/backup-header.ts';
 export type { BackupOptions, BackupProgress } from './backup/take-backup.ts';
 export type { Bytes } from './bytes.ts';
 export { connect, createClient, type Client } from './client.ts';
-export type { Backoff } from './connection/backoff.ts';
+export type { Backoff } from './system/backoff.ts';
 export {
   isSeaworthyError,
   SeaworthyError,
@@ -58,9 +58,9 @@ export type {
   RequestJson,
   Socket,
   SocketHandlers,
-} from './ports.ts';
+} from './system/ports.ts';
 export type { CasResult, DeleteResult, ReadValue, Schema, StoredValue, WriteResult } from './results.ts';
 export type { ClientTlsOptions, Credentials } from './system/security.ts';
 export type { EndpointStatus, ServerStatus, UnreachableServer } from './status.ts';
-export type { ClientSpan, ClientTracer } from './tracing.ts';
+export type { ClientSpan, ClientTracer } from './system/tracing.ts';
 export type { ErrorCode, MemberErrorCode } from './wire/index.ts';

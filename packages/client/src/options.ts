@@ -1,6 +1,8 @@
-import type { Backoff } from './connection/backoff.ts';
-import { parseEndpoints, type Endpoint, type Scheme } from './endpoint.ts';
 import { invalidArgument, SeaworthyError } from './errors.ts';
+import type { Backoff } from './system/backoff.ts';
+import { systemClock } from './system/clock.ts';
+import { parseEndpoints, type Endpoint, type Scheme } from './system/endpoint.ts';
+import { jsonFetcher } from './system/fetch-json.ts';
 import type {
   ClientClock,
   ClientPorts,
@@ -8,14 +10,12 @@ import type {
   ConnectSocket,
   FetchJson,
   RequestJson,
-} from './ports.ts';
-import { systemClock } from './system/clock.ts';
-import { jsonFetcher } from './system/fetch-json.ts';
+} from './system/ports.ts';
 import { systemRandom } from './system/random.ts';
 import { jsonRequests } from './system/request-json.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
+import type { ClientTracer } from './system/tracing.ts';
 import { webSockets } from './system/web-socket.ts';
-import type { ClientTracer } from './tracing.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {

@@ -1,4 +1,4 @@
-import type { Cancel, ClientClock } from '../ports.ts';
+import type { Cancel, ClientClock } from '../system/ports.ts';
 import type { Engine } from './engine.ts';
 import type { LoadPlan } from './plan.ts';
 import type { ProcessMeter, Recorder } from './recorder.ts';

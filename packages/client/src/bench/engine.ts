@@ -1,4 +1,4 @@
-import type { Cancel, ClientClock } from '../ports.ts';
+import type { Cancel, ClientClock } from '../system/ports.ts';
 import type { OperationSource } from './operations.ts';
 import type { Pacing } from './pacing.ts';
 import type { Done, LoadConnection } from './target.ts';

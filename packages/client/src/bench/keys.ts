@@ -1,4 +1,4 @@
-import type { ClientRandom } from '../ports.ts';
+import type { ClientRandom } from '../system/ports.ts';
 import type { LoadPlan } from './plan.ts';
 
 const PREFIX = 'bench/';

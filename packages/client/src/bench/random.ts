@@ -1,4 +1,4 @@
-import type { ClientRandom } from '../ports.ts';
+import type { ClientRandom } from '../system/ports.ts';
 
 /** Chance from a seed (mulberry32): the same seed gives the same numbers. */
 export function seededRandom(seed: number): ClientRandom {

@@ -1,5 +1,5 @@
-import type { ClientClock } from '../ports.ts';
 import { systemClock } from '../system/clock.ts';
+import type { ClientClock } from '../system/ports.ts';
 import { closeAll, openAll } from './connections.ts';
 import type { LoadContext, LoadProgress } from './context.ts';
 import { fill } from './fill.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { JsonAnswer, JsonRequest } from '../ports.ts';
+import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
 import { httpRefusal, MemberModel } from '../testing/member-model.test.support.ts';
 import { listen, type Listening } from '../testing/web-socket-server.test.support.ts';

@@ -1,9 +1,9 @@
 import type { Client } from '../client.ts';
-import { isDowngrade } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { Member } from '../members/member.ts';
 import type { CallOptions } from '../options.ts';
 import type { EndpointStatus } from '../status.ts';
+import { isDowngrade } from '../system/endpoint.ts';
 import type { CommandContext } from './commands.ts';
 import { EXIT } from './io.ts';
 import { statusTable, type ShownServer } from './status-table.ts';

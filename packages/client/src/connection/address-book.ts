@@ -1,4 +1,4 @@
-import type { Endpoint } from '../endpoint.ts';
+import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
 import { ClusterIdentity, type OnClusterChange } from './cluster-identity.ts';
 

@@ -1,8 +1,8 @@
-import type { Endpoint } from '../endpoint.ts';
 import { SeaworthyError } from '../errors.ts';
-import type { Cancel } from '../ports.ts';
+import { backoffDelay } from '../system/backoff.ts';
+import type { Endpoint } from '../system/endpoint.ts';
+import type { Cancel } from '../system/ports.ts';
 import type { Limits, Refusal, Reply, Welcome } from '../wire/index.ts';
-import { backoffDelay } from './backoff.ts';
 import type { Call } from './call.ts';
 import { LeaderProbe } from './leader-probe.ts';
 import type { Link, LinkOwner } from './link.ts';

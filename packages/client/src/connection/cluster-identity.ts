@@ -1,5 +1,5 @@
-import type { Endpoint } from '../endpoint.ts';
 import { SeaworthyError } from '../errors.ts';
+import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
 
 /** Another cluster must answer for so long, and the client's own not at all, before the client goes on with it. */

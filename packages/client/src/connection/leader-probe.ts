@@ -1,4 +1,4 @@
-import type { Endpoint } from '../endpoint.ts';
+import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
 import { Link, type LinkOwner } from './link.ts';
 import { namedEndpoint, type SeekerOptions } from './seeker.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import type { ConnectSocket } from '../ports.ts';
+import type { ConnectSocket } from '../system/ports.ts';
 import { World } from '../testing/world.test.support.ts';
 
 it('a socket that was full is sent more as soon as it has taken what it had, without an answer', async () => {

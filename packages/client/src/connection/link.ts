@@ -1,7 +1,7 @@
-import type { Endpoint } from '../endpoint.ts';
-import { socketUrl } from '../endpoint.ts';
 import { messageOf, SeaworthyError } from '../errors.ts';
-import type { Cancel, ClientPorts, Socket } from '../ports.ts';
+import type { Endpoint } from '../system/endpoint.ts';
+import { socketUrl } from '../system/endpoint.ts';
+import type { Cancel, ClientPorts, Socket } from '../system/ports.ts';
 import { Slab } from '../util/slab.ts';
 import {
   decodeReply,

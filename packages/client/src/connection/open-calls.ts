@@ -1,4 +1,4 @@
-import type { Cancel, ClientClock } from '../ports.ts';
+import type { Cancel, ClientClock } from '../system/ports.ts';
 
 /** What ends by itself after a time. */
 export interface Expiring {

@@ -1,9 +1,9 @@
-import { isDowngrade, parseEndpoint, type Endpoint } from '../endpoint.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { Cancel, ClientPorts } from '../ports.ts';
+import { backoffDelay, type Backoff } from '../system/backoff.ts';
+import { isDowngrade, parseEndpoint, type Endpoint } from '../system/endpoint.ts';
+import type { Cancel, ClientPorts } from '../system/ports.ts';
 import type { Welcome } from '../wire/index.ts';
 import type { AddressBook } from './address-book.ts';
-import { backoffDelay, type Backoff } from './backoff.ts';
 import { Link, type LinkOwner } from './link.ts';
 
 export interface SeekerOptions {

@@ -1,8 +1,8 @@
-import { backoffDelay, type Backoff } from './backoff.ts';
-import type { Call } from './call.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { Cancel, ClientPorts } from '../ports.ts';
+import { backoffDelay, type Backoff } from '../system/backoff.ts';
+import type { Cancel, ClientPorts } from '../system/ports.ts';
 import { encodeCommand, Session, type Answer } from '../wire/index.ts';
+import type { Call } from './call.ts';
 
 export interface SessionKeeperOptions {
   readonly ports: ClientPorts;

@@ -1,6 +1,6 @@
 import { keyBytes, valueBytes, type Bytes } from '../bytes.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
-import type { ClientClock, ClientRandom } from '../ports.ts';
+import type { ClientClock, ClientRandom } from '../system/ports.ts';
 import { linkSignals } from '../util/abort.ts';
 import {
   encodeTransaction,

@@ -1,4 +1,4 @@
-import type { Cancel, ClientClock } from '../ports.ts';
+import type { Cancel, ClientClock } from '../system/ports.ts';
 
 /** The limit is counted in so many ticks, and not read off the clock: a process that was paused has not waited for an answer. */
 const TICKS = 6;

@@ -1,9 +1,9 @@
-import type { Endpoint } from '../endpoint.ts';
 import { SeaworthyError } from '../errors.ts';
 import type { KeptConnection } from '../kept-connection.ts';
 import type { Settings } from '../options.ts';
-import type { JsonAnswer, JsonRequest } from '../ports.ts';
-import { abortedBy, answerWithin, pause } from '../within.ts';
+import type { Endpoint } from '../system/endpoint.ts';
+import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
+import { abortedBy, answerWithin, pause } from '../system/timeouts.ts';
 import { MEMBERS_PATH, type Change } from './changes.ts';
 import { readMembers, type Members } from './member.ts';
 import { isClear, refusalOf } from './refusal.ts';

@@ -1,5 +1,5 @@
-import type { Endpoint } from '../endpoint.ts';
 import { Fields } from '../fields.ts';
+import type { Endpoint } from '../system/endpoint.ts';
 
 const ROLES = ['voter', 'learner', 'leaving'] as const;
 

@@ -1,6 +1,6 @@
-import type { Endpoint } from '../endpoint.ts';
 import { SeaworthyError, type SeaworthyErrorCode } from '../errors.ts';
-import type { JsonAnswer } from '../ports.ts';
+import type { Endpoint } from '../system/endpoint.ts';
+import type { JsonAnswer } from '../system/ports.ts';
 import { ERROR_CODES, MEMBER_ERROR_CODES } from '../wire/index.ts';
 
 const CODES: ReadonlySet<string> = new Set([...ERROR_CODES, ...MEMBER_ERROR_CODES]);

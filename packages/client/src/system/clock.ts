@@ -1,4 +1,4 @@
-import type { ClientClock } from '../ports.ts';
+import type { ClientClock } from './ports.ts';
 
 /** The computer's clock. */
 export const systemClock: ClientClock = {

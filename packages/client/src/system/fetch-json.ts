@@ -1,4 +1,4 @@
-import type { FetchJson, RequestJson } from '../ports.ts';
+import type { FetchJson, RequestJson } from './ports.ts';
 
 /** Gets JSON documents over HTTP. */
 export function jsonFetcher(requestJson: RequestJson): FetchJson {

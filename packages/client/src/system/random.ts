@@ -1,4 +1,4 @@
-import type { ClientRandom } from '../ports.ts';
+import type { ClientRandom } from './ports.ts';
 
 /** Chance for back-off; nothing secret depends on it. */
 export const systemRandom: ClientRandom = {

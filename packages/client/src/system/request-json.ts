@@ -1,7 +1,7 @@
 import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 
-import type { JsonRequest, RequestJson } from '../ports.ts';
+import type { JsonRequest, RequestJson } from './ports.ts';
 import { NO_SECURITY, type Security } from './security.ts';
 
 const MAX_BYTES = 1_048_576;

@@ -1,7 +1,7 @@
 import { WebSocket, type RawData } from 'ws';
 
-import type { ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
 import { NATIVE_PROTOCOL } from '../wire/index.ts';
+import type { ClientClock, ConnectSocket, Socket, SocketHandlers } from './ports.ts';
 import { NO_SECURITY, type Security } from './security.ts';
 
 /** The largest message taken from a server; answers to many reads share one. */

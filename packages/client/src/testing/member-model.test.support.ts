@@ -1,4 +1,4 @@
-import type { JsonAnswer, JsonRequest } from '../ports.ts';
+import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
 
 /** A member as servers tell it. */
 export interface ToldMember {

@@ -1,5 +1,5 @@
-import { socketUrl } from '../endpoint.ts';
-import type { ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
+import { socketUrl } from '../system/endpoint.ts';
+import type { ConnectSocket, Socket, SocketHandlers } from '../system/ports.ts';
 import type { FakeServer, Peer } from './fake-server.test.support.ts';
 import type { VirtualClock } from './virtual-clock.test.support.ts';
 

@@ -6,7 +6,7 @@ import {
   type Socket,
 } from 'node:net';
 import { WebSocketServer, type RawData } from 'ws';
-import type { JsonAnswer, JsonRequest } from '../ports.ts';
+import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
 import { NATIVE_PATH, NATIVE_PROTOCOL } from '../wire/index.ts';
 import type { FakeServer } from './fake-server.test.support.ts';
 

@@ -1,5 +1,5 @@
-import { invalidArgument } from './errors.ts';
-import { NATIVE_PATH } from './wire/index.ts';
+import { invalidArgument } from '../errors.ts';
+import { NATIVE_PATH } from '../wire/index.ts';
 
 /** A server's address in one spelling: `http://host:port` or `https://host:port`. */
 export type Endpoint = string;

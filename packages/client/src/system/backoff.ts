@@ -1,4 +1,4 @@
-import type { ClientRandom } from '../ports.ts';
+import type { ClientRandom } from './ports.ts';
 
 export interface Backoff {
   /** The first wait. */

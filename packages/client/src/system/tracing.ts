@@ -1,4 +1,4 @@
-import type { TraceContext } from './wire/index.ts';
+import type { TraceContext } from '../wire/index.ts';
 
 /** What this library needs of a tracer of OpenTelemetry, as `trace.getTracer(…)` of `@opentelemetry/api` gives it. */
 export interface ClientTracer {

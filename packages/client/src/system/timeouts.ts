@@ -1,7 +1,7 @@
+import { messageOf, SeaworthyError } from '../errors.ts';
+import { linkSignals } from '../util/abort.ts';
 import type { Endpoint } from './endpoint.ts';
-import { messageOf, SeaworthyError } from './errors.ts';
 import type { Cancel, ClientClock } from './ports.ts';
-import { linkSignals } from './util/abort.ts';
 
 /** How long a server may take to answer. */
 export interface AnswerTime {
