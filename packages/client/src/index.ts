@@ -30,7 +30,7 @@ export {
   type SeaworthyErrorCode,
   type SeaworthyErrorOptions,
 } from './errors.ts';
-export type { ClientEvents, ClientListener } from './events.ts';
+export type { ClientEvents, ClientListener } from './connection/events.ts';
 export type { TransactionPlan } from './keys/caller.ts';
 export type { Draft } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';

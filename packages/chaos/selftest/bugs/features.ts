@@ -107,7 +107,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'watch-tied-to-endpoint',
     what: 'a watch waits for its only configured endpoint, although the client knows other members',
     edits: [
-      { file: 'client/src/connection/seeker.ts', find: 'if (!anyMember) return [];', replace: 'return [];' },
+      { file: 'client/src/connection/leader-finder.ts', find: 'if (!anyMember) return [];', replace: 'return [];' },
     ],
   },
   {
@@ -178,7 +178,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'a watch stays on a node that had no cluster when the client connected, and goes on in the new one',
     edits: [
       {
-        file: 'client/src/connection/seeker.ts',
+        file: 'client/src/connection/leader-finder.ts',
         find: '!book.cluster.isUndecided(welcome)',
         replace: 'true',
       },

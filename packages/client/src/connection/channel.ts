@@ -4,10 +4,10 @@ import type { Endpoint } from '../system/endpoint.ts';
 import type { Cancel } from '../system/ports.ts';
 import type { Limits, Refusal, Reply, Welcome } from '../wire/index.ts';
 import type { Call } from './call.ts';
+import { Seeker, type SeekerOptions } from './leader-finder.ts';
 import { LeaderProbe } from './leader-probe.ts';
 import type { Link, LinkOwner } from './link.ts';
 import type { ReadyWait } from './pending.ts';
-import { Seeker, type SeekerOptions } from './seeker.ts';
 
 export interface ChannelHooks {
   onConnect(endpoint: Endpoint, welcome: Welcome): void;

@@ -4,7 +4,7 @@ import { KeysModel } from '../keys/keys-model.test.support.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
 import { World } from '../testing/world.test.support.ts';
 import { decodeWatch } from '../wire/index.ts';
-import { namedEndpoint } from './seeker.ts';
+import { namedEndpoint } from './leader-finder.ts';
 
 /** Puts a cluster of one server at an address, in the place of what was there. */
 function place(world: World, address: string, identity: string, floor = 0) {

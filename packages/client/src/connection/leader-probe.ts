@@ -1,7 +1,7 @@
 import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
+import { namedEndpoint, type SeekerOptions } from './leader-finder.ts';
 import { Link, type LinkOwner } from './link.ts';
-import { namedEndpoint, type SeekerOptions } from './seeker.ts';
 
 const FIRST_WAIT_MS = 1000;
 const MAX_WAIT_MS = 60_000;

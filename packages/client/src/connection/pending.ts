@@ -1,6 +1,6 @@
 import { SeaworthyError } from '../errors.ts';
 import { onAbort } from '../util/abort.ts';
-import type { Expiring, OpenCalls, Place } from './open-calls.ts';
+import type { Expiring, OpenCalls, Place } from './deadline-queue.ts';
 
 export interface PendingOptions {
   /** Where it is kept for as long as it is open. */

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { VirtualClock } from '../testing/virtual-clock.test.support.ts';
-import { OpenCalls, type Expiring, type Place } from './open-calls.ts';
+import { OpenCalls, type Expiring, type Place } from './deadline-queue.ts';
 
 let clock: VirtualClock;
 let open: OpenCalls<Expiring>;
