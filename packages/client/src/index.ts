@@ -19,7 +19,7 @@ export type {
 } from './access/access-control.ts';
 export type { BackupHeader } from './backup/backup-header.ts';
 export type { BackupOptions, BackupProgress } from './backup/take-backup.ts';
-export type { Bytes } from './bytes.ts';
+export type { Bytes } from './keys/bytes.ts';
 export { connect, createClient, type Client } from './client.ts';
 export type { Backoff } from './system/backoff.ts';
 export {
@@ -34,12 +34,12 @@ export type { ClientEvents, ClientListener } from './connection/events.ts';
 export type { TransactionPlan } from './keys/caller.ts';
 export type { Draft } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';
-export type { DeleteRangeResult } from './keys/delete-all.ts';
+export type { DeleteRangeResult } from './keys/delete-range.ts';
 export type { IncrementResult, Keyspace } from './keys/keyspace.ts';
 export type { Lease, LeaseOptions, ReleaseOptions } from './keys/lease.ts';
 export type { ListOptions, RangeOptions } from './keys/list.ts';
 export type { Lock, LockOptions } from './keys/lock.ts';
-export type { TransactionPart, TransactionResult } from './keys/results.ts';
+export type { TransactionPart, TransactionResult } from './keys/transaction-results.ts';
 export type { Expected, PutOptions, PutResult } from './keys/single.ts';
 export type { KeyEvent, RevisionEvents, Watch, WatchOptions } from './keys/watch.ts';
 export type { LeaderResult } from './members/changes.ts';
@@ -59,7 +59,7 @@ export type {
   Socket,
   SocketHandlers,
 } from './system/ports.ts';
-export type { CasResult, DeleteResult, ReadValue, Schema, StoredValue, WriteResult } from './results.ts';
+export type { CasResult, DeleteResult, ReadValue, Schema, StoredValue, WriteResult } from './keys/single-results.ts';
 export type { ClientTlsOptions, Credentials } from './system/security.ts';
 export type { EndpointStatus, ServerStatus, UnreachableServer } from './status.ts';
 export type { ClientSpan, ClientTracer } from './system/tracing.ts';

@@ -1,7 +1,7 @@
 import { connect, type Client } from '../client.ts';
 import type { TransactionPlan } from '../keys/caller.ts';
+import type { CasResult, StoredValue } from '../keys/single-results.ts';
 import type { ClientOptions } from '../options.ts';
-import type { CasResult, StoredValue } from '../results.ts';
 import { parseEndpoints } from '../system/endpoint.ts';
 import { LoadError, type Done, type LoadConnection, type LoadTarget, type Operation } from './target.ts';
 

@@ -1,12 +1,12 @@
 import type { Readable } from 'node:stream';
 
 import { Option, type Command } from 'commander';
-import type { Bytes } from '../bytes.ts';
 import type { Client } from '../client.ts';
+import type { Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
+import type { StoredValue } from '../keys/single-results.ts';
 import type { Expected } from '../keys/single.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
-import type { StoredValue } from '../results.ts';
 import { addAccessCommands } from './access-commands.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addDoctorCommand } from './doctor-command.ts';

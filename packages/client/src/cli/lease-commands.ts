@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { isSeaworthyError } from '../errors.ts';
-import type { TransactionPart } from '../keys/results.ts';
+import type { TransactionPart } from '../keys/transaction-results.ts';
 import { MAX_TIMER_MS } from '../options.ts';
 import type { CommandContext } from './commands.ts';
 import { untilInterrupted } from './interruption.ts';

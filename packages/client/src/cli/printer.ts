@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { isSeaworthyError } from '../errors.ts';
-import type { StoredValue } from '../results.ts';
+import type { StoredValue } from '../keys/single-results.ts';
 import { EXIT, UsageError, type CliIo, type ExitCode } from './io.ts';
 import { decode, isPrintable, printable, quoted, toJson } from './safe-text.ts';
 

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { MIN_SILENCE_MS } from '../keys/validate.ts';
 import type { CommandContext } from './commands.ts';
 import { untilInterrupted } from './interruption.ts';
 import { UsageError } from './io.ts';
@@ -7,7 +8,6 @@ import { describeEvent, describeKey, eventLine, keyLine } from './key-lines.ts';
 import { parsePositive } from './numbers.ts';
 import { describeBytes } from './printer.ts';
 import { inLine } from './safe-text.ts';
-import { MIN_SILENCE_MS } from '../keys/check-plan.ts';
 import { timeParser } from './times.ts';
 
 /** Adds the commands on many keys. */

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { KeyValue } from '../keys/key-value.ts';
-import type { TransactionPart, TransactionResult } from '../keys/results.ts';
+import type { TransactionPart, TransactionResult } from '../keys/transaction-results.ts';
 import type { CommandContext } from './commands.ts';
 import { EXIT } from './io.ts';
 import { describeKey, keyLine } from './key-lines.ts';

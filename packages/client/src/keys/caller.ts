@@ -1,4 +1,3 @@
-import { keyBytes, valueBytes, type Bytes } from '../bytes.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
 import type { ClientClock, ClientRandom } from '../system/ports.ts';
 import { linkSignals } from '../util/abort.ts';
@@ -9,7 +8,8 @@ import {
   type Encoding,
   type PlainTransaction,
 } from '../wire/index.ts';
-import { checkPlan } from './check-plan.ts';
+import { keyBytes, valueBytes, type Bytes } from './bytes.ts';
+import { checkPlan } from './validate.ts';
 
 /** A watch that is under way. */
 export interface Following {

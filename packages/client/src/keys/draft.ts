@@ -1,10 +1,10 @@
-import { valueBytes, type Bytes } from '../bytes.ts';
 import type { CallOptions } from '../options.ts';
-import { parseJson } from '../results.ts';
 import type { Encoding } from '../wire/index.ts';
+import { valueBytes, type Bytes } from './bytes.ts';
 import { bodyOf, type Caller, type TransactionPlan } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
-import { toTransactionResult, type TransactionPart } from './results.ts';
+import { parseJson } from './single-results.ts';
+import { toTransactionResult, type TransactionPart } from './transaction-results.ts';
 
 type Condition = NonNullable<TransactionPlan['if']>[number];
 type Action = NonNullable<TransactionPlan['then']>[number];

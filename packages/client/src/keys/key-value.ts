@@ -1,6 +1,6 @@
-import { parseJson, type ReadValue, type Schema } from '../results.ts';
 import type { ByteReader } from '../wire/index.ts';
 import { ItemInPlace } from '../wire/outcome.ts';
+import { parseJson, type ReadValue, type Schema } from './single-results.ts';
 
 const decoder = new TextDecoder();
 const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');

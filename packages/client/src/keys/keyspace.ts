@@ -1,18 +1,18 @@
-import type { Bytes } from '../bytes.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
-import type { CasResult, DeleteResult, ReadValue, WriteResult } from '../results.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import { bodyOf, encodingOf, type Caller, type TransactionPlan } from './caller.ts';
-import { checkDeletion, checkLease, checkLock, checkPlan } from './check-plan.ts';
+import { deleteAll, type DeleteRangeResult } from './delete-range.ts';
 import type { Draft } from './draft.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
-import { deleteAll, type DeleteRangeResult } from './delete-all.ts';
 import { count, keysIn, list, type ListOptions, type RangeOptions } from './list.ts';
 import { holderOf, Lock, type LockOptions } from './lock.ts';
 import { transactOptimistically } from './optimistic.ts';
-import { onlyOutcome, toTransactionResult, type TransactionResult } from './results.ts';
+import type { CasResult, DeleteResult, ReadValue, WriteResult } from './single-results.ts';
 import type { Expected, PutOptions, PutResult } from './single.ts';
+import { onlyOutcome, toTransactionResult, type TransactionResult } from './transaction-results.ts';
+import { checkDeletion, checkLease, checkLock, checkPlan } from './validate.ts';
 import { Watch, type WatchOptions } from './watch.ts';
 
 /** What a number came to. */

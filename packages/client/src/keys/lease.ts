@@ -1,10 +1,10 @@
-import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
 import { linkSignals } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import { bodyOf, pause, type Caller, type TransactionPlan } from './caller.ts';
-import { onlyOutcome } from './results.ts';
+import { onlyOutcome } from './transaction-results.ts';
 
 export interface LeaseOptions extends CallOptions {
   /** The lease ends when nobody was heard of for so long, in milliseconds. Default 10 s. */

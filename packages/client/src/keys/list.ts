@@ -1,10 +1,10 @@
-import type { Bytes } from '../bytes.ts';
 import type { GetOptions } from '../options.ts';
 import { toRange, encodeTransaction, type Encoding, type KeyRange, type Keys } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import type { Caller } from './caller.ts';
-import { checkList } from './check-plan.ts';
 import type { KeyValue } from './key-value.ts';
-import { onlyOutcome } from './results.ts';
+import { onlyOutcome } from './transaction-results.ts';
+import { checkList } from './validate.ts';
 
 /** Which keys: all that begin with `prefix`, or those from `from` on and before `to`. Neither: all. */
 export interface RangeOptions {

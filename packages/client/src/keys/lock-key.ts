@@ -1,8 +1,8 @@
-import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { FIRST_LONG_LEASE, type Encoding } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import { bodyOf, type Caller } from './caller.ts';
-import { onlyOutcome } from './results.ts';
+import { onlyOutcome } from './transaction-results.ts';
 import { Watch } from './watch.ts';
 
 /** The key of a client that holds a lock. */

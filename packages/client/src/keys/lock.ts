@@ -1,8 +1,8 @@
-import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import { bodyOf, type Caller } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';

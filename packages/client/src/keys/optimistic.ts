@@ -1,7 +1,7 @@
-import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { Encoding } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import { bodyOf, pause, type Caller } from './caller.ts';
 import { Draft } from './draft.ts';
 

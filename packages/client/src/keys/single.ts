@@ -1,10 +1,10 @@
-import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../options.ts';
-import type { CasResult, WriteResult } from '../results.ts';
 import type { Condition } from '../wire/index.ts';
+import type { Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
 import type { Keyspace } from './keyspace.ts';
-import type { TransactionPart } from './results.ts';
+import type { CasResult, WriteResult } from './single-results.ts';
+import type { TransactionPart } from './transaction-results.ts';
 
 export interface PutOptions extends CallOptions {
   /** The key ends with this lease; see `lease`. Default: it stays. */

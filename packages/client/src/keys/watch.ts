@@ -1,4 +1,3 @@
-import type { Bytes } from '../bytes.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { linkSignals } from '../util/abort.ts';
 import {
@@ -12,12 +11,13 @@ import {
   type WatchRequest,
 } from '../wire/index.ts';
 import { decodeChangesWith } from '../wire/watch.ts';
+import type { Bytes } from './bytes.ts';
 import { pause, type Caller, type Following } from './caller.ts';
-import { checkWatch } from './check-plan.ts';
+import { SilenceTimer } from './idle-timer.ts';
 import { ReadKey, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue } from './page-queue.ts';
-import { SilenceTimer } from './silence-timer.ts';
+import { checkWatch } from './validate.ts';
 
 export interface WatchOptions extends RangeOptions {
   /** A single key, in the place of a range. */

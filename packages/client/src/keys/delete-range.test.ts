@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { SeaworthyError } from '../errors.ts';
 import { toRange } from '../wire/index.ts';
-import { deleteAll } from './delete-all.ts';
+import { deleteAll } from './delete-range.ts';
 import { PLAIN, scripted } from './scripted-caller.test.support.ts';
 
 it('does not say that nothing happened when a later part fails', async () => {

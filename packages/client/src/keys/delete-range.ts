@@ -1,9 +1,9 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
-import type { WriteResult } from '../results.ts';
 import { encodeTransaction, type Action, type Answer, type KeyRange } from '../wire/index.ts';
 import type { Caller } from './caller.ts';
-import { onlyOutcome } from './results.ts';
+import type { WriteResult } from './single-results.ts';
+import { onlyOutcome } from './transaction-results.ts';
 
 export interface DeleteRangeResult extends WriteResult {
   readonly deleted: number;

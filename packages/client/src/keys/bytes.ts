@@ -1,4 +1,4 @@
-import { invalidArgument } from './errors.ts';
+import { invalidArgument } from '../errors.ts';
 
 /** A key or a value: bytes as they are, or text, which is stored as UTF-8. */
 export type Bytes = string | Uint8Array;

@@ -1,4 +1,4 @@
-import type { Answer, KeyState } from './wire/index.ts';
+import type { Answer, KeyState } from '../wire/index.ts';
 
 /** A key's value and its place in the history of the store. */
 export interface StoredValue {

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 
 import { createClient, type Client } from '../client.ts';
 import { toRange } from '../wire/index.ts';
-import { checkPlan } from './check-plan.ts';
 import { PLAIN } from './scripted-caller.test.support.ts';
+import { checkPlan } from './validate.ts';
 
 /** What plain JavaScript may pass. */
 const untyped = (value: unknown): never => value as never;
