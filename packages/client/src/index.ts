@@ -16,9 +16,9 @@ export type {
   TokenOptions,
   User,
   UserOptions,
-} from './access/access-control.ts';
+} from './admin/access-control.ts';
 export type { BackupHeader } from './backup/backup-header.ts';
-export type { BackupOptions, BackupProgress } from './backup/take-backup.ts';
+export type { BackupOptions, BackupProgress } from './admin/backup/take-backup.ts';
 export type { Bytes } from './keys/bytes.ts';
 export { connect, createClient, type Client } from './client.ts';
 export type { Backoff } from './system/backoff.ts';
@@ -42,10 +42,10 @@ export type { Lock, LockOptions } from './keys/lock.ts';
 export type { TransactionPart, TransactionResult } from './keys/transaction-results.ts';
 export type { Expected, PutOptions, PutResult } from './keys/single.ts';
 export type { KeyEvent, RevisionEvents, Watch, WatchOptions } from './keys/watch.ts';
-export type { LeaderResult } from './members/changes.ts';
-export type { Member, MemberRole, Members } from './members/member.ts';
-export type { AddOptions, JoinProgress, Membership, WaitOptions } from './members/membership.ts';
-export type { Finding } from './doctor/examine.ts';
+export type { LeaderResult } from './admin/members/changes.ts';
+export type { Member, MemberRole, Members } from './admin/members/member.ts';
+export type { AddOptions, JoinProgress, Membership, WaitOptions } from './admin/members/membership.ts';
+export type { Finding } from './admin/doctor.ts';
 export type { CallOptions, ClientOptions, GetOptions } from './options.ts';
 export type {
   Cancel,
@@ -61,6 +61,6 @@ export type {
 } from './system/ports.ts';
 export type { CasResult, DeleteResult, ReadValue, Schema, StoredValue, WriteResult } from './keys/single-results.ts';
 export type { ClientTlsOptions, Credentials } from './system/security.ts';
-export type { EndpointStatus, ServerStatus, UnreachableServer } from './status.ts';
+export type { EndpointStatus, ServerStatus, UnreachableServer } from './admin/status.ts';
 export type { ClientSpan, ClientTracer } from './system/tracing.ts';
 export type { ErrorCode, MemberErrorCode } from './wire/index.ts';

@@ -207,7 +207,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'doctor takes members for dead whose advertised address it cannot reach',
     edits: [
       {
-        file: 'client/src/doctor/examine.ts',
+        file: 'client/src/admin/doctor.ts',
         find: 'if (own.status !== null) return own;',
         replace: 'return own;',
       },
@@ -218,7 +218,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: 'the status of a member is asked for at its own address only',
     edits: [
       {
-        file: 'client/src/members/membership.ts',
+        file: 'client/src/admin/members/membership.ts',
         find: 'askThroughEndpoints(this.#settings,',
         replace: 'askThroughEndpoints({ ...this.#settings, endpoints: [member.clientUrl] },',
       },

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import type { AccessRight, AccessStatus, Permission } from '../access/access-control.ts';
+import type { AccessRight, AccessStatus, Permission } from '../admin/access-control.ts';
 import type { CallOptions } from '../options.ts';
 import type { CommandContext } from './commands.ts';
 import { table } from './table.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 
 import type { Command } from 'commander';
+import type { BackupOptions } from '../admin/backup/take-backup.ts';
 import { BackupError, verifyBackup, type BackupHeader } from '../backup/index.ts';
-import type { BackupOptions } from '../backup/take-backup.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CommandContext } from './commands.ts';
 import { untilInterrupted } from './interruption.ts';

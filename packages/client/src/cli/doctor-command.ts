@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Finding } from '../doctor/examine.ts';
+import type { Finding } from '../admin/doctor.ts';
 import type { CommandContext } from './commands.ts';
 import { EXIT } from './io.ts';
 

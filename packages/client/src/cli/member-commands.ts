@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { Members } from '../members/member.ts';
-import type { AddOptions } from '../members/membership.ts';
+import type { Members } from '../admin/members/member.ts';
+import type { AddOptions } from '../admin/members/membership.ts';
 import type { CallOptions } from '../options.ts';
 import type { CommandContext } from './commands.ts';
 import { EXIT } from './io.ts';

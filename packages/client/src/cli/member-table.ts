@@ -1,4 +1,4 @@
-import type { Member } from '../members/member.ts';
+import type { Member } from '../admin/members/member.ts';
 import { table } from './table.ts';
 
 const COLUMNS = ['id', 'role', 'leader', 'address', 'behind'] as const;

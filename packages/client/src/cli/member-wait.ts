@@ -1,6 +1,6 @@
+import type { Member } from '../admin/members/member.ts';
+import type { JoinProgress } from '../admin/members/membership.ts';
 import { isSeaworthyError } from '../errors.ts';
-import type { Member } from '../members/member.ts';
-import type { JoinProgress } from '../members/membership.ts';
 import type { CommandContext } from './commands.ts';
 import { TerminalLine } from './terminal-line.ts';
 

@@ -1,4 +1,4 @@
-import type { ServerStatus, UnreachableServer } from '../status.ts';
+import type { ServerStatus, UnreachableServer } from '../admin/status.ts';
 import { table } from './table.ts';
 
 /** `relayed`: another server at `endpoint` asked this one. A server that does not answer may be known as a member all the same. */

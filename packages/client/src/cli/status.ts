@@ -1,8 +1,8 @@
+import type { Member } from '../admin/members/member.ts';
+import type { EndpointStatus } from '../admin/status.ts';
 import type { Client } from '../client.ts';
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { Member } from '../members/member.ts';
 import type { CallOptions } from '../options.ts';
-import type { EndpointStatus } from '../status.ts';
 import { isDowngrade } from '../system/endpoint.ts';
 import type { CommandContext } from './commands.ts';
 import { EXIT } from './io.ts';

@@ -1,11 +1,11 @@
 import { isSeaworthyError, messageOf } from '../errors.ts';
-import { KeptConnection } from '../kept-connection.ts';
-import type { Member } from '../members/member.ts';
-import { askThroughEndpoints } from '../members/relayed-status.ts';
 import type { CallOptions, Settings } from '../options.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import { isDowngrade } from '../system/endpoint.ts';
 import { answerWithin } from '../system/timeouts.ts';
+import { KeptConnection } from './http/sticky-connection.ts';
+import type { Member } from './members/member.ts';
+import { askThroughEndpoints } from './members/relayed-status.ts';
 
 /** How much one server tells of itself. What an older release does not tell is undefined. */
 interface Seen {

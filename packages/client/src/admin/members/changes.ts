@@ -1,6 +1,6 @@
-import { invalidArgument } from '../errors.ts';
-import { Fields } from '../fields.ts';
-import { parsePeerAddress, type Endpoint } from '../system/endpoint.ts';
+import { invalidArgument } from '../../errors.ts';
+import { parsePeerAddress, type Endpoint } from '../../system/endpoint.ts';
+import { Fields } from '../http/fields.ts';
 import { findMember, readMember, readMembers, type Member, type Members } from './member.ts';
 
 export const MEMBERS_PATH = '/v1/members';

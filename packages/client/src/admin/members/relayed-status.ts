@@ -1,8 +1,8 @@
-import { isSeaworthyError } from '../errors.ts';
-import type { Settings } from '../options.ts';
-import type { Endpoint } from '../system/endpoint.ts';
-import type { JsonAnswer } from '../system/ports.ts';
-import { answerWithin } from '../system/timeouts.ts';
+import { isSeaworthyError } from '../../errors.ts';
+import type { Settings } from '../../options.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import type { JsonAnswer } from '../../system/ports.ts';
+import { answerWithin } from '../../system/timeouts.ts';
 import { MEMBERS_PATH } from './changes.ts';
 import type { Member } from './member.ts';
 

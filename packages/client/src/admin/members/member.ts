@@ -1,5 +1,5 @@
-import { Fields } from '../fields.ts';
-import type { Endpoint } from '../system/endpoint.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import { Fields } from '../http/fields.ts';
 
 const ROLES = ['voter', 'learner', 'leaving'] as const;
 

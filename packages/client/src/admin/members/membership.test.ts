@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { JsonAnswer, JsonRequest, RequestJson } from '../system/ports.ts';
-import { httpRefusal, member, MemberModel } from '../testing/member-model.test.support.ts';
-import { World } from '../testing/world.test.support.ts';
+import type { JsonAnswer, JsonRequest, RequestJson } from '../../system/ports.ts';
+import { httpRefusal, member, MemberModel } from '../../testing/member-model.test.support.ts';
+import { World } from '../../testing/world.test.support.ts';
 import type { JoinProgress } from './membership.ts';
 
 type Answer = JsonAnswer | 'refuse' | 'lose' | 'silence' | undefined;

@@ -1,14 +1,14 @@
 import { open, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-import { invalidArgument, SeaworthyError } from '../errors.ts';
-import type { JsonApi } from '../json-api.ts';
-import { withConnection } from '../kept-connection.ts';
+import { BackupError } from '../../backup/backup-error.ts';
+import { BackupWriter } from '../../backup/backup-file.ts';
+import type { BackupHeader } from '../../backup/backup-header.ts';
+import type { BackupKey } from '../../backup/backup-key.ts';
+import { invalidArgument, SeaworthyError } from '../../errors.ts';
+import type { JsonApi } from '../http/json-api.ts';
+import { withConnection } from '../http/sticky-connection.ts';
 import { BackupCalls } from './backup-calls.ts';
-import { BackupError } from './backup-error.ts';
-import { BackupWriter } from './backup-file.ts';
-import type { BackupHeader } from './backup-header.ts';
-import type { BackupKey } from './backup-key.ts';
 
 export interface BackupProgress {
   readonly bytes: number;

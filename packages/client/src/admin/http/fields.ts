@@ -1,5 +1,5 @@
-import { SeaworthyError } from './errors.ts';
-import type { Endpoint } from './system/endpoint.ts';
+import { SeaworthyError } from '../../errors.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
 
 /** A JSON object that a server answered. Whoever asks for a field that is not as it must be gets a `protocol` error. */
 export class Fields {

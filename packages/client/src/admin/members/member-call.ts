@@ -1,12 +1,12 @@
-import { SeaworthyError } from '../errors.ts';
-import type { KeptConnection } from '../kept-connection.ts';
-import type { Settings } from '../options.ts';
-import type { Endpoint } from '../system/endpoint.ts';
-import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
-import { abortedBy, answerWithin, pause } from '../system/timeouts.ts';
+import { SeaworthyError } from '../../errors.ts';
+import type { Settings } from '../../options.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
+import { abortedBy, answerWithin, pause } from '../../system/timeouts.ts';
+import { isClear, refusalOf } from '../http/error-response.ts';
+import type { KeptConnection } from '../http/sticky-connection.ts';
 import { MEMBERS_PATH, type Change } from './changes.ts';
 import { readMembers, type Members } from './member.ts';
-import { isClear, refusalOf } from './refusal.ts';
 
 /** Between two looks at whether a change took effect, and before one that was refused for now is tried again. */
 const LOOK_MS = 250;

@@ -1,11 +1,11 @@
-import { SeaworthyError } from './errors.ts';
+import { SeaworthyError } from '../../errors.ts';
+import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
+import { answerWithin, pause, type AnswerTime } from '../../system/timeouts.ts';
+import { isClear, refusalOf } from './error-response.ts';
 import { Fields } from './fields.ts';
-import { withConnection, type KeptConnection } from './kept-connection.ts';
-import { isClear, refusalOf } from './members/refusal.ts';
-import { checkTimeout, type CallOptions, type Settings } from './options.ts';
-import type { Endpoint } from './system/endpoint.ts';
-import type { JsonAnswer, JsonRequest } from './system/ports.ts';
-import { answerWithin, pause, type AnswerTime } from './system/timeouts.ts';
+import { withConnection, type KeptConnection } from './sticky-connection.ts';
 
 /** A request to whichever server answers. `path` follows `/v1/`. */
 export type JsonCall = Pick<JsonRequest, 'method' | 'body'> & {

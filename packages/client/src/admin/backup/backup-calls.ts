@@ -1,8 +1,8 @@
-import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { Fields } from '../fields.ts';
-import type { AskOptions, JsonApi, JsonCall } from '../json-api.ts';
-import type { KeptConnection } from '../kept-connection.ts';
-import type { BackupHeader } from './backup-header.ts';
+import type { BackupHeader } from '../../backup/backup-header.ts';
+import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import type { Fields } from '../http/fields.ts';
+import type { AskOptions, JsonApi, JsonCall } from '../http/json-api.ts';
+import type { KeptConnection } from '../http/sticky-connection.ts';
 
 type Source = NonNullable<BackupHeader['source']>;
 

@@ -1,6 +1,6 @@
-import type { Fields } from '../fields.ts';
-import { JsonApi, type JsonCall } from '../json-api.ts';
 import type { CallOptions, Settings } from '../options.ts';
+import type { Fields } from './http/fields.ts';
+import { JsonApi, type JsonCall } from './http/json-api.ts';
 
 export interface AccessStatus {
   /** Whether requests need a user with the right to them. */

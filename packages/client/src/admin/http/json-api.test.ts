@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
+import { resolveOptions } from '../../options.ts';
+import type { ClientPorts } from '../../system/ports.ts';
 import { JsonApi } from './json-api.ts';
-import { resolveOptions } from './options.ts';
-import type { ClientPorts } from './system/ports.ts';
 
 it('sends a change to the next server where the first hangs', async () => {
   const settings = resolveOptions({ endpoints: 'a:1,b:1' });

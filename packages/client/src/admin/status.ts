@@ -1,8 +1,8 @@
-import type { SeaworthyError } from './errors.ts';
-import { Fields } from './fields.ts';
-import { statusUrl, type Endpoint } from './system/endpoint.ts';
-import type { ClientPorts } from './system/ports.ts';
-import { answerWithin } from './system/timeouts.ts';
+import type { SeaworthyError } from '../errors.ts';
+import { statusUrl, type Endpoint } from '../system/endpoint.ts';
+import type { ClientPorts } from '../system/ports.ts';
+import { answerWithin } from '../system/timeouts.ts';
+import { Fields } from './http/fields.ts';
 
 /** What one server says of itself. Log positions are indices, from 0 for none. */
 export interface ServerStatus {

@@ -1,7 +1,7 @@
-import { SeaworthyError, type SeaworthyErrorCode } from '../errors.ts';
-import type { Endpoint } from '../system/endpoint.ts';
-import type { JsonAnswer } from '../system/ports.ts';
-import { ERROR_CODES, MEMBER_ERROR_CODES } from '../wire/index.ts';
+import { SeaworthyError, type SeaworthyErrorCode } from '../../errors.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import type { JsonAnswer } from '../../system/ports.ts';
+import { ERROR_CODES, MEMBER_ERROR_CODES } from '../../wire/index.ts';
 
 const CODES: ReadonlySet<string> = new Set([...ERROR_CODES, ...MEMBER_ERROR_CODES]);
 /** What a server says about a path, or a way to use it, that its release does not know. */

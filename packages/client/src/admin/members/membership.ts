@@ -1,10 +1,10 @@
-import { isSeaworthyError, SeaworthyError } from '../errors.ts';
-import { withConnection, type KeptConnection } from '../kept-connection.ts';
-import { checkTimeout, type CallOptions, type Settings } from '../options.ts';
+import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import { abortedBy, pause } from '../../system/timeouts.ts';
+import { linkSignals } from '../../util/abort.ts';
+import { withConnection, type KeptConnection } from '../http/sticky-connection.ts';
 import { readStatus, type ServerStatus } from '../status.ts';
-import type { Endpoint } from '../system/endpoint.ts';
-import { abortedBy, pause } from '../system/timeouts.ts';
-import { linkSignals } from '../util/abort.ts';
 import {
   addition,
   checkId,
