@@ -1,4 +1,4 @@
-import type { CommandContext } from './commands.ts';
+import type { CommandContext } from './context.ts';
 import { EXIT } from './io.ts';
 
 /** Does `work`, which goes on until the user ends it with Ctrl-C: then its signal is aborted, and that is no error. */

@@ -1,6 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { EXIT, type CliIo, type ExitCode } from './io.ts';
-import type { Printer } from './printer.ts';
+import type { Printer } from './output/printer.ts';
 
 /** The code for an error; commander has printed its own already. */
 export function codeOf(error: unknown, printer: Printer): ExitCode {

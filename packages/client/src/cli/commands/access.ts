@@ -1,0 +1,211 @@
+import { Option, type Command } from 'commander';
+import type { AccessRight, AccessStatus, Permission } from '../../admin/access-control.ts';
+import type { CallOptions } from '../../options.ts';
+import { table } from '../output/table.ts';
+import { inTimeUnits, timeParser } from '../times.ts';
+import type { CommandContext } from '../context.ts';
+
+/** Adds the commands on who may do what. */
+export function addAccessCommands(program: Command, context: CommandContext): void {
+  const access = program
+    .command('access')
+    .description('decide whether requests need a user with the right to them')
+    .addHelpText(
+      'after',
+      '\nTo protect a cluster: create a user with the role root, then turn access control on:\n' +
+        '  seaworthy user set admin --role root\n  seaworthy access on\n' +
+        'From then on, use --user admin, or SEAWORTHY_TOKEN.',
+    );
+  access
+    .command('status')
+    .description('print whether access control is on, and who you are')
+    .action(async () => report(context, await context.client().access.status(callOptions(context))));
+  access
+    .command('on')
+    .description('refuse requests without a user that has the right to them')
+    .action(async () => report(context, await context.client().access.enable(callOptions(context))));
+  access
+    .command('off')
+    .description('let everybody do everything')
+    .action(async () => report(context, await context.client().access.disable(callOptions(context))));
+  addUserCommands(program, context);
+  addRoleCommands(program, context);
+  addTokenCommands(program, context);
+}
+
+function report(context: CommandContext, status: AccessStatus): void {
+  const { enabled, user } = status;
+  const who = enabled ? `; you are ${user ?? 'unknown'}` : '; everybody may do everything';
+  context.printer().result(`access control is ${enabled ? 'on' : 'off'}${who}`, status);
+}
+
+function addUserCommands(program: Command, context: CommandContext): void {
+  const user = program.command('user').description('list and change the users of the cluster');
+  user
+    .command('list')
+    .description('list the users with their roles')
+    .action(async () => {
+      const users = await context.client().access.users(callOptions(context));
+      const rows = users.map(({ name, roles, hasPassword }) => {
+        return [name, hasPassword ? 'yes' : 'no', roles.join(', ')];
+      });
+      context.printer().result(table(['user', 'password', 'roles'], rows), { users });
+    });
+  user
+    .command('set')
+    .description('create a user, or change its password or roles')
+    .argument('<name>', NAME)
+    .option('--role <role>', 'a role of the user, instead of those before; can be repeated', gather)
+    .option('--no-roles', 'take all roles from the user')
+    .addOption(new Option('--password', 'ask for a new password, or read it from standard input'))
+    .option('--no-password', 'the user has no password, but tokens or a certificate')
+    .action(setUser(context));
+  user
+    .command('delete')
+    .description('delete a user with its tokens')
+    .argument('<name>', NAME)
+    .action(async (name: string) => {
+      await context.client().access.deleteUser(name, callOptions(context));
+      context.printer().result(`deleted the user ${name}`, { name });
+    });
+}
+
+interface UserFlags {
+  readonly role?: readonly string[];
+  readonly roles: boolean;
+  readonly password?: boolean;
+}
+
+function setUser(context: CommandContext): (name: string, flags: UserFlags) => Promise<void> {
+  return async (name, { role, roles: keepsRoles, password: wish }) => {
+    const { access } = context.client();
+    const roles = keepsRoles ? role : [];
+    // One that is new, and whose password nobody spoke of, gets one.
+    const isNew = wish === undefined && roles !== undefined && !(await exists(context, name));
+    const password =
+      wish === false
+        ? null
+        : wish === true || isNew || roles === undefined
+          ? await context.newPassword(name)
+          : undefined;
+    await access.setUser(name, { ...callOptions(context), password, roles });
+    context.printer().result(`set the user ${name}`, { name, ...(roles === undefined ? {} : { roles }) });
+  };
+}
+
+async function exists(context: CommandContext, name: string): Promise<boolean> {
+  const users = await context.client().access.users(callOptions(context));
+  return users.some((user) => user.name === name);
+}
+
+function addRoleCommands(program: Command, context: CommandContext): void {
+  const role = program.command('role').description('list and change the roles that users have');
+  role
+    .command('list')
+    .description('list the roles with what they may do')
+    .action(async () => {
+      const roles = await context.client().access.roles(callOptions(context));
+      const rows = roles.flatMap(({ name, permissions }) =>
+        permissions.length === 0
+          ? [[name, 'nothing', '']]
+          : permissions.map((permission) => [name, permission.access, inWords(permission)]),
+      );
+      const all = [['root', 'everything', ''], ...rows];
+      context.printer().result(table(['role', 'access', 'keys'], all), { roles });
+    });
+  role
+    .command('set')
+    .description('create a role, or replace all that it may do')
+    .argument('<name>', NAME)
+    .option('--read <prefix>', 'may read keys with this prefix; can be repeated', gather)
+    .option('--write <prefix>', 'may write them', gather)
+    .option('--readwrite <prefix>', 'may read and write them', gather)
+    .option('--read-key <key>', 'may read a single key', gather)
+    .option('--write-key <key>', 'may write a single key', gather)
+    .addHelpText('after', '\nThe prefix "" is that of every key.')
+    .action(async (name: string, flags: RoleFlags) => {
+      const permissions = permissionsIn(flags);
+      await context.client().access.setRole(name, permissions, callOptions(context));
+      const what = permissions.map((each) => `${each.access} ${inWords(each)}`).join(', ');
+      context
+        .printer()
+        .result(`the role ${name} may ${what === '' ? 'do nothing' : what}`, { name, permissions });
+    });
+  role
+    .command('delete')
+    .description('delete a role, and take it from all users')
+    .argument('<name>', NAME)
+    .action(async (name: string) => {
+      await context.client().access.deleteRole(name, callOptions(context));
+      context.printer().result(`deleted the role ${name}`, { name });
+    });
+}
+
+type RoleFlags = Readonly<
+  Partial<Record<'read' | 'write' | 'readwrite' | 'readKey' | 'writeKey', readonly string[]>>
+>;
+
+function permissionsIn({ read, write, readwrite, readKey, writeKey }: RoleFlags): Permission[] {
+  const of = (name: 'prefix' | 'key', access: AccessRight, keys: readonly string[] = []): Permission[] =>
+    keys.map((key) => ({ [name]: key, access }));
+  return [
+    ...of('prefix', 'read', read),
+    ...of('prefix', 'write', write),
+    ...of('prefix', 'readwrite', readwrite),
+    ...of('key', 'read', readKey),
+    ...of('key', 'write', writeKey),
+  ];
+}
+
+function inWords({ key, prefix, from, to }: Permission): string {
+  if (key !== undefined) return JSON.stringify(key);
+  if (prefix !== undefined) return prefix === '' ? 'all keys' : `${JSON.stringify(prefix)}…`;
+  return `from ${JSON.stringify(from ?? '')}${to === undefined ? '' : ` to ${JSON.stringify(to)}`}`;
+}
+
+function addTokenCommands(program: Command, context: CommandContext): void {
+  const token = program.command('token').description('manage the tokens by which programs are known');
+  token
+    .command('create')
+    .description('print a new token that stands for a user')
+    .argument('<user>')
+    .option(
+      '--ttl <time>',
+      'time until it expires, such as 90d (default: never)',
+      timeParser('--ttl', context.stderr, { maxMs: Infinity }),
+    )
+    .option('--note <text>', 'what it is for')
+    .action(async (user: string, { ttl, note }: { ttl?: number; note?: string }) => {
+      const options = { ...callOptions(context), ttlMs: ttl, note };
+      const created = await context.client().access.createToken(user, options);
+      context.printer().result(created.token, created);
+    });
+  token
+    .command('list')
+    .description('list the tokens, without their secrets')
+    .action(async () => {
+      const tokens = await context.client().access.tokens(callOptions(context));
+      const rows = tokens.map(({ id, user, leftMs, note }) => {
+        return [id, user, leftMs === null ? 'never' : `in ${inTimeUnits(leftMs)}`, note];
+      });
+      context.printer().result(table(['token', 'user', 'expires', 'note'], rows), { tokens });
+    });
+  token
+    .command('delete')
+    .description('revoke a token')
+    .argument('<id>', 'as `token list` shows it')
+    .action(async (id: string) => {
+      await context.client().access.deleteToken(id, callOptions(context));
+      context.printer().result(`revoked the token ${id}`, { id });
+    });
+}
+
+const NAME = '1 to 128 characters';
+
+function gather(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, value];
+}
+
+function callOptions({ signal }: CommandContext): CallOptions {
+  return { signal: signal() };
+}

@@ -1,0 +1,94 @@
+import { once } from 'node:events';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { openBackup } from '../../backup/index.ts';
+import { runProgram } from '../run-program.test.support.ts';
+
+async function serve(listener: RequestListener): Promise<string> {
+  const server = createServer(listener).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+it('keeps the newest backup of a series, and those that somebody named', async () => {
+  const answer = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
+  const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
+  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backups-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const [old, named] = ['2001-01-01T00-00-00Z.seaworthy-backup', 'before-upgrade.seaworthy-backup'];
+  for (const name of [old, `${old}.part`, named]) await writeFile(join(folder, name), '');
+  let interrupt = (): void => undefined;
+  await runProgram({
+    args: ['backup', folder, '--every', '1h', '--keep', '1'],
+    endpoints,
+    onInterruptible: (given) => (interrupt = given),
+    type: async (_, screen) => {
+      await vi.waitUntil(() => screen().includes('revision 1'), 20_000);
+      interrupt();
+    },
+  });
+  expect((await readdir(folder)).sort()).toEqual([
+    expect.stringMatching(/^(?!2001).*Z\.seaworthy-backup$/),
+    named,
+  ]);
+});
+
+/** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */
+async function earlierRelease(revisions: { read: number; backup: number }): Promise<string> {
+  let turn = 0;
+  return await serve(({ method, url = '' }, response) => {
+    const send = (status: number, body: object): void =>
+      void response.writeHead(status).end(JSON.stringify(body));
+    const isHolder = turn++ % 3 === 1;
+    if (url === '/v1/status') return send(200, { cluster: 'c' });
+    if (url.startsWith('/v1/kv?')) return send(200, { revision: revisions.read });
+    if (method === 'POST') return send(200, { id: 'i', revision: revisions.backup, keys: 1, release: '' });
+    if (!isHolder) return send(404, { code: 'not_found', error: 'the backup has ended on this server' });
+    send(200, { data: 'AAAA', isLast: url.endsWith('/4') });
+  });
+}
+
+async function newFile(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backups-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  return join(folder, 'backup');
+}
+
+it.each([
+  ['is current', { read: 7, backup: 7 }, [], false],
+  ['is behind a linearizable read', { read: 7, backup: 6 }, [], true],
+  ['was asked for with --serializable', { read: 7, backup: 7 }, ['--serializable'], true],
+])(
+  'finds the holder among earlier servers behind one address, and tells of a backup that %s',
+  async (_, revisions, flags, possiblyStale) => {
+    const [endpoints, file] = [await earlierRelease(revisions), await newFile()];
+    const { code, stdout } = await runProgram({ args: ['backup', file, ...flags], endpoints });
+    expect([code, stdout.includes('possibly stale')]).toEqual([0, possiblyStale]);
+    const { header, chunks } = await openBackup(file, null);
+    let bytes = 0;
+    for await (const chunk of chunks) bytes += chunk.length;
+    expect({ ...header, bytes }).toMatchObject({ cluster: 'c', bytes: 12, possiblyStale });
+    // The file is whole, but these servers sent no state.
+    const verified = await runProgram({ args: ['backup', 'verify', file], endpoints });
+    expect([verified.code, verified.stdout]).toEqual([1, expect.stringContaining('cannot be restored')]);
+  },
+);
+
+it('does not blame the release where the server has given the backup up', async () => {
+  const begun = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '' };
+  const endpoints = await serve(({ url = '' }, response) => {
+    const ended = url.startsWith('/v1/backups/');
+    response
+      .writeHead(ended ? 404 : 200)
+      .end(JSON.stringify(ended ? { code: 'not_found', error: '', holder: 'n1' } : begun));
+  });
+  const { code, stderr } = await runProgram({ args: ['backup', await newFile()], endpoints });
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/take the backup again \(unavailable\)/)]);
+});

@@ -1,0 +1,180 @@
+import { readFileSync } from 'node:fs';
+import { mkdir, readdir, unlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+
+import type { Command } from 'commander';
+import type { BackupOptions } from '../../admin/backup/take-backup.ts';
+import { BackupError, verifyBackup, type BackupHeader } from '../../backup/index.ts';
+import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import { untilInterrupted } from '../interruption.ts';
+import { EXIT, UsageError } from '../io.ts';
+import { parsePositive } from '../numbers.ts';
+import { TerminalLine } from '../output/terminal-line.ts';
+import { timeParser } from '../times.ts';
+import type { CommandContext } from '../context.ts';
+
+const KEY_FILE = 'file with a secret of at least 16 characters or bytes that encrypts the backup';
+const WEAK_KEY =
+  'release 0.1.0 or a program read this binary key as text, so other keys may open this backup too; take a new one';
+const MIB = 1_048_576;
+
+interface BackupFlags {
+  readonly keyFile?: string;
+  readonly serializable?: true;
+  readonly every?: number;
+  readonly keep?: number;
+}
+
+/** Adds the commands on backups. */
+export function addBackupCommands(program: Command, context: CommandContext): void {
+  const backup = program
+    .command('backup')
+    .description('write everything that the cluster holds to a file')
+    .usage(
+      '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> --every 1h [--keep 24]',
+    )
+    .argument('<file>', 'where to; with --every, a directory')
+    .option('--key-file <file>', KEY_FILE)
+    .option('--serializable', 'take what one server has, also without a majority; marked as possibly stale')
+    .option(
+      '--every <time>',
+      'take a backup now and then again after this time, until Ctrl-C',
+      timeParser('--every', context.stderr),
+    )
+    .option(
+      '--keep <n>',
+      'with --every: number of backups to keep; older ones are deleted (default: all)',
+      parsePositive,
+    )
+    .addHelpText(
+      'after',
+      '\nThe backup holds all keys, leases and users at one revision. Writes go on meanwhile. If it is\n' +
+        'interrupted, the same command goes on where it was. To restore it: seaworthy-server restore.',
+    )
+    .action((file: string, flags: BackupFlags) =>
+      flags.every === undefined ? takeOne(context, file, flags) : takeMany(context, file, flags),
+    );
+  backup
+    .command('verify')
+    .description('read a backup and check that it can be restored')
+    .argument('<file>')
+    .option('--key-file <file>', KEY_FILE)
+    .action((file: string, flags: BackupFlags) =>
+      verify(context, file, { ...backup.opts<BackupFlags>(), ...flags }),
+    );
+}
+
+async function takeOne(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
+  if (flags.keep !== undefined) throw new UsageError('--keep needs --every');
+  await untilInterrupted(context, async (signal) => {
+    const header = await take(context, file, optionsIn(flags), signal);
+    context.printer().result(`${file}: ${inWords(header)}`, describe(file, header));
+  });
+}
+
+async function take(
+  context: CommandContext,
+  file: string,
+  options: BackupOptions,
+  signal: AbortSignal,
+): Promise<BackupHeader> {
+  const line = new TerminalLine(context.stderr);
+  const onProgress = ({ bytes }: { readonly bytes: number }): void =>
+    line.show(`${(bytes / MIB).toFixed(1)} MiB`);
+  try {
+    return await context.client().backup(file, { ...options, signal, onProgress });
+  } catch (error) {
+    if (!isSeaworthyError(error) || error.code !== 'not_leader' || options.consistency === 'serializable')
+      throw error;
+    const text = `${error.message}. Without a majority, --serializable takes a backup that is possibly stale`;
+    throw new SeaworthyError(error.code, text);
+  } finally {
+    line.clear();
+  }
+}
+
+/** A backup that fails is told, and the next one is taken all the same. */
+async function takeMany(context: CommandContext, directory: string, flags: BackupFlags): Promise<void> {
+  const { every = 0, keep = Infinity } = flags;
+  const options = optionsIn(flags);
+  const printer = context.printer();
+  await mkdir(directory, { recursive: true });
+  await untilInterrupted(context, async (signal) => {
+    for (;;) {
+      const began = performance.now();
+      const file = join(directory, `${new Date().toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
+      try {
+        await removeUnfinished(directory);
+        const header = await take(context, file, options, signal);
+        printer.result(`${file}: ${inWords(header)}`, describe(file, header));
+        await removeOld(directory, keep);
+      } catch (error) {
+        if (signal.aborted) throw error;
+        printer.error(error);
+      }
+      await setTimeout(Math.max(0, every - (performance.now() - began)), undefined, { signal });
+    }
+  });
+}
+
+const SUFFIX = '.seaworthy-backup';
+
+/** Backups that somebody named are neither deleted nor counted. */
+function isInSeries(name: string): boolean {
+  return name.replace(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/, '/') === `/${SUFFIX}`;
+}
+
+async function removeOld(directory: string, keep: number): Promise<void> {
+  const files = (await readdir(directory)).filter((name) => isInSeries(name)).sort();
+  for (const name of files.slice(0, Math.max(0, files.length - keep))) await unlink(join(directory, name));
+}
+
+/** Nobody goes on with those that failed, as each has a name of its own. */
+async function removeUnfinished(directory: string): Promise<void> {
+  for (const name of await readdir(directory))
+    if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length)))
+      await unlink(join(directory, name));
+}
+
+async function verify(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
+  const printer = context.printer();
+  try {
+    const { header, bytes, hasWeakKey } = await verifyBackup(file, keyIn(flags) ?? null);
+    if (hasWeakKey) context.stderr.write(`${file}: ${WEAK_KEY}\n`);
+    printer.result(`${file} is whole: ${inWords(header)}`, { ...describe(file, header), bytes });
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    const { code, message } = error;
+    printer.result(`${file}: ${message}`, { file, error: message, code });
+    context.exit(EXIT.failed);
+  }
+}
+
+function optionsIn(flags: BackupFlags): BackupOptions {
+  return { key: keyIn(flags), consistency: flags.serializable === true ? 'serializable' : 'linearizable' };
+}
+
+function keyIn({ keyFile }: BackupFlags): Uint8Array | undefined {
+  if (keyFile === undefined) return undefined;
+  try {
+    return readFileSync(keyFile);
+  } catch (error) {
+    throw new UsageError(`cannot read the key: ${(error as Error).message}`);
+  }
+}
+
+function inWords({ cluster, keys, revision, createdAt, salt, possiblyStale }: BackupHeader): string {
+  const of = `${keys} ${keys === 1 ? 'key' : 'keys'} of the cluster ${cluster} at revision ${revision}`;
+  const stale =
+    possiblyStale === true
+      ? ', possibly stale: it may lack acknowledged writes (`seaworthy-server recover` keeps all that a data directory holds)'
+      : '';
+  return `${of}, ${new Date(createdAt).toISOString()}${salt === null ? '' : ', encrypted'}${stale}`;
+}
+
+function describe(file: string, header: BackupHeader): object {
+  const { cluster, keys, revision, createdAt, release, salt, possiblyStale = false } = header;
+  const created = new Date(createdAt).toISOString();
+  return { file, cluster, keys, revision, created, release, encrypted: salt !== null, possiblyStale };
+}

@@ -1,0 +1,112 @@
+import type { Command } from 'commander';
+import { UsageError } from '../io.ts';
+
+const SHELLS = ['bash', 'zsh', 'fish'] as const;
+
+/** A command with what may follow it. */
+interface Place {
+  /** The words that lead to it; empty for the program itself. */
+  readonly path: readonly string[];
+  readonly words: readonly string[];
+}
+
+/** Adds `completion`, which prints what a shell needs to complete commands. */
+export function addCompletion(program: Command, print: (text: string) => void): void {
+  program
+    .command('completion')
+    .description('print the completion script of a shell: source <(seaworthy completion bash)')
+    .argument('<shell>', SHELLS.join(', '))
+    .action((shell: string) => print(completionFor(program, shell)));
+}
+
+function completionFor(program: Command, shell: string): string {
+  const places = placesOf(program, []);
+  switch (shell) {
+    case 'bash':
+      return bash(places);
+    case 'zsh':
+      return `autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n${bash(places)}`;
+    case 'fish':
+      return fish(places);
+    default:
+      throw new UsageError(`expected ${SHELLS.join(', ')}, got ${JSON.stringify(shell)}`);
+  }
+}
+
+/** `common` are the options that every command takes. */
+function placesOf(command: Command, path: readonly string[], common: readonly string[] = []): Place[] {
+  const help = command.createHelp();
+  const visible = help.visibleCommands(command);
+  const options = help
+    .visibleOptions(command)
+    .flatMap(({ long }) => (long === null || long === undefined ? [] : [long]));
+  const own = { path, words: [...new Set([...visible.map((each) => each.name()), ...options, ...common])] };
+  const passedOn = path.length > 0 ? common : options.filter((each) => each !== '--version');
+  const inner = visible
+    .filter((each) => each.name() !== 'help')
+    .flatMap((each) =>
+      [each.name(), ...each.aliases()].flatMap((name) => placesOf(each, [...path, name], passedOn)),
+    );
+  return [own, ...inner];
+}
+
+/** What the last word of a line at the prompt may become, and that word. */
+export function completeLine(program: Command, line: string): [string[], string] {
+  const words = line.trimStart().split(/\s+/);
+  const last = words.pop() ?? '';
+  const places = new Map(placesOf(program, []).map((place) => [place.path.join(' '), place.words]));
+  let at = '';
+  for (const word of words) {
+    const next = at === '' ? word : `${at} ${word}`;
+    if (places.has(next)) at = next;
+  }
+  // Most that stands behind a command is keys and values; options are offered to those who begin one.
+  const offered = places.get(at)?.filter((word) => word.startsWith('-') === last.startsWith('-')) ?? [];
+  return [offered.filter((word) => word.startsWith(last)).map((word) => `${word} `), last];
+}
+
+/** Finds out by the words before it which command a word belongs to. */
+function bash(places: readonly Place[]): string {
+  const paths = places.map(({ path }) => `"${path.join(' ')}"`).slice(1);
+  const cases = places.map(({ path, words }) => `    "${path.join(' ')}") words="${words.join(' ')}" ;;`);
+  return `_seaworthy() {
+  local at= word words=
+  for word in "\${COMP_WORDS[@]:1:$((COMP_CWORD - 1))}"; do
+    case "\${at:+$at }$word" in
+      ${paths.join('|')}) at="\${at:+$at }$word" ;;
+    esac
+  done
+  case "$at" in
+${cases.join('\n')}
+  esac
+  COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
+}
+complete -F _seaworthy seaworthy
+`;
+}
+
+/** The same for fish: `__seaworthy_at` says whether the words before belong to a command. */
+function fish(places: readonly Place[]): string {
+  const paths = places.map(({ path }) => `'${path.join(' ')}'`).slice(1);
+  const lines = places.flatMap(({ path, words }) =>
+    words.map((word) => {
+      const what = word.startsWith('--') ? `-l ${word.slice(2)}` : `-a ${word}`;
+      return `complete -c seaworthy -n "__seaworthy_at '${path.join(' ')}'" ${what}`;
+    }),
+  );
+  return `function __seaworthy_at
+  set -l words (commandline -opc)
+  set -e words[1]
+  set -l at
+  for word in $words
+    set -l next (string trim -- "$at $word")
+    if contains -- "$next" ${paths.join(' ')}
+      set at "$next"
+    end
+  end
+  test "$at" = "$argv[1]"
+end
+complete -c seaworthy -f
+${lines.join('\n')}
+`;
+}

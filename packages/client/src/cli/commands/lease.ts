@@ -1,0 +1,148 @@
+import { setTimeout } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { isSeaworthyError } from '../../errors.ts';
+import type { TransactionPart } from '../../keys/transaction-results.ts';
+import { MAX_TIMER_MS } from '../../options.ts';
+import { untilInterrupted } from '../interruption.ts';
+import { EXIT } from '../io.ts';
+import { parsePositive } from '../numbers.ts';
+import { describeBytes } from '../output/printer.ts';
+import { inLine } from '../output/safe-text.ts';
+import { inTimeUnits, timeParser } from '../times.ts';
+import type { CommandContext } from '../context.ts';
+
+type LeaseState = Extract<TransactionPart, { did: 'lease' }>;
+
+/** Adds the commands on leases. */
+export function addLeaseCommands(program: Command, context: CommandContext): void {
+  const lease = program
+    .command('lease')
+    .description('let keys end together unless a lease is renewed')
+    .addHelpText(
+      'after',
+      '\nKeys that are written with `put --lease <id>` are deleted when the lease ends:\n' +
+        '  id=$(seaworthy lease grant 30s)\n' +
+        '  seaworthy put --lease $id workers/7 ready\n' +
+        '  seaworthy lease keep $id',
+    );
+  lease
+    .command('grant')
+    .description('begin a lease and print its id')
+    .argument(
+      '<ttl>',
+      'the lease ends if it is not renewed for so long, such as 30s',
+      timeParser('ttl', context.stderr),
+    )
+    .action((ttlMs: number) => grant(context, ttlMs));
+  lease
+    .command('renew')
+    .description('let a lease last for its full time again')
+    .argument('<id>', ID, parsePositive)
+    .action((id: number) => renew(context, id));
+  lease
+    .command('revoke')
+    .description('end a lease and delete its keys')
+    .argument('<id>', ID, parsePositive)
+    .action((id: number) => revoke(context, id));
+  lease
+    .command('show')
+    .description('print the time that is left, and the keys')
+    .argument('<id>', ID, parsePositive)
+    .action((id: number) => show(context, id));
+  lease
+    .command('list')
+    .description('print the ids of all leases')
+    .action(() => list(context));
+  lease
+    .command('keep')
+    .description('renew a lease until Ctrl-C')
+    .argument('<id>', ID, parsePositive)
+    .action((id: number) => keep(context, id));
+}
+
+const ID = 'id of the lease';
+
+async function grant(context: CommandContext, ttl: number): Promise<void> {
+  const ttlMs = Math.ceil(ttl);
+  const { lease } = await ask(context, { grant: ttlMs });
+  context.printer().result(String(lease), { lease, ttlMs });
+}
+
+async function renew(context: CommandContext, id: number): Promise<void> {
+  report(context, await ask(context, { renew: id }));
+}
+
+async function revoke(context: CommandContext, id: number): Promise<void> {
+  try {
+    const { keys } = await ask(context, { revoke: id });
+    const deleted = `${keys.length} ${keys.length === 1 ? 'key' : 'keys'}`;
+    context.printer().result(`lease ${id} ended, ${deleted} deleted`, { lease: id, deleted: keys.length });
+  } catch (error) {
+    if (!isSeaworthyError(error) || error.code !== 'lease_not_found') throw error;
+    reportMissing(context, id);
+  }
+}
+
+async function show(context: CommandContext, id: number): Promise<void> {
+  report(context, await ask(context, { lease: id, keys: true }));
+}
+
+async function list(context: CommandContext): Promise<void> {
+  const printer = context.printer();
+  for (const lease of await context.client().leases({ signal: context.signal() }))
+    await printer.line(
+      () => String(lease),
+      () => ({ lease }),
+    );
+}
+
+/** A lease is renewed so many times while it would last. */
+const RENEWALS = 3;
+const RETRY_MS = 200;
+
+async function keep(context: CommandContext, id: number): Promise<void> {
+  let endsAt = performance.now();
+  let isKept = false;
+  await untilInterrupted(context, async (signal) => {
+    for (;;) {
+      const sentAt = performance.now();
+      try {
+        const state = await ask(context, { renew: id }, signal);
+        if (state.ttlMs === 0) return reportMissing(context, id);
+        if (!isKept) report(context, state);
+        isKept = true;
+        endsAt = sentAt + state.ttlMs;
+        await setTimeout(Math.min(state.ttlMs / RENEWALS, MAX_TIMER_MS), undefined, { signal });
+      } catch (error) {
+        // Nobody may lead for a while; the lease lasts on, and renewing it twice does no harm.
+        const mayGoOn = isSeaworthyError(error) && (error.retryable || error.outcome === 'unknown');
+        if (!mayGoOn || performance.now() >= endsAt) throw error;
+        await setTimeout(RETRY_MS, undefined, { signal });
+      }
+    }
+  });
+}
+
+type LeaseAction =
+  { readonly grant: number } | { renew: number } | { revoke: number } | { lease: number; keys: true };
+
+async function ask(
+  context: CommandContext,
+  action: LeaseAction,
+  signal: AbortSignal | undefined = context.signal(),
+): Promise<LeaseState> {
+  const { results } = await context.client().transaction({ then: [action] }, { signal });
+  return results[0] as LeaseState;
+}
+
+function report(context: CommandContext, { lease, ttlMs, leftMs, keys }: LeaseState): void {
+  if (ttlMs === 0) return reportMissing(context, lease);
+  const head = `lease ${lease}: ${inTimeUnits(leftMs)} of ${inTimeUnits(ttlMs)} left`;
+  const names = keys.map((key) => describeBytes('key', key));
+  context.printer().result([head, ...keys.map(inLine)].join('\n'), { lease, ttlMs, leftMs, keys: names });
+}
+
+function reportMissing(context: CommandContext, lease: number): void {
+  context.printer().result(`(no lease ${lease})`, { lease, ttlMs: 0, leftMs: 0, keys: [] });
+  context.exit(EXIT.no);
+}

@@ -1,0 +1,226 @@
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { startKeysCli, type KeysCli } from '../keys-cli.test.support.ts';
+import { runHeldCommand } from '../subprocess/supervise.ts';
+
+let kv: KeysCli;
+let folder: string;
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'seaworthy-lock-'));
+  kv = await startKeysCli();
+});
+
+afterEach(async () => {
+  await kv[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true });
+});
+
+/** A shell script that says that it has begun. */
+const script = (before: string, after = ''): readonly string[] => [
+  ...['sh', '-c', `${before}\n: > ${join(folder, 'begun')}\n${after}`],
+];
+const begun = () => vi.waitUntil(() => existsSync(join(folder, 'begun')));
+const WAIT = 'while :; do sleep 0.01; done';
+
+describe('lease', () => {
+  it('grants, renews, shows, lists and revokes', async () => {
+    expect(await kv.out('lease', 'grant', '30s')).toBe('1\n');
+    await kv.out('put', '--lease', '1', 'a', 'x');
+    expect(await kv.out('lease', 'show', '1')).toBe('lease 1: 30 s of 30 s left\na\n');
+    expect(await kv.out('lease', 'renew', '1', '--json')).toContain('"ttlMs":30000');
+    expect(await kv.out('lease', 'list')).toBe('1\n');
+    expect(await kv.out('lease', 'revoke', '1')).toBe('lease 1 ended, 1 key deleted\n');
+    for (const command of ['renew', 'show', 'revoke', 'keep'])
+      expect(await kv.cli('lease', command, '1')).toMatchObject({ code: 3, stdout: '(no lease 1)\n' });
+    expect((await kv.cli('put', '--lease', '1', 'a', 'x')).stderr).toMatch(/\(lease_not_found\)/);
+  });
+
+  it('keeps one until Ctrl-C, or until it has ended all the same', async () => {
+    await kv.out('lease', 'grant', '30ms');
+    const renewals = () => kv.server.received.filter(({ command }) => command.request.op === 'txn').length;
+    let interrupt = (): void => undefined;
+    const keep = (type: () => Promise<void>) =>
+      kv.run({
+        args: ['lease', 'keep', '1'],
+        onInterruptible: (run) => (interrupt = run),
+        type: async (keys) => {
+          const before = renewals();
+          await vi.waitUntil(() => renewals() > before + 2);
+          await type();
+          keys.end();
+        },
+      });
+    expect(await keep(async () => interrupt())).toMatchObject({ code: 130, stderr: '' });
+    expect(await keep(async () => kv.model.end(1))).toMatchObject({ code: 3 });
+  });
+});
+
+describe('lock', () => {
+  it('runs a command, which knows its token, and passes its exit code on', async () => {
+    await kv.out('put', 'k', 'v');
+    const command = [
+      'sh',
+      '-c',
+      'test "$SEAWORTHY_LOCK_KEY" = jobs/00000000000001 && exit $SEAWORTHY_LOCK_TOKEN',
+    ];
+    expect(await kv.cli('lock', 'jobs', '--', ...command)).toMatchObject({ code: 2, stdout: '', stderr: '' });
+    expect(kv.model.leases.size).toBe(0);
+  });
+
+  it('passes signals on, and waits for what comes of them', async () => {
+    const ended = kv.run({
+      args: ['lock', 'jobs', '--', ...script('trap "exit 9" TERM', WAIT)],
+      onSignalable: (send) => {
+        void begun().then(() => {
+          send('SIGTERM');
+        });
+      },
+    });
+    expect(await ended).toMatchObject({ code: 9 });
+    expect(kv.model.leases.size).toBe(0);
+  });
+
+  it('is held until what the command left running has ended', async () => {
+    const [go, done] = [join(folder, 'go'), join(folder, 'done')];
+    const worker = `(while [ ! -e ${go} ]; do sleep 0.01; done; : > ${done}) >/dev/null 2>&1 &`;
+    const ended = kv.cli('lock', 'jobs', '--', ...script(worker));
+    await begun();
+    expect((await kv.cli('lock', 'jobs', '--timeout', '500ms', '--', 'true')).code).toBe(1);
+    writeFileSync(go, '');
+    expect(await ended).toMatchObject({ code: 0 });
+    expect(existsSync(done)).toBe(true);
+  });
+
+  it('ends what outlives a command that was signalled, before the lock is free', async () => {
+    const stopped = join(folder, 'stopped');
+    const worker = script(`trap ": > ${stopped}; exit" TERM`, WAIT);
+    const ended = await runHeldCommand('sh', ['-c', '"$@"; true', 'sh', ...worker], {
+      env: process.env,
+      ownsTerminal: true,
+      lost: new AbortController().signal,
+      onStart: (pass) => void begun().then(() => pass('SIGTERM')),
+    });
+    expect([ended, existsSync(stopped)]).toEqual([143, true]);
+  });
+
+  it('ends the command if the lock is lost', async () => {
+    const ended = kv.cli('lock', 'jobs', '--ttl', '150ms', '--', ...script('', WAIT));
+    await begun();
+    kv.model.end(1);
+    const { code, stderr } = await ended;
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/no longer holding jobs: .*\(lease_not_found\)\n$/);
+  });
+
+  it('tells that a command cannot be run, and leaves no lock', async () => {
+    const missing = await kv.cli('lock', 'jobs', '--', join(folder, 'none'));
+    expect(missing).toMatchObject({ code: 127 });
+    expect(missing.stderr).toMatch(/no such command/);
+    expect(await kv.cli('lock', 'jobs', '--', folder)).toMatchObject({ code: 126 });
+    expect(kv.model.leases.size).toBe(0);
+  });
+
+  it('without a command is held until a signal comes; others wait', async () => {
+    let send: (signal: NodeJS.Signals) => void = () => undefined;
+    const { code, stdout } = await kv.run({
+      args: ['lock', 'jobs'],
+      onSignalable: (given) => (send = given),
+      type: async (keys, screen) => {
+        await vi.waitUntil(() => screen().includes('token 1'));
+        const late = await kv.cli('lock', 'jobs', '--timeout', '1s', '--', 'true');
+        expect([late.code, late.stderr]).toEqual([1, expect.stringMatching(/not free.*\(timeout\)/)]);
+        const waiting = kv.run({
+          args: ['lock', 'jobs'],
+          onSignalable: (interrupt) => {
+            void vi
+              .waitUntil(() => kv.model.leases.size === 2)
+              .then(() => {
+                interrupt('SIGINT');
+              });
+          },
+        });
+        expect(await waiting).toMatchObject({ code: 130, stdout: '', stderr: '' });
+        send('SIGTERM');
+        keys.end();
+      },
+    });
+    expect([code, stdout]).toEqual([143, 'holding jobs, token 1; Ctrl-C releases it\n']);
+    expect(kv.model.leases.size).toBe(0);
+  });
+
+  it.runIf(process.platform === 'linux')('ends what the command has started, too', async () => {
+    const lost = new AbortController();
+    const inner = script(`trap "touch ${folder}/told; exit" TERM`, WAIT);
+    const ended = runHeldCommand('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
+      ...{ env: process.env, ownsTerminal: true, lost: lost.signal, onStart: () => undefined },
+    });
+    await begun();
+    lost.abort();
+    await ended;
+    expect(existsSync(join(folder, 'told'))).toBe(true);
+  });
+
+  it.runIf(process.platform === 'linux')('waits for an orphan that has cleared its environment', async () => {
+    const orphan = `(${join(folder, 'orphan')} &)`;
+    const done = join(folder, 'done');
+    // The orphan goes on when the command has ended, and then takes longer than one search for processes.
+    const work = `while kill -0 $COMMAND 2>/dev/null; do :; done; i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > ${done}`;
+    writeFileSync(join(folder, 'orphan'), `#!/bin/sh\n${work}\n`, { mode: 0o755 });
+    await runHeldCommand('env', ['-i', '/bin/sh', '-c', `export COMMAND=$$; ${orphan}`], {
+      ...{
+        env: process.env,
+        ownsTerminal: true,
+        lost: new AbortController().signal,
+        onStart: () => undefined,
+      },
+    });
+    expect(existsSync(done)).toBe(true);
+  });
+
+  it('kills a command that does not end when it should', async () => {
+    const lost = new AbortController();
+    const [command = '', ...args] = script('trap "" TERM', 'exec sleep 60');
+    const ended = runHeldCommand(command, args, {
+      ...{ env: process.env, ownsTerminal: false, lost: lost.signal, graceMs: 10, onStart: () => undefined },
+    });
+    await begun();
+    lost.abort();
+    expect(await ended).toBe(137);
+  });
+});
+
+describe('elect', () => {
+  it('leads until Ctrl-C, and others can observe it', async () => {
+    let resign = (): void => undefined;
+    let stop = (): void => undefined;
+    const leader = (value: string, screen: () => string) =>
+      kv.run({
+        args: ['elect', 'web', value],
+        onSignalable: (send) => (resign = () => send('SIGINT')),
+        type: async (keys) => {
+          await vi.waitUntil(() => screen().includes(`${value} leads`));
+          resign();
+          keys.end();
+        },
+      });
+    const { code, stdout } = await kv.run({
+      args: ['elect', 'web', '--observe'],
+      onInterruptible: (interrupt) => (stop = interrupt),
+      type: async (keys, screen) => {
+        await vi.waitUntil(() => screen().includes('(no leader)'));
+        expect(await leader('one', screen)).toMatchObject({
+          code: 130,
+          stdout: expect.stringMatching(/^leading web, token \d+; Ctrl-C resigns\n$/) as string,
+        });
+        await leader('two', screen);
+        stop();
+        keys.end();
+      },
+    });
+    expect(code).toBe(130);
+    expect(stdout.match(/one leads|two leads/g)).toEqual(['one leads', 'two leads']);
+  });
+});

@@ -1,0 +1,209 @@
+import { hostname } from 'node:os';
+import type { Command } from 'commander';
+import { messageOf, SeaworthyError } from '../../errors.ts';
+import type { KeyValue } from '../../keys/key-value.ts';
+import type { Lock, LockOptions } from '../../keys/lock.ts';
+import { untilInterrupted } from '../interruption.ts';
+import { UsageError } from '../io.ts';
+import { describeBytes } from '../output/printer.ts';
+import { inLine, printable, quoted } from '../output/safe-text.ts';
+import { TerminalLine } from '../output/terminal-line.ts';
+import { exitCodeOf, reachesChildren } from '../signals.ts';
+import { NotStarted, runHeldCommand } from '../subprocess/supervise.ts';
+import { timeParser } from '../times.ts';
+import type { CommandContext } from '../context.ts';
+
+const TTL = 'free it when this process was not heard of for so long (default: 10s)';
+
+/** What others see of this process. */
+const SELF = `${hostname()}:${process.pid}`;
+
+/** Adds `lock` and `elect`. */
+export function addLockCommands(program: Command, context: CommandContext): void {
+  program
+    .command('lock')
+    .description('run a command while holding a lock')
+    .usage('[options] <name> [-- <command> [args...]]')
+    .argument('<name>')
+    .argument('[command...]', 'without a command, the lock is held until Ctrl-C')
+    .option('--ttl <time>', TTL, timeParser('--ttl', context.stderr))
+    .addHelpText(
+      'after',
+      '\nWaits until the lock is free, or for --timeout. The command gets SEAWORTHY_LOCK_KEY and\n' +
+        'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder. It is ended if the lock is lost.\n' +
+        'The lock is freed when the command and all processes that it started have ended.\n' +
+        '\nExit codes: that of the command; 126 or 127 if it cannot be run; 1 no lock, or lost; 130 interrupted.',
+    )
+    .action((name: string, command: readonly string[], { ttl }: TtlFlag) =>
+      lock(context, name, command, ttl),
+    );
+  program
+    .command('elect')
+    .description('become the leader of a group, or watch who leads it')
+    .argument('<name>', 'name of the group')
+    .argument('[value]', 'what others see of this member (default: host name and process id)')
+    .option('--ttl <time>', TTL, timeParser('--ttl', context.stderr))
+    .option('--observe', 'print the leader, and each new one, until Ctrl-C')
+    .action((name: string, value: string | undefined, { observe, ttl }: ElectFlags) =>
+      observe === true ? watchLeader(context, name, value) : elect(context, name, value, ttl),
+    );
+}
+
+interface TtlFlag {
+  readonly ttl?: number;
+}
+
+interface ElectFlags extends TtlFlag {
+  readonly observe?: true;
+}
+
+async function lock(
+  context: CommandContext,
+  name: string,
+  [command, ...args]: readonly string[],
+  ttlMs: number | undefined,
+): Promise<void> {
+  await withLock(context, name, { ttlMs, value: SELF }, async (held) => {
+    if (command === undefined) {
+      await hold(context, name, held, 'holding', 'releases it');
+      return;
+    }
+    const { key, token, signal: lost } = held.lock;
+    const code = await runHeldCommand(command, args, {
+      env: { ...process.env, SEAWORTHY_LOCK_KEY: key, SEAWORTHY_LOCK_TOKEN: String(token) },
+      ownsTerminal: context.ownsTerminal,
+      lost,
+      onStart: (pass) => {
+        held.receive = (signal) => pass(signal, context.ownsTerminal && reachesChildren(signal));
+      },
+    });
+    checkNotLost(held.lock, `no longer holding ${name}`);
+    context.exit(code);
+  });
+}
+
+async function elect(
+  context: CommandContext,
+  name: string,
+  value: string | undefined,
+  ttlMs: number | undefined,
+): Promise<void> {
+  await withLock(context, name, { ttlMs, value: value ?? SELF }, (held) =>
+    hold(context, name, held, 'leading', 'resigns'),
+  );
+}
+
+/** A lock, and what becomes of signals while it is held. */
+interface Held {
+  readonly lock: Lock;
+  /** Aborted by a signal that nobody else receives. */
+  readonly stop: AbortSignal;
+  receive: ((signal: NodeJS.Signals) => void) | undefined;
+}
+
+/** Waits for a lock, lets `use` have it, and releases it however that ends. A signal ends the wait. */
+async function withLock(
+  context: CommandContext,
+  name: string,
+  options: Pick<LockOptions, 'ttlMs' | 'value'>,
+  use: (held: Held) => Promise<void>,
+): Promise<void> {
+  if (name === '') throw new UsageError('expected a name that is not empty');
+  const stop = new AbortController();
+  let held: Held | undefined;
+  const ignoreSignals = context.onSignal((signal) => {
+    if (held?.receive !== undefined) {
+      held.receive(signal);
+      return;
+    }
+    context.exit(exitCodeOf(signal));
+    stop.abort();
+  });
+  const line = new TerminalLine(context.stderr);
+  try {
+    line.show(`waiting for ${quoted(name)}`);
+    const timeoutMs = context.timeoutMs();
+    const lock = await context.client().lock(name, { ...options, timeoutMs, signal: stop.signal });
+    line.clear();
+    held = { lock, stop: stop.signal, receive: undefined };
+    try {
+      await use(held);
+    } finally {
+      await release(context, lock);
+    }
+  } catch (error) {
+    if (error instanceof NotStarted) {
+      context.printer().error(new UsageError(error.message));
+      context.exit(error.exitCode);
+    } else if (!stop.signal.aborted) throw error;
+  } finally {
+    line.clear();
+    ignoreSignals();
+  }
+}
+
+/** Holds a lock until a signal comes. */
+async function hold(
+  context: CommandContext,
+  name: string,
+  { lock: held, stop }: Held,
+  doing: string,
+  ctrlC: string,
+): Promise<void> {
+  const { key, token } = held;
+  const words = `${doing} ${inLine(Buffer.from(name))}, token ${token}; Ctrl-C ${ctrlC}`;
+  context.printer().result(words, { name, key, token });
+  await new Promise<void>((resolve) => {
+    for (const signal of [stop, held.signal]) {
+      if (signal.aborted) resolve();
+      signal.addEventListener('abort', () => resolve(), { once: true });
+    }
+  });
+  if (!stop.aborted) checkNotLost(held, `no longer ${doing} ${name}`);
+}
+
+function checkNotLost({ signal }: Lock, message: string): void {
+  if (signal.aborted) throw new SeaworthyError('lease_not_found', message, { cause: signal.reason });
+}
+
+/** Where that fails, the lock is free once its time is over; what was done under it is done all the same. */
+async function release(context: CommandContext, lock: Lock): Promise<void> {
+  await lock.release({
+    onError: (error) =>
+      context.stderr.write(
+        `the lock could not be released, and ends by itself: ${printable(messageOf(error))}\n`,
+      ),
+  });
+}
+
+async function watchLeader(context: CommandContext, name: string, value: string | undefined): Promise<void> {
+  if (value !== undefined) throw new UsageError('--observe takes no value');
+  const client = context.client();
+  await untilInterrupted(context, async (signal) => {
+    const watch = await client.watch({ prefix: `${name}/`, maxSilenceMs: Infinity, signal }).ready();
+    let last: number | null | undefined;
+    const tell = async (): Promise<void> => {
+      // Servers may come and go meanwhile, as for the watch.
+      const leader = await client.holderOf(name, { signal, timeoutMs: Infinity });
+      const token = leader?.createRevision ?? null;
+      if (token === last) return;
+      last = token;
+      await context.printer().line(
+        () => (leader === null ? '(no leader)' : `${nameOf(leader)} leads, token ${token}`),
+        () => ({ name, leader: leader === null ? null : describeLeader(leader) }),
+        signal,
+      );
+    };
+    await tell();
+    for await (const _ of watch.revisions()) await tell();
+  });
+}
+
+/** A program need not say anything of itself; its key tells it from others. */
+function nameOf({ keyBytes, value }: KeyValue): string {
+  return inLine(value.length === 0 ? keyBytes : value);
+}
+
+function describeLeader({ key, value, createRevision }: KeyValue): object {
+  return { key, token: createRevision, ...describeBytes('value', value) };
+}

@@ -1,0 +1,121 @@
+import { Option, type Command } from 'commander';
+import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import { MIN_SILENCE_MS } from '../../keys/validate.ts';
+import { untilInterrupted } from '../interruption.ts';
+import { UsageError } from '../io.ts';
+import { parsePositive } from '../numbers.ts';
+import { describeEvent, describeKey, eventLine, keyLine } from '../output/key-lines.ts';
+import { describeBytes } from '../output/printer.ts';
+import { inLine } from '../output/safe-text.ts';
+import { timeParser } from '../times.ts';
+import type { CommandContext } from '../context.ts';
+
+/** Adds the commands on many keys. */
+export function addRangeCommands(program: Command, context: CommandContext): void {
+  program
+    .command('list')
+    .description('list keys in order, with their values; all, or those that begin with a prefix')
+    .argument('[prefix]')
+    .option('--from <key>', 'the first key')
+    .option('--to <key>', 'end before this key')
+    .option('--limit <n>', 'maximum number of keys', parsePositive)
+    .option('--reverse', 'last key first')
+    .option('--keys-only', 'without values')
+    .option('--revision <n>', 'keys as they were at this revision', parsePositive)
+    .addOption(
+      new Option('--count', 'print only the number of keys').conflicts(['limit', 'reverse', 'keysOnly']),
+    )
+    .addHelpText('after', `\nPrints a line per key: the key, a tab and the value. ${QUOTING}`)
+    .action((prefix: string | undefined, options: ListFlags) => list(context, prefix, options));
+  program
+    .command('keys', { hidden: true })
+    .argument('[prefix]')
+    .action((prefix: string | undefined) => list(context, prefix, { keysOnly: true }));
+  program
+    .command('watch')
+    .description('print changes of keys as they happen, until Ctrl-C')
+    .argument('[prefix]', 'only keys that begin with it')
+    .option('--key <key>', 'only this key')
+    .option('--since <revision>', 'begin with the changes of this revision', parsePositive)
+    .option('--previous', 'also print the value before the change')
+    .option(
+      '--max-silence <time>',
+      'fail when no server serves the watch for so long (default: 30s)',
+      timeParser('--max-silence', context.stderr, { minMs: MIN_SILENCE_MS }),
+    )
+    .addHelpText('after', `\nPrints a line per change: revision, put or delete, key and value. ${QUOTING}`)
+    .action((prefix: string | undefined, options: WatchFlags) => watch(context, prefix, options));
+}
+
+const QUOTING = 'Text with line breaks or\ncontrol characters is quoted as in JSON.';
+
+interface ListFlags {
+  readonly from?: string;
+  readonly to?: string;
+  readonly limit?: number;
+  readonly reverse?: true;
+  readonly keysOnly?: true;
+  readonly revision?: number;
+  readonly count?: true;
+}
+
+async function list(context: CommandContext, prefix: string | undefined, flags: ListFlags): Promise<void> {
+  const { count, ...options } = flags;
+  if (prefix !== undefined && (options.from !== undefined || options.to !== undefined))
+    throw new UsageError('list takes either a prefix, or --from and --to');
+  const printer = context.printer();
+  const range = { ...options, prefix, signal: context.signal() };
+  if (count === true) {
+    const keys = await context.client().count(range);
+    printer.result(String(keys), { count: keys });
+    return;
+  }
+  for await (const item of context.client().list(range)) {
+    if (options.keysOnly === true)
+      await printer.line(
+        () => inLine(item.keyBytes),
+        () => describeBytes('key', item.keyBytes),
+        range.signal,
+      );
+    else
+      await printer.line(
+        () => keyLine(item),
+        () => describeKey(item),
+        range.signal,
+      );
+  }
+}
+
+interface WatchFlags {
+  readonly key?: string;
+  readonly since?: number;
+  readonly previous?: true;
+  readonly maxSilence?: number;
+}
+
+async function watch(context: CommandContext, prefix: string | undefined, flags: WatchFlags): Promise<void> {
+  const { maxSilence: maxSilenceMs, ...options } = flags;
+  const { previous = false } = options;
+  if (prefix !== undefined && flags.key !== undefined)
+    throw new UsageError('watch takes either a prefix or --key');
+  const printer = context.printer();
+  await untilInterrupted(context, async (signal) => {
+    try {
+      for await (const event of context.client().watch({ ...options, maxSilenceMs, prefix, signal }))
+        await printer.line(
+          () => eventLine(event, previous),
+          () => describeEvent(event, previous),
+          signal,
+        );
+    } catch (error) {
+      throw signal.aborted ? error : withAdvice(error);
+    }
+  });
+}
+
+function withAdvice(error: unknown): unknown {
+  if (!isSeaworthyError(error) || error.code !== 'compacted' || error.since === undefined) return error;
+  const { message, since } = error;
+  const advice = `changes were missed. List the keys again, then watch --since ${since}`;
+  return new SeaworthyError('compacted', `${message}; ${advice}`, { since });
+}

@@ -1,0 +1,92 @@
+import type { Member } from '../../admin/members/member.ts';
+import type { EndpointStatus } from '../../admin/status.ts';
+import type { Client } from '../../client.ts';
+import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import type { CallOptions } from '../../options.ts';
+import { isDowngrade } from '../../system/endpoint.ts';
+import { EXIT } from '../io.ts';
+import { statusTable, type ShownServer } from '../output/status-table.ts';
+import type { CommandContext } from '../context.ts';
+
+const MAX_STATUS_MS = 2000;
+/** Only a leader knows the members, and there need not be one. It leaves time to pass over one server that hangs. */
+const MAX_MEMBERS_MS = 2000;
+
+/** Shows every server that is an endpoint, and the other members of their cluster. */
+export async function status(context: CommandContext): Promise<void> {
+  const client = context.client();
+  const timeoutMs = Math.min(context.timeoutMs() ?? Infinity, MAX_STATUS_MS);
+  const options = { timeoutMs, signal: context.signal() };
+  const [endpoints, members] = await Promise.all([
+    client.status(undefined, options),
+    membersOf(client, { ...options, timeoutMs: Math.min(timeoutMs, MAX_MEMBERS_MS) }),
+  ]);
+  const others = await othersOf(client, endpoints, members, options, context.timeoutMs());
+  const named = endpoints.map((server): ShownServer => {
+    const node = members.find(({ clientUrl }) => clientUrl === server.endpoint)?.id;
+    return server.reachable || node === undefined ? server : { ...server, node };
+  });
+  const servers = [...named, ...others];
+  const objects = servers.map((server) =>
+    server.reachable ? server : { ...server, error: server.error.message, code: server.error.code },
+  );
+  context.printer().result(statusTable(servers), { servers: objects });
+  if (!servers.some((server) => server.reachable)) context.exit(EXIT.failed);
+}
+
+/** Nobody where they cannot be told, as by a server of an older release. */
+async function membersOf(client: Client, options: CallOptions): Promise<readonly Member[]> {
+  try {
+    return (await client.members.list(options)).members;
+  } catch (error) {
+    if (!isSeaworthyError(error)) throw error;
+    return [];
+  }
+}
+
+/** The members that are none of `endpoints`. `relayMs`: to ask through the endpoints, behind which some server may hang. */
+async function othersOf(
+  client: Client,
+  endpoints: readonly EndpointStatus[],
+  members: readonly Member[],
+  options: CallOptions,
+  relayMs: number | undefined,
+): Promise<ShownServer[]> {
+  const shown = new Set(endpoints.flatMap((each) => (each.reachable ? [each.node] : [])));
+  const failed = new Set(endpoints.flatMap((each) => (each.reachable ? [] : [each.endpoint])));
+  const missing = members.filter(({ id }) => !shown.has(id));
+  const others = await Promise.all(
+    missing.map(async (member): Promise<ShownServer[]> => {
+      const own = failed.has(member.clientUrl ?? '') ? null : await statusOf(client, member, options);
+      if (own?.reachable === true) return [own];
+      const relayed = await client.members
+        .status(member, { ...options, timeoutMs: relayMs })
+        .catch((error: unknown) => {
+          if (!isSeaworthyError(error)) throw error;
+          return null;
+        });
+      if (relayed !== null) return [{ ...relayed, relayed: true }];
+      return own === null ? [] : [{ ...own, node: member.id }];
+    }),
+  );
+  return others.flat();
+}
+
+async function statusOf(
+  client: Client,
+  { clientUrl, id }: Member,
+  options: CallOptions,
+): Promise<EndpointStatus> {
+  try {
+    if (clientUrl === null) throw new SeaworthyError('unavailable', 'no server knows its client address');
+    if (isDowngrade(clientUrl, client.endpoints))
+      throw new SeaworthyError('unavailable', 'its advertised address has no TLS');
+    const told = await client.status(clientUrl, options);
+    // Members may all advertise one address, such as that of a balancer.
+    if (told.node !== id) throw new SeaworthyError('unavailable', `${told.node} answers at this address`);
+    return told;
+  } catch (error) {
+    if (!isSeaworthyError(error)) throw error;
+    return { endpoint: clientUrl ?? id, reachable: false, error };
+  }
+}

@@ -1,0 +1,28 @@
+import type { KeyValue } from '../../keys/key-value.ts';
+import type { KeyEvent } from '../../keys/watch.ts';
+import { describe, describeBytes } from './printer.ts';
+import { inLine } from './safe-text.ts';
+
+/** A key and its value in a line, with a tab between them. */
+export function keyLine({ keyBytes, value }: KeyValue): string {
+  return `${inLine(keyBytes)}\t${inLine(value)}`;
+}
+
+/** A key with all that is known of it, for JSON. */
+export function describeKey(item: KeyValue): object {
+  return { ...describeBytes('key', item.keyBytes), ...describe(item), lease: item.lease };
+}
+
+/** A change in a line: revision, put or delete, key, value and, if wanted, the value before. */
+export function eventLine({ type, revision, keyBytes, value, previous }: KeyEvent, all: boolean): string {
+  const cells = [String(revision), type, inLine(keyBytes)];
+  if (type === 'put' || all) cells.push(inLine(value));
+  if (all) cells.push(previous === null ? '' : inLine(previous.value));
+  return cells.join('\t');
+}
+
+export function describeEvent(event: KeyEvent, all: boolean): object {
+  const { type, keyBytes, previous, revision } = event;
+  const now = type === 'put' ? describeKey(event) : { ...describeBytes('key', keyBytes), revision };
+  return { type, ...now, ...(all ? { previous: previous === null ? null : describeKey(previous) } : {}) };
+}

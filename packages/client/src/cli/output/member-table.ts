@@ -1,0 +1,20 @@
+import type { Member } from '../../admin/members/member.ts';
+import { table } from './table.ts';
+
+const COLUMNS = ['id', 'role', 'leader', 'address', 'behind'] as const;
+
+/** All members in a table, one a line. */
+export function memberTable(members: readonly Member[]): string {
+  const rows = members.map((member) => {
+    const { id, role, leader, peerAddress } = member;
+    return [id, role, leader ? '*' : '', peerAddress ?? '-', distance(member)];
+  });
+  return table(COLUMNS, rows);
+}
+
+/** How many log entries a member lacks, and whether it gets more. */
+function distance({ name, active, behind }: Member): string {
+  if (name === '') return 'not started yet';
+  const entries = behind === null ? '?' : behind.toLocaleString('en-US');
+  return active ? entries : `${entries}, silent`;
+}

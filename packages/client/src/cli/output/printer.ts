@@ -1,0 +1,86 @@
+import { once } from 'node:events';
+import { isSeaworthyError } from '../../errors.ts';
+import type { StoredValue } from '../../keys/single-results.ts';
+import { EXIT, UsageError, type CliIo, type ExitCode } from '../io.ts';
+import { decode, isPrintable, printable, quoted, toJson } from './safe-text.ts';
+
+/** Writes results and errors for people or, with `json`, one JSON object a line for programs. */
+export class Printer {
+  readonly json: boolean;
+  readonly #io: CliIo;
+
+  constructor(io: CliIo, json: boolean) {
+    this.#io = io;
+    this.json = json;
+  }
+
+  /** A result in words and as an object. */
+  result(words: string, object: object): void {
+    this.#io.stdout.write(`${this.json ? toJson(object) : words}\n`);
+  }
+
+  /** One of many results. Resolves once the reader can take the next, so that they do not pile up in memory. */
+  async line(words: () => string, object: () => object, signal?: AbortSignal): Promise<void> {
+    const { stdout } = this.#io;
+    if (stdout.write(`${this.json ? toJson(object()) : words()}\n`)) return;
+    await once(stdout, 'drain', signal === undefined ? {} : { signal });
+  }
+
+  /** A value as its own bytes and a line break, or with `raw` without; on a terminal, what is not printable is escaped. */
+  value(key: string, state: StoredValue, raw = false): void {
+    if (this.json) {
+      this.result('', { key, ...describe(state) });
+      return;
+    }
+    if (raw) {
+      this.#io.stdout.write(state.value);
+      return;
+    }
+    const safe = this.#io.stdout.isTTY !== true || isPrintable(state.value);
+    this.#io.stdout.write(safe ? state.value : quoted(state.text));
+    this.#io.stdout.write('\n');
+  }
+
+  text(text: string): void {
+    this.#io.stdout.write(text);
+  }
+
+  /** Reports an error; returns the exit code it stands for. */
+  error(error: unknown): ExitCode {
+    const { message, code, outcome, since } = explain(error);
+    const line = this.json
+      ? toJson({ error: message, code, outcome, since })
+      : `error: ${printable(message)} (${code})`;
+    this.#io.stderr.write(`${line}\n`);
+    return code === 'usage' || code === 'invalid_argument' ? EXIT.usage : EXIT.failed;
+  }
+}
+
+/** A value and its revisions for JSON; bytes that are not UTF-8 come as `valueBase64`. */
+export function describe(state: StoredValue): object {
+  const { revision, createRevision, modRevision, version } = state;
+  return { ...describeBytes('value', state.value), revision, createRevision, modRevision, version };
+}
+
+/** Bytes for JSON: as text under `name` or, if they are not UTF-8, under `nameBase64`. */
+export function describeBytes(name: string, bytes: Uint8Array): object {
+  const text = decode(bytes);
+  return text === undefined ? { [`${name}Base64`]: Buffer.from(bytes).toString('base64') } : { [name]: text };
+}
+
+interface Explanation {
+  readonly message: string;
+  readonly code: string;
+  readonly outcome?: string;
+  readonly since?: number | undefined;
+}
+
+function explain(error: unknown): Explanation {
+  if (isSeaworthyError(error)) {
+    const { cause, code, outcome, since } = error;
+    const why = isSeaworthyError(cause) ? `: ${cause.message}` : '';
+    return { message: `${error.message}${why}`, code, outcome, since };
+  }
+  if (error instanceof UsageError) return { message: error.message, code: error.code };
+  return { message: error instanceof Error ? error.message : String(error), code: 'internal' };
+}

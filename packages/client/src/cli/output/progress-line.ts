@@ -1,0 +1,26 @@
+import type { LoadPlan, LoadProgress } from '../../bench/index.ts';
+import type { CliIo } from '../io.ts';
+import { progressInWords } from './bench-report.ts';
+import { TerminalLine } from './terminal-line.ts';
+
+/** A line that tells how far a load has come. */
+export class ProgressLine {
+  readonly #line: TerminalLine;
+  readonly #plan: LoadPlan;
+  #last: LoadProgress | undefined;
+
+  constructor(output: CliIo['stderr'], plan: LoadPlan) {
+    this.#line = new TerminalLine(output);
+    this.#plan = plan;
+  }
+
+  show(progress: LoadProgress): void {
+    this.#line.show(progressInWords(progress, this.#last, this.#plan));
+    this.#last = progress;
+  }
+
+  clear(): void {
+    this.#line.clear();
+    this.#last = undefined;
+  }
+}

@@ -1,0 +1,101 @@
+import {
+  appendFileSync,
+  chmodSync,
+  closeSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, isAbsolute, join } from 'node:path';
+import type { CliIo } from '../io.ts';
+
+const MAX_LINES = 1_000;
+/** Longer lines hold values rather than commands. */
+const MAX_LINE = 4_096;
+/** Beyond this the file is written anew with the last lines only. */
+const MAX_BYTES = 262_144;
+const OWNER_ONLY = 0o600;
+
+/**
+ * The lines that were typed, also in earlier sessions. They are kept in a file that only its owner can read. Where there can be none, the
+ * prompt does without.
+ */
+export class History {
+  #path: string | null;
+  #last: string | undefined;
+
+  constructor(env: CliIo['env']) {
+    this.#path = pathIn(env);
+  }
+
+  /** The latest first. */
+  read(): string[] {
+    const path = this.#path;
+    if (path === null) return [];
+    return attempt([], () => {
+      const stats = statSync(path);
+      if (!stats.isFile()) {
+        // Reading or writing it could take forever.
+        this.#path = null;
+        return [];
+      }
+      chmodSync(path, OWNER_ONLY);
+      const lines = lastBytes(path, stats.size)
+        .split('\n')
+        .filter((line) => isKept(line))
+        .slice(-MAX_LINES);
+      if (stats.size > MAX_BYTES) {
+        // In one step, so that others that read it meanwhile find all of it.
+        writeFileSync(`${path}.new`, lines.map((line) => `${line}\n`).join(''), { mode: OWNER_ONLY });
+        renameSync(`${path}.new`, path);
+      }
+      return lines.reverse();
+    });
+  }
+
+  /** Remembers a line, unless it begins with a space. */
+  add(line: string): void {
+    const path = this.#path;
+    if (path === null || line === this.#last || !isKept(line)) return;
+    this.#last = line;
+    attempt(undefined, () => {
+      mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+      appendFileSync(path, `${line}\n`, { mode: OWNER_ONLY });
+    });
+  }
+}
+
+/** `SEAWORTHY_HISTORY` names the file; if it is empty, or `off`, there is none. */
+function pathIn({ HOME: home, SEAWORTHY_HISTORY: file, XDG_STATE_HOME: state }: CliIo['env']): string | null {
+  if (file !== undefined) return isAbsolute(file) ? file : null;
+  if (state !== undefined && isAbsolute(state)) return join(state, 'seaworthy', 'history');
+  return home === undefined || home === '' ? null : join(home, '.local', 'state', 'seaworthy', 'history');
+}
+
+function isKept(line: string): boolean {
+  return line !== '' && line.length <= MAX_LINE && !line.startsWith(' ') && !/\p{Cc}/u.test(line);
+}
+
+/** The end of a file, from the beginning of a line on. */
+function lastBytes(path: string, size: number): string {
+  const length = Math.min(size, MAX_BYTES);
+  const bytes = Buffer.alloc(length);
+  const file = openSync(path, 'r');
+  try {
+    const text = bytes.toString('utf8', 0, readSync(file, bytes, 0, length, size - length));
+    return length === size ? text : text.slice(text.indexOf('\n') + 1);
+  } finally {
+    closeSync(file);
+  }
+}
+
+function attempt<Result>(otherwise: Result, act: () => Result): Result {
+  try {
+    return act();
+  } catch {
+    return otherwise;
+  }
+}
