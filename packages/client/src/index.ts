@@ -59,7 +59,14 @@ export type {
   Socket,
   SocketHandlers,
 } from './system/ports.ts';
-export type { CasResult, DeleteResult, ReadValue, Schema, StoredValue, WriteResult } from './keys/single-results.ts';
+export type {
+  CasResult,
+  DeleteResult,
+  ReadValue,
+  Schema,
+  StoredValue,
+  WriteResult,
+} from './keys/single-results.ts';
 export type { ClientTlsOptions, Credentials } from './system/security.ts';
 export type { EndpointStatus, ServerStatus, UnreachableServer } from './admin/status.ts';
 export type { ClientSpan, ClientTracer } from './system/tracing.ts';

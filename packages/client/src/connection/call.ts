@@ -1,6 +1,14 @@
 import { SeaworthyError } from '../errors.ts';
 import { Slab } from '../util/slab.ts';
-import type { Answer, Refusal, Reply, Request, Session, SessionMark, TraceContext } from '../wire/index.ts';
+import type {
+  Answer,
+  ErrorReply,
+  Reply,
+  Request,
+  Session,
+  IdempotencyKey,
+  TraceContext,
+} from '../wire/index.ts';
 import { commandBytes, stampSession, writeCommand } from '../wire/index.ts';
 import { Pending, type Failing, type PendingOptions } from './pending.ts';
 
@@ -36,7 +44,7 @@ export class Call extends Pending {
   /** Attempts that ended without a clear answer, so far. */
   unclearAttempts = 0;
   #attemptOpen = false;
-  #mark: SessionMark | undefined;
+  #mark: IdempotencyKey | undefined;
   #session: Session | undefined;
   #lastError: unknown;
   readonly #toResult: (answer: Answer) => unknown;
@@ -52,12 +60,12 @@ export class Call extends Pending {
   }
 
   /** The session and number that make sending this call again harmless; undefined for none. */
-  get mark(): SessionMark | undefined {
+  get mark(): IdempotencyKey | undefined {
     return this.#mark;
   }
 
   /** Makes this call one of a session's. Never after an attempt whose effect is unknown. */
-  join(session: Session): SessionMark {
+  join(session: Session): IdempotencyKey {
     if (this.mayHaveHappened)
       throw new Error('a command that may have taken effect was given a second identity');
     this.#session = session;
@@ -147,7 +155,7 @@ export class Call extends Pending {
     return op !== 'get' && op !== 'query' && op !== 'watch' && op !== 'open-session';
   }
 
-  #refused(refusal: Refusal): Verdict {
+  #refused(refusal: ErrorReply): Verdict {
     const { code, message, since } = refusal;
     const error = new SeaworthyError(code, message, since === undefined ? {} : { since });
     switch (code) {

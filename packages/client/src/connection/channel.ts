@@ -2,7 +2,7 @@ import { SeaworthyError } from '../errors.ts';
 import { backoffDelay } from '../system/backoff.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import type { Cancel } from '../system/ports.ts';
-import type { Limits, Refusal, Reply, Welcome } from '../wire/index.ts';
+import type { Limits, ErrorReply, Reply, Welcome } from '../wire/index.ts';
 import type { Call } from './call.ts';
 import { Seeker, type SeekerOptions } from './leader-finder.ts';
 import { LeaderProbe } from './leader-probe.ts';
@@ -168,7 +168,7 @@ export class Channel implements LinkOwner {
   }
 
   /** A call whose attempt was clearly refused goes back in line; after an unclear answer, and as long as an upgrade takes, it waits. */
-  #again(call: Call, refusal: Refusal | undefined): void {
+  #again(call: Call, refusal: ErrorReply | undefined): void {
     const isUpgrade = refusal?.code === 'upgrade_incomplete';
     if (!isUpgrade && refusal?.code !== 'outcome_unknown' && refusal?.code !== 'internal') {
       this.#requeue(call);
@@ -184,7 +184,7 @@ export class Channel implements LinkOwner {
   }
 
   /** What a refusal says about the server that gave it. */
-  #heed(link: Link, refusal: Refusal): void {
+  #heed(link: Link, refusal: ErrorReply): void {
     const error = new SeaworthyError(refusal.code, `${link.endpoint}: ${refusal.message}`);
     if (refusal.code === 'busy') this.#pauseSending();
     if (refusal.code !== 'not_leader' && refusal.code !== 'shutting_down') return;

@@ -1,4 +1,4 @@
-import { encodeWelcome, FRAME_PASS_ON } from '../wire/index.ts';
+import { encodeWelcome, FRAME_FORWARD } from '../wire/index.ts';
 import { FakeServer, type Peer, type Received } from '../testing/fake-server.test.support.ts';
 import { refusal, type ModelStore } from '../testing/model-store.test.support.ts';
 
@@ -26,7 +26,7 @@ export class Follower extends FakeServer {
     return {
       closed,
       message: (frame) => {
-        if (frame[0] !== FRAME_PASS_ON) {
+        if (frame[0] !== FRAME_FORWARD) {
           message(frame);
           return;
         }

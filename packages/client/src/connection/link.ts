@@ -10,7 +10,7 @@ import {
   encodeItems,
   encodeTrace,
   forEachItem,
-  FRAME_PASS_ON,
+  FRAME_FORWARD,
   FRAME_REPLIES,
   FRAME_REQUESTS,
   FRAME_TRACES,
@@ -114,7 +114,7 @@ export class Link {
   /** Asks the server, which does not lead, to pass requests on, until another node leads. */
   passOn(): void {
     this.#passesOn = true;
-    this.#transmit(Uint8Array.of(FRAME_PASS_ON));
+    this.#transmit(Uint8Array.of(FRAME_FORWARD));
   }
 
   /** Sends `calls` in one frame. */

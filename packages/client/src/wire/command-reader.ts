@@ -8,7 +8,7 @@ import {
   type Command,
   type Operation,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from './command.ts';
 import { WireError } from './errors.ts';
 import type { Limits } from './limits.ts';
@@ -20,7 +20,7 @@ const NOTHING = new Uint8Array(0);
  * Reads commands where they stand, one after the other, without an object for any of them. What it tells is of the command
  * that was read last; byte fields are views.
  */
-export class CommandReader implements SessionMark {
+export class CommandReader implements IdempotencyKey {
   op: Operation = 'get';
   session = 0;
   sequence = 0;

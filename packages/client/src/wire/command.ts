@@ -61,13 +61,13 @@ export const OPERATIONS = new Map<number, Operation>(
 );
 
 /** Marks a command as one of a session's, so that sending it again does not do it again (thesis §6.3). */
-export interface SessionMark {
+export interface IdempotencyKey {
   readonly session: number;
   readonly sequence: number;
   readonly floor: number;
 }
 
-export const NO_SESSION: SessionMark = { session: 0, sequence: 0, floor: 0 };
+export const NO_SESSION: IdempotencyKey = { session: 0, sequence: 0, floor: 0 };
 
 export type Request =
   | { readonly op: 'open-session' }
@@ -91,7 +91,7 @@ export type Request =
   | { readonly op: 'watch'; readonly body: Uint8Array };
 
 /** A command as decoded; its byte fields are views of the encoded form. */
-export interface Command extends SessionMark {
+export interface Command extends IdempotencyKey {
   readonly request: Request;
   /** Log time in milliseconds, as stamped by the leader. */
   readonly time: number;
@@ -99,7 +99,7 @@ export interface Command extends SessionMark {
 
 const EMPTY = new Uint8Array(0);
 
-export function encodeCommand(request: Request, mark: SessionMark = NO_SESSION): Uint8Array {
+export function encodeCommand(request: Request, mark: IdempotencyKey = NO_SESSION): Uint8Array {
   const bytes = new Uint8Array(commandBytes(request));
   writeCommand(request, bytes);
   stampSession(bytes, mark);
@@ -144,7 +144,7 @@ function flagsOf(request: Request): number {
  * Makes an encoded command one of a session's, in place. Only the client that encoded it does this, before it sends
  * the command for the first time; what is sent again must be the same bytes.
  */
-export function stampSession(encoded: Uint8Array, mark: SessionMark): void {
+export function stampSession(encoded: Uint8Array, mark: IdempotencyKey): void {
   writeUint32(encoded, OFFSET.sequence, mark.sequence);
   writeFloat64(encoded, OFFSET.session, mark.session);
   writeUint32(encoded, OFFSET.floor, mark.floor);

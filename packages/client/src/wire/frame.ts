@@ -17,7 +17,7 @@ export const FRAME_REQUESTS = 0x01;
  * One byte by which a client that cannot reach the leader asks this server to pass its writes on. It holds for as long as the
  * same node leads; then they are refused with `not_leader`, for the next leader may be within reach.
  */
-export const FRAME_PASS_ON = 0x02;
+export const FRAME_FORWARD = 0x02;
 /** Items whose ids are those of requests to come, and whose bytes say where these belong in a trace, see `TraceContext`. */
 export const FRAME_TRACES = 0x03;
 export const FRAME_WELCOME = 0x81;
@@ -34,7 +34,7 @@ export interface Welcome {
   /** The addresses for clients of the other members, as far as they are known. */
   readonly memberUrls?: readonly string[];
   readonly leader: string | null;
-  /** The leader's address for clients, where known. Servers that tell nothing here do not know {@link FRAME_PASS_ON}. */
+  /** The leader's address for clients, where known. Servers that tell nothing here do not know {@link FRAME_FORWARD}. */
   readonly leaderUrl?: string | null;
   /** Whether the server takes part in traces, and so knows {@link FRAME_TRACES}. */
   readonly traces?: boolean;

@@ -17,7 +17,7 @@ export {
   type Command,
   type Operation,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from './command.ts';
 export { ByteReader } from './byte-reader.ts';
 export { ByteWriter } from './byte-writer.ts';
@@ -30,7 +30,7 @@ export {
   encodeReplies,
   encodeWelcome,
   forEachItem,
-  FRAME_PASS_ON,
+  FRAME_FORWARD,
   FRAME_REPLIES,
   FRAME_REQUESTS,
   FRAME_TRACES,
@@ -52,7 +52,7 @@ export {
   isRefusalRetryable,
   type Answer,
   type KeyState,
-  type Refusal,
+  type ErrorReply,
   type Reply,
 } from './reply.ts';
 export {
@@ -98,3 +98,4 @@ export {
 } from './plain.ts';
 export { Session } from './session.ts';
 export { decodeTrace, encodeTrace, TRACE_BYTES, traceIn, type TraceContext } from './trace.ts';
+export * from './deprecated.ts';

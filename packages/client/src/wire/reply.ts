@@ -27,7 +27,7 @@ export interface Answer {
 }
 
 /** The answer to a request that was not carried out, or of which nobody knows. */
-export interface Refusal {
+export interface ErrorReply {
   readonly code: ErrorCode;
   readonly message: string;
   /** With `not_leader`: the node to ask instead, where known. */
@@ -39,7 +39,7 @@ export interface Refusal {
 }
 
 export type Reply =
-  { readonly ok: true; readonly answer: Answer } | { readonly ok: false; readonly refusal: Refusal };
+  { readonly ok: true; readonly answer: Answer } | { readonly ok: false; readonly refusal: ErrorReply };
 
 /**
  * An answer on the wire: status 0 (1 byte), flags (1: bit 0 succeeded, bit 1 current present, bit 2 result present), version (its high 2 bytes, then its low 4),
@@ -91,7 +91,7 @@ export function writeAnswer(
   bytes.set(current.value, at + ANSWER_HEADER_BYTES);
 }
 
-export function encodeRefusal(refusal: Refusal): Uint8Array {
+export function encodeRefusal(refusal: ErrorReply): Uint8Array {
   const json = encoder.encode(JSON.stringify(refusal));
   const bytes = new Uint8Array(REFUSAL_HEADER_BYTES + json.length);
   bytes[0] = 1;
@@ -149,7 +149,7 @@ function wholeAt(bytes: Uint8Array, offset: number): number {
   return value;
 }
 
-function decodeRefusal(bytes: Uint8Array): Refusal {
+function decodeRefusal(bytes: Uint8Array): ErrorReply {
   let parsed: unknown;
   try {
     parsed = JSON.parse(decoder.decode(bytes.subarray(REFUSAL_HEADER_BYTES)));
@@ -169,6 +169,6 @@ function decodeRefusal(bytes: Uint8Array): Refusal {
 }
 
 /** Whether the same request may be sent again, here or elsewhere, without any risk of doing it twice. */
-export function isRefusalRetryable(refusal: Refusal): boolean {
+export function isRefusalRetryable(refusal: ErrorReply): boolean {
   return isRetryable(refusal.code);
 }

@@ -1,4 +1,4 @@
-import type { SessionMark } from './command.ts';
+import type { IdempotencyKey } from './command.ts';
 
 const MAX_SEQUENCE = 0xffff_ffff;
 
@@ -34,7 +34,7 @@ export class Session {
   }
 
   /** Numbers a new command. */
-  begin(): SessionMark {
+  begin(): IdempotencyKey {
     if (this.exhausted) throw new RangeError('a session has used up its sequence numbers');
     return { session: this.id, sequence: this.#next++, floor: this.#floor };
   }
