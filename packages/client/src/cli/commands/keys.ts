@@ -9,7 +9,7 @@ import type { CommandContext } from '../context.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { parseInteger, parsePositive, parseWhole } from '../numbers.ts';
 import { describeKey } from '../output/key-lines.ts';
-import { describe, type Printer } from '../output/printer.ts';
+import { describe } from '../output/printer.ts';
 import { quoted } from '../output/safe-text.ts';
 
 /** Adds the commands on single keys. */
