@@ -1,7 +1,7 @@
 import type { Environment, Link } from '../../src/environment/environment.ts';
 import type { FaultRecord } from '../../src/history/event.ts';
-import { pauseFor } from '../../src/pause-for.ts';
 import type { Nemesis, NemesisContext } from '../../src/run/experiment.ts';
+import { pauseFor } from '../../src/util/pause-for.ts';
 
 /** The words in which scripts are written: faults at known moments, on nodes known by their role. */
 export class Stage {

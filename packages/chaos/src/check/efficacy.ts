@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../history/event.ts';
 import { expandGroup, FAULT_NAMES } from '../nemesis/schedule.ts';
-import { nearestName } from '../unknown-names.ts';
+import { nearestName } from '../util/unknown-names.ts';
 import type { Results } from './results.ts';
 
 /** What a run was meant to do to the cluster, at the least. */

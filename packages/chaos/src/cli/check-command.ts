@@ -25,7 +25,7 @@ import {
 import { UNKNOWN_REASONS } from '../check/linearizability.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
-import { formatDuration } from '../temporal.ts';
+import { formatDuration } from '../util/temporal.ts';
 
 /** What histories can be about. */
 export const MODEL_NAMES: readonly string[] = [...builtInModels.keys()];

@@ -9,7 +9,7 @@ import { tellAlone, tellEnd, tellStep } from '../hostile/report.ts';
 import { runHostile } from '../hostile/run-hostile.ts';
 import { EXIT } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
-import { formatDuration } from '../temporal.ts';
+import { formatDuration } from '../util/temporal.ts';
 
 const LEAST_MS = 20_000;
 

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
-import { parseDuration } from '../temporal.ts';
-import { describeUnknown } from '../unknown-names.ts';
+import { parseDuration } from '../util/temporal.ts';
+import { describeUnknown } from '../util/unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 

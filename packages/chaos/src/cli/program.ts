@@ -7,24 +7,24 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import { liveCommand, type LiveOptions } from '../live/live-command.ts';
 import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import { analyzeRun } from '../run/judge.ts';
 import type { Output } from '../run/progress.ts';
-import { liveCommand, type LiveOptions } from '../live/live-command.ts';
 import { defaultStore, RunFolder } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
-import { parseDuration } from '../temporal.ts';
+import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-command.ts';
 import { featuresCommand, type FeaturesFlags } from './features-command.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
+import { DOOR_NAMES, SYSTEM_NAMES } from './options.ts';
 import { NEMESIS_NAMES, runCommand } from './run-command.ts';
+import { createStoreServer } from './serve-command.ts';
 import { simCommand } from './sim-command.ts';
 import { flagOf, SIM_FLAGS } from './sim-options.ts';
-import { createStoreServer } from './serve-command.ts';
-import { DOOR_NAMES, SYSTEM_NAMES } from './options.ts';
 
 export interface CliIo {
   readonly output: Output;

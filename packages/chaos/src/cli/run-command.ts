@@ -16,18 +16,18 @@ import {
   readKinds,
   type FaultKind,
 } from '../nemesis/schedule.ts';
-import { exitCodeOf } from '../run/exit-codes.ts';
 import { Entrance } from '../operators/entrance.ts';
 import { Operators } from '../operators/operators.ts';
+import { exitCodeOf } from '../run/exit-codes.ts';
 import type { Experiment, Nemesis } from '../run/experiment.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import type { Output } from '../run/progress.ts';
-import { defaultStore } from '../run/run-folder.ts';
 import { runExperiment } from '../run/run-experiment.ts';
+import { defaultStore } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
 import { naiveSystem } from '../systems/naive-system.ts';
-import { pauseFor } from '../pause-for.ts';
-import { nearestName } from '../unknown-names.ts';
+import { pauseFor } from '../util/pause-for.ts';
+import { nearestName } from '../util/unknown-names.ts';
 import { EtcdClient } from '../workload/etcd-client.ts';
 import { HttpClient } from '../workload/http-client.ts';
 import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';

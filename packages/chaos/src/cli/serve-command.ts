@@ -6,7 +6,7 @@ import { extname, join, sep } from 'node:path';
 import { z } from 'zod';
 
 import { listRuns } from '../run/run-folder.ts';
-import { formatInstant, fromFolderName } from '../temporal.ts';
+import { formatInstant, fromFolderName } from '../util/temporal.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',

@@ -15,7 +15,7 @@ import { renderSeedsPage } from '../sim/report/page.ts';
 import { summarizeSeeds } from '../sim/report/summary.ts';
 import { runSeeds, type RunSeedsOptions, type SeedsResults } from '../sim/run-seeds.ts';
 import { countSeeds, type SeedRange } from '../sim/seed-range.ts';
-import { anchorNow, toIso } from '../temporal.ts';
+import { anchorNow, toIso } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { readSimSettings, type SimSettings } from './sim-options.ts';
 

@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
 import { parseSeeds, type SeedRange } from '../sim/seed-range.ts';
-import { parseDuration } from '../temporal.ts';
+import { parseDuration } from '../util/temporal.ts';
 
 /** Flags that only the simulation has. */
 export const SIM_FLAGS = [

@@ -1,7 +1,7 @@
 import { ChaosError, messageOf } from '../errors.ts';
-import { describeUnknown, warnOfUnknownOptions } from '../unknown-names.ts';
-import { createDockerEnvironment } from './docker/docker-environment.ts';
+import { describeUnknown, warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { engineVersion } from './docker/docker-cli.ts';
+import { createDockerEnvironment } from './docker/docker-environment.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
 import { createLocalEnvironment } from './local/local-environment.ts';
 

@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';
 
-import { warn } from '../unknown-names.ts';
+import { warn } from '../util/unknown-names.ts';
 import {
   isOfKeys,
   type FaultRecord,

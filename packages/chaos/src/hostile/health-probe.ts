@@ -1,6 +1,6 @@
 import { get } from 'node:http';
 
-import { pauseFor } from '../pause-for.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import type { Server } from './servers.ts';
 
 const EVERY_MS = 500;

@@ -6,7 +6,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { nameOfMember } from '../environment/member-name.ts';
 import { seaworthyMembers } from '../environment/seaworthy-members.ts';
 import { ChaosError } from '../errors.ts';
-import { pauseFor } from '../pause-for.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import { HealthProbe, mergeHealth } from './health-probe.ts';
 import type { ServerPorts } from './kind.ts';
 import type { KindName } from './kinds/index.ts';

@@ -1,8 +1,8 @@
 import type { Environment, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
-import { withDeadline } from '../deadline.ts';
-import { pauseFor } from '../pause-for.ts';
+import { withDeadline } from '../util/deadline.ts';
+import { pauseFor } from '../util/pause-for.ts';
 
 const LOOK_MS = 100;
 const LIST_MS = 2000;

@@ -1,6 +1,6 @@
-import { withDeadline } from '../deadline.ts';
 import type { Environment, ProcessCount } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
+import { withDeadline } from '../util/deadline.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
 import type { Cuts } from './partition.ts';
 

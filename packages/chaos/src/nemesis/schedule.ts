@@ -4,7 +4,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { ClockSetting } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
-import { describeUnknown, warn, warnOfUnknownOptions } from '../unknown-names.ts';
+import { describeUnknown, warn, warnOfUnknownOptions } from '../util/unknown-names.ts';
 import type { OneWay } from './grudge.ts';
 
 export const FAULT_KINDS = [

@@ -1,7 +1,7 @@
-import { withDeadline } from '../deadline.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { messageOf } from '../errors.ts';
-import { pauseFor } from '../pause-for.ts';
+import { withDeadline } from '../util/deadline.ts';
+import { pauseFor } from '../util/pause-for.ts';
 
 const LOOK_MS = 100;
 const ANSWER_MS = 2000;

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 import { ChaosError } from '../errors.ts';
-import { formatDuration } from '../temporal.ts';
+import { formatDuration } from '../util/temporal.ts';
 
 /** After its signal, a call has a moment to say in its own words how it ended; less than `withDeadline` gives the guard. */
 const GRACE_MS = 50;

@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
-import { warnOfUnknownOptions } from '../unknown-names.ts';
+import { warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import type { Experiment } from './experiment.ts';
 

@@ -2,8 +2,8 @@ import type { Ending } from '../check/results.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { messageOf } from '../errors.ts';
-import { withDeadline } from '../deadline.ts';
-import { pauseFor } from '../pause-for.ts';
+import { withDeadline } from '../util/deadline.ts';
+import { pauseFor } from '../util/pause-for.ts';
 
 const LOOK_MS = 250;
 const ANSWER_MS = 2000;

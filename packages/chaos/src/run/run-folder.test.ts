@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { parseInstant } from '../temporal.ts';
+import { parseInstant } from '../util/temporal.ts';
 import { defaultStore, listRuns, RunFolder } from './run-folder.ts';
 
 let root: string;

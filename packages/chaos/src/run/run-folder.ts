@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../errors.ts';
-import { fromFolderName, toFolderName, type Instant } from '../temporal.ts';
+import { fromFolderName, toFolderName, type Instant } from '../util/temporal.ts';
 
 /** The files of a run. */
 export const RUN_FILES = {

@@ -1,5 +1,5 @@
 import type { ExperimentRecord, Results } from '../check/results.ts';
-import { formatDuration } from '../temporal.ts';
+import { formatDuration } from '../util/temporal.ts';
 
 type Windows = Results['faults']['windows'];
 

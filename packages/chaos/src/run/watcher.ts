@@ -5,8 +5,8 @@ import type { ClockSample } from '../check/results.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Recorder } from '../history/recorder.ts';
-import { formatDuration } from '../temporal.ts';
-import { withDeadline } from '../deadline.ts';
+import { withDeadline } from '../util/deadline.ts';
+import { formatDuration } from '../util/temporal.ts';
 
 /** What a node says of itself. */
 export interface Glance {

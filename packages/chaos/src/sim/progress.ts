@@ -1,5 +1,5 @@
 import type { Output } from '../run/progress.ts';
-import { formatDuration } from '../temporal.ts';
+import { formatDuration } from '../util/temporal.ts';
 import type { SeedsProgress } from './run-seeds.ts';
 
 /** Failures that are told the moment they are found; more of them teach no more. */

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { NodeAddress } from '../environment/environment.ts';
 import { nameOfMember } from '../environment/member-name.ts';
 import { messageOf } from '../errors.ts';
-import { withDeadline } from '../deadline.ts';
+import { withDeadline } from '../util/deadline.ts';
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
 
 const revision = z.number().optional();

@@ -4,8 +4,8 @@ import { performance } from 'node:perf_hooks';
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
-import { withDeadline } from '../deadline.ts';
-import { pauseFor } from '../pause-for.ts';
+import { withDeadline } from '../util/deadline.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import {
   toStoreOperation,
   type KeysCompletion,

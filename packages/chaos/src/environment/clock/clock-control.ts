@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
-import { withDeadline } from '../../deadline.ts';
 import { ChaosError } from '../../errors.ts';
+import { withDeadline } from '../../util/deadline.ts';
 import type { ClockReading, ClockSetting } from '../environment.ts';
 import type { SystemUnderTest } from '../system.ts';
 

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 
-import { pauseFor } from '../../pause-for.ts';
+import { pauseFor } from '../../util/pause-for.ts';
 import { httpCall } from '../callers/http-call.ts';
 import { rawCall } from '../callers/raw-call.ts';
 import { allServers, crowd, type Kind, type Scene } from '../kind.ts';

@@ -1,4 +1,4 @@
-import { pauseFor } from '../../pause-for.ts';
+import { pauseFor } from '../../util/pause-for.ts';
 import { httpCall } from '../callers/http-call.ts';
 import { NativeCaller } from '../callers/native-caller.ts';
 import { openWebSocket, untilClosed } from '../callers/open-web-socket.ts';

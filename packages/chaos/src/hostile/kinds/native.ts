@@ -1,7 +1,7 @@
 import type { Request } from '@seaworthy/client/wire';
 import type { WebSocket } from 'ws';
 
-import { pauseFor } from '../../pause-for.ts';
+import { pauseFor } from '../../util/pause-for.ts';
 import { httpCall } from '../callers/http-call.ts';
 import { NativeCaller } from '../callers/native-caller.ts';
 import { leave, openWebSocket, untilClosed } from '../callers/open-web-socket.ts';

@@ -1,4 +1,4 @@
-import { formatDuration } from '../../temporal.ts';
+import { formatDuration } from '../../util/temporal.ts';
 import type { Fault, FeatureEvent, Features, Plan } from '../plan.ts';
 
 /** What a plan has a cluster go through, in one line. */

@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 
 import { escapeHtml } from '../../report/html.ts';
-import { formatDuration } from '../../temporal.ts';
+import { formatDuration } from '../../util/temporal.ts';
 import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
 import { EXERCISED, EXERCISED_NAMES, type Remark } from '../tally.ts';
 import { describeFault, describeWorld, scheduleOf } from './describe.ts';

@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 
-import { formatDuration } from '../../temporal.ts';
+import { formatDuration } from '../../util/temporal.ts';
 import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
 import { EXERCISED, EXERCISED_NAMES, type Remark } from '../tally.ts';
 import { PHASES } from '../world/phase.ts';

@@ -1,6 +1,6 @@
 import { Temporal as PolyfilledTemporal } from '@js-temporal/polyfill';
 
-import { ChaosError } from './errors.ts';
+import { ChaosError } from '../errors.ts';
 
 /**
  * Dates and times for people. Only this module knows where `Temporal` comes from: the runtime's own where it has one,
