@@ -70,8 +70,8 @@ export type {
   StoreCompletion,
   StoreOperation,
   TestClient,
-} from './workload/client.ts';
-export { HttpClient } from './workload/http-client.ts';
+} from './clients/client.ts';
+export { HttpClient } from './clients/json-http-client.ts';
 export { LibraryClient } from './workload/library-client.ts';
 export { SeaworthyClient } from './workload/seaworthy-client.ts';
 export { WORKLOAD_NAMES } from './workload/make-workload.ts';

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import type { MakeClient } from '../../src/clients/client.ts';
+import { HttpClient } from '../../src/clients/json-http-client.ts';
 import { createLocalEnvironment } from '../../src/environment/local/local-environment.ts';
 import { seaworthyServer, type SystemUnderTest } from '../../src/environment/system.ts';
 import { exitCodeOf } from '../../src/run/exit-codes.ts';
 import type { Nemesis } from '../../src/run/experiment.ts';
 import { runExperiment, type RunOutcome } from '../../src/run/run-experiment.ts';
 import { naiveSystem } from '../../src/systems/naive-system.ts';
-import type { MakeClient } from '../../src/workload/client.ts';
-import { HttpClient } from '../../src/workload/http-client.ts';
 import { SeaworthyClient } from '../../src/workload/seaworthy-client.ts';
 import type { Bug } from '../planting/bug.ts';
 import { bundleServer } from './bundle-server.ts';

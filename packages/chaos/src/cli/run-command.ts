@@ -3,6 +3,8 @@ import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
 import { existsSync } from 'node:fs';
 
+import { EtcdClient } from '../clients/etcd-client.ts';
+import { HttpClient } from '../clients/json-http-client.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import { seaworthyServer, type SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
@@ -28,8 +30,6 @@ import { summarize } from '../run/summary.ts';
 import { naiveSystem } from '../systems/naive-system.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { nearestName } from '../util/unknown-names.ts';
-import { EtcdClient } from '../workload/etcd-client.ts';
-import { HttpClient } from '../workload/http-client.ts';
 import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { SeaworthyClient } from '../workload/seaworthy-client.ts';
 import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';

@@ -1,5 +1,5 @@
-import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../workload/client.ts';
-import { HttpClient } from '../workload/http-client.ts';
+import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
+import { HttpClient } from '../clients/json-http-client.ts';
 import { LibraryClient } from '../workload/library-client.ts';
 import { CLIENTS, encrypted, type Entrance } from './entrance.ts';
 

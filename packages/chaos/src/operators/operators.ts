@@ -5,13 +5,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
 
+import type { MakeClient } from '../clients/client.ts';
 import { removeFolderAtExit } from '../environment/cleanup/remove-at-exit.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import type { NodeCommand, NodeContext, SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Nemesis, NemesisContext } from '../run/experiment.ts';
 import { pauseFor } from '../util/pause-for.ts';
-import type { MakeClient } from '../workload/client.ts';
 import { faultOfBackup } from './backup-check.ts';
 import { Balancer } from './balancer.ts';
 import { ADMIN, Certificates, PEER_NAME, shownAt } from './certificates.ts';

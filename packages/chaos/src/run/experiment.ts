@@ -1,6 +1,6 @@
+import type { MakeClient } from '../clients/client.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { MakeClient } from '../workload/client.ts';
 import type { KeysWorkloadName, WorkloadName } from '../workload/workload.ts';
 
 /** What a nemesis may use, and must keep to. */

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
 
+import type { StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
-import type { StoreCompletion, StoreOperation, TestClient } from '../workload/client.ts';
 import type { Nemesis } from './experiment.ts';
 
 /** A cluster that exists in memory alone: one store, and nodes that take turns in leading it. */

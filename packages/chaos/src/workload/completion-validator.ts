@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
 
+import { toCompletion, type KeysCompletion, type StoreCompletion } from '../clients/client.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Completion, Invocation, KeysInvocation } from '../history/recorder.ts';
-import { toCompletion, type KeysCompletion, type StoreCompletion } from './client.ts';
 import { ANSWER_SCHEMAS } from './keys/answer-schema.ts';
 import type { Workload } from './workload.ts';
 

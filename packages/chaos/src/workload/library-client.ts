@@ -6,10 +6,10 @@ import {
   type ClientOptions,
 } from '@seaworthy/client';
 
+import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
 import { nameOfMember } from '../environment/member-name.ts';
 import { messageOf } from '../errors.ts';
 import type { KeysRequest } from '../history/keys.ts';
-import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from './client.ts';
 import { LibraryCalls } from './keys/library-calls.ts';
 
 type Settings = Pick<

@@ -1,18 +1,18 @@
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
-import type { NodeAddress } from '../environment/environment.ts';
-import { ChaosError, messageOf } from '../errors.ts';
-import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
-import { withDeadline } from '../util/deadline.ts';
-import { pauseFor } from '../util/pause-for.ts';
 import {
   toStoreOperation,
   type KeysCompletion,
   type MakeClient,
   type Routing,
   type TestClient,
-} from './client.ts';
+} from '../clients/client.ts';
+import type { NodeAddress } from '../environment/environment.ts';
+import { ChaosError, messageOf } from '../errors.ts';
+import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
+import { withDeadline } from '../util/deadline.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { completionOf } from './keys/keys-part.ts';
 import type { KeysWorkload } from './keys/keys-workload.ts';

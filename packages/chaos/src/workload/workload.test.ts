@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { toCompletion, toStoreOperation } from './client.ts';
+import { toCompletion, toStoreOperation } from '../clients/client.ts';
 import { makeWorkload, KEY_WORKLOAD_NAMES } from './make-workload.ts';
 import { Pace } from './pace.ts';
 

@@ -1,19 +1,19 @@
+import { toCompletion, toStoreOperation, type TestClient } from '../../clients/client.ts';
+import { HttpClient } from '../../clients/json-http-client.ts';
 import type { NodeAddress } from '../../environment/environment.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { toCompletion, toStoreOperation, type TestClient } from '../../workload/client.ts';
+import type { Invocation } from '../../history/recorder.ts';
 import { KvWorkload } from '../../workload/kv-workload.ts';
-import { HttpClient } from '../../workload/http-client.ts';
 import { LibraryClient } from '../../workload/library-client.ts';
 import { Pace } from '../../workload/pace.ts';
-import type { Invocation } from '../../history/recorder.ts';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { Load } from '../plan.ts';
 import { DirectClient, type Later } from './direct-client.ts';
-import { simulatedAgent } from './simulated-agent.ts';
 import { Gate } from './gate.ts';
 import { chanceOf, KeysClients, type MakeProcess } from './keys-clients.ts';
 import { shorten, withLongValues } from './long-values.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
+import { simulatedAgent } from './simulated-agent.ts';
 import { CLIENT_PORT } from './simulated-node.ts';
 import type { World } from './world.ts';
 

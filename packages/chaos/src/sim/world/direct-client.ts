@@ -1,7 +1,7 @@
 import { encodeCommand, type Answer, type Reply, type Request } from '@seaworthy/client/wire';
 
+import type { KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
 import type { KeysRequest } from '../../history/keys.ts';
-import type { KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../workload/client.ts';
 import { WireCalls } from '../../workload/keys/wire-calls.ts';
 
 /** Brings one encoded command to a node and its reply back; `null` means that nothing arrived there. */

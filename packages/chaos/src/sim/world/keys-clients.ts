@@ -1,7 +1,7 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
+import type { KeysCompletion, TestClient } from '../../clients/client.ts';
 import type { KeysInvocation, Recorder } from '../../history/recorder.ts';
-import type { KeysCompletion, TestClient } from '../../workload/client.ts';
 import { completionOf } from '../../workload/keys/keys-part.ts';
 import { KeysWorkload } from '../../workload/keys/keys-workload.ts';
 import { Pace } from '../../workload/pace.ts';

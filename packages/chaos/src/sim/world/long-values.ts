@@ -1,4 +1,4 @@
-import type { StoreOperation } from '../../workload/client.ts';
+import type { StoreOperation } from '../../clients/client.ts';
 
 /** Tokens of the workload are letters and digits, each `+` begins another one. */
 const FILLING = '.';

@@ -1,5 +1,5 @@
+import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import type { KeysCompletion } from '../client.ts';
 import { ProcessRandoms } from '../process-randoms.ts';
 import type { KeysWorkloadName } from '../workload.ts';
 import type { KeysPart, Shared } from './keys-part.ts';

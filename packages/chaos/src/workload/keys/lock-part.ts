@@ -1,8 +1,8 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
 import { GUARDED } from '../../check/revisions/check-keys.ts';
+import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import type { KeysCompletion } from '../client.ts';
 import { ask, type KeysPart } from './keys-part.ts';
 
 interface Holding {

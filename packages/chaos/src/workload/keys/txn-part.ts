@@ -1,9 +1,9 @@
 import type { Condition, PlainAction } from '@seaworthy/client/wire';
 import type { SeededRandom } from '@seaworthy/core/testing';
 
+import type { KeysCompletion } from '../../clients/client.ts';
 import type { Item, KeysPlan, KeysRange, PartResult } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import type { KeysCompletion } from '../client.ts';
 import { mix, type Choice } from '../mix.ts';
 import { ask, token, type KeysPart, type Shared } from './keys-part.ts';
 

@@ -12,8 +12,8 @@ import {
   type Request,
 } from '@seaworthy/client/wire';
 
+import type { KeysCompletion } from '../../clients/client.ts';
 import type { Item, KeysAnswer, KeysPlan, KeysRange, KeysRequest, ToldChange } from '../../history/keys.ts';
-import type { KeysCompletion } from '../client.ts';
 import { fromWire, outcomesOf, TEXT } from './parts.ts';
 
 /** Brings a request to one server; null means that nothing arrived there, undefined that no answer came. */

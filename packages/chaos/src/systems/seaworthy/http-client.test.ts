@@ -3,9 +3,9 @@ import type { AddressInfo } from 'node:net';
 
 import { afterEach, describe, expect, it } from 'vitest';
 
-import type { NodeAddress } from '../environment/environment.ts';
-import type { Routing, StoreOperation } from './client.ts';
-import { HttpClient } from './http-client.ts';
+import type { Routing, StoreOperation } from '../../clients/client.ts';
+import { HttpClient } from '../../clients/json-http-client.ts';
+import type { NodeAddress } from '../../environment/environment.ts';
 
 type Answer = { status: number; body: unknown } | 'silence';
 

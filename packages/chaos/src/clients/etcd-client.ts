@@ -1,7 +1,7 @@
 import { z } from 'zod';
 
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
-import { HttpClient, type HttpAnswer, type HttpClientSettings, type HttpRequest } from './http-client.ts';
+import { HttpClient, type HttpAnswer, type HttpClientSettings, type HttpRequest } from './json-http-client.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const value = z
