@@ -47,7 +47,7 @@ export {
   type StateDigest,
   type SystemUnderTest,
 } from './environment/system.ts';
-export { naiveSystem } from './systems/naive-system.ts';
+export { naiveSystem } from './systems/naive/naive-system.ts';
 
 export { plannedNemesis, type PlannedNemesisOptions } from './nemesis/planned-nemesis.ts';
 export {
@@ -72,8 +72,8 @@ export type {
   TestClient,
 } from './clients/client.ts';
 export { HttpClient } from './clients/json-http-client.ts';
-export { LibraryClient } from './workload/library-client.ts';
-export { SeaworthyClient } from './workload/seaworthy-client.ts';
+export { LibraryClient } from './systems/seaworthy/library-client.ts';
+export { SeaworthyClient } from './systems/seaworthy/seaworthy-client.ts';
 export { WORKLOAD_NAMES } from './workload/make-workload.ts';
 export type { WorkloadName } from './workload/workload.ts';
 

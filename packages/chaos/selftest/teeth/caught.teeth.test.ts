@@ -11,8 +11,8 @@ import { seaworthyServer, type SystemUnderTest } from '../../src/environment/sys
 import { exitCodeOf } from '../../src/run/exit-codes.ts';
 import type { Nemesis } from '../../src/run/experiment.ts';
 import { runExperiment, type RunOutcome } from '../../src/run/run-experiment.ts';
-import { naiveSystem } from '../../src/systems/naive-system.ts';
-import { SeaworthyClient } from '../../src/workload/seaworthy-client.ts';
+import { naiveSystem } from '../../src/systems/naive/naive-system.ts';
+import { SeaworthyClient } from '../../src/systems/seaworthy/seaworthy-client.ts';
 import type { Bug } from '../planting/bug.ts';
 import { bundleServer } from './bundle-server.ts';
 import { MUTANTS } from './mutants.ts';

@@ -27,11 +27,11 @@ import type { Output } from '../run/progress.ts';
 import { runExperiment } from '../run/run-experiment.ts';
 import { defaultStore } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
-import { naiveSystem } from '../systems/naive-system.ts';
+import { naiveSystem } from '../systems/naive/naive-system.ts';
+import { SeaworthyClient } from '../systems/seaworthy/seaworthy-client.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { nearestName } from '../util/unknown-names.ts';
 import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
-import { SeaworthyClient } from '../workload/seaworthy-client.ts';
 import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';
 
 /** In seconds. */

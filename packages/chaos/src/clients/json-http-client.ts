@@ -5,8 +5,8 @@ import type { Clock } from '@seaworthy/core';
 import { z } from 'zod';
 
 import type { NodeAddress } from '../environment/environment.ts';
-import { nameOfMember } from '../environment/member-name.ts';
 import { messageOf } from '../errors.ts';
+import { nameOfMember } from '../systems/seaworthy/member-name.ts';
 import { withDeadline } from '../util/deadline.ts';
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
 

@@ -6,8 +6,8 @@ import type { Look } from '@seaworthy/kv-server';
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
-import { PLAIN_REACH, type Reach } from './reach.ts';
-import { membersBy } from './seaworthy-members.ts';
+import { PLAIN_REACH, type Reach } from '../systems/seaworthy/connector.ts';
+import { membersBy } from '../systems/seaworthy/members.ts';
 
 /** What a node says about itself when it is asked. */
 export interface NodeStatus {

@@ -3,9 +3,9 @@ import { createClient } from '@seaworthy/client';
 import { systemClock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import { nameOfMember } from '../environment/member-name.ts';
-import { seaworthyMembers } from '../environment/seaworthy-members.ts';
 import { ChaosError } from '../errors.ts';
+import { nameOfMember } from '../systems/seaworthy/member-name.ts';
+import { seaworthyMembers } from '../systems/seaworthy/members.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { HealthProbe, mergeHealth } from './health-probe.ts';
 import type { ServerPorts } from './kind.ts';

@@ -7,7 +7,7 @@ import { systemClock, systemRandom } from '@seaworthy/core';
 import { chooseEnvironment, type EnvironmentChoice } from '../environment/choose-environment.ts';
 import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
 import { seaworthyServer } from '../environment/system.ts';
-import { feedOf } from './feed-of.ts';
+import { feedOf } from '../systems/seaworthy/live-feed.ts';
 import { createLiveServer } from './live-server.ts';
 import { Load } from './load.ts';
 import { Storm } from './storm.ts';

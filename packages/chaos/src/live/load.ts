@@ -5,7 +5,7 @@ import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 import type { Environment } from '../environment/environment.ts';
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
 import { Recorder } from '../history/recorder.ts';
-import { CopyReader } from '../workload/copy-reader.ts';
+import { CopyReader } from '../systems/seaworthy/stale-read-client.ts';
 import { makeWorkload } from '../workload/make-workload.ts';
 import { WorkloadRun } from '../workload/run-workload.ts';
 import type { Workload } from '../workload/workload.ts';

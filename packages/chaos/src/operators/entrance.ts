@@ -4,7 +4,7 @@ import { Agent as TlsAgent } from 'node:https';
 import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
 
 import { ask, type HttpAnswer, type HttpRequest } from '../clients/json-http-client.ts';
-import type { Reach } from '../environment/reach.ts';
+import type { Reach } from '../systems/seaworthy/connector.ts';
 
 /** The user whom clients are once they have to be somebody, and its password. */
 export const CLIENTS = { user: 'clients', password: 'in the clear, for a cluster of a minute' } as const;

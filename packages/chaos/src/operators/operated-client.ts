@@ -1,6 +1,6 @@
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
 import { HttpClient } from '../clients/json-http-client.ts';
-import { LibraryClient } from '../workload/library-client.ts';
+import { LibraryClient } from '../systems/seaworthy/library-client.ts';
 import { CLIENTS, encrypted, type Entrance } from './entrance.ts';
 
 /** A single node is not waited for as long as the cluster is. */

@@ -5,7 +5,7 @@ import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
-import { recordRun } from '../live/record-run.ts';
+import { recordRun } from '../systems/seaworthy/live-recording.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { warn } from '../util/unknown-names.ts';
 import { planWork } from '../workload/plan-work.ts';

@@ -5,9 +5,9 @@ import { INITIAL_SETTINGS, KvService, KvStateMachine, type KvNode } from '@seawo
 
 import type { HistoryEvent } from '../../history/event.ts';
 import { Recorder } from '../../history/recorder.ts';
+import { WireCalls } from '../../systems/seaworthy/wire-calls.ts';
 import { completionOf } from '../../workload/keys/keys-part.ts';
 import { KeysWorkload, type KeysWorkloadOptions } from '../../workload/keys/keys-workload.ts';
-import { WireCalls } from '../../workload/keys/wire-calls.ts';
 
 /** A node that replicates to nobody. */
 function soleNode(machine: KvStateMachine, clock: VirtualClock): KvNode {

@@ -2,7 +2,7 @@ import { encodeCommand, type Answer, type Reply, type Request } from '@seaworthy
 
 import type { KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
 import type { KeysRequest } from '../../history/keys.ts';
-import { WireCalls } from '../../workload/keys/wire-calls.ts';
+import { WireCalls } from '../../systems/seaworthy/wire-calls.ts';
 
 /** Brings one encoded command to a node and its reply back; `null` means that nothing arrived there. */
 export type Ask = (command: Uint8Array, settle: (reply: Reply | null) => void) => void;

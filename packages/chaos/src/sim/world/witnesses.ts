@@ -3,7 +3,7 @@ import { encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 import { SCOPE } from '../../check/revisions/check-keys.ts';
 import type { Telling, TellingPart } from '../../check/revisions/operations.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { changesOf } from '../../workload/keys/wire-calls.ts';
+import { changesOf } from '../../systems/seaworthy/wire-calls.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 import { WriteWitness } from './write-witness.ts';

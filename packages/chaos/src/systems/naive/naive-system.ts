@@ -1,9 +1,9 @@
 import { fileURLToPath } from 'node:url';
 
-import { httpStatus, type SystemUnderTest } from '../environment/system.ts';
+import { httpStatus, type SystemUnderTest } from '../../environment/system.ts';
 
 /** The program as it was built, be this module the source or its build. */
-const PROGRAM = fileURLToPath(new URL('../../dist/systems/naive-server.js', import.meta.url));
+const PROGRAM = fileURLToPath(new URL('../../../dist/systems/naive/naive-server.js', import.meta.url));
 
 /** See `NaiveNode`: what a store looks like that a run of this package must call invalid. */
 export function naiveSystem(): SystemUnderTest {

@@ -14,7 +14,7 @@ import {
 
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { Item, KeysAnswer, KeysPlan, KeysRange, KeysRequest, ToldChange } from '../../history/keys.ts';
-import { fromWire, outcomesOf, TEXT } from './parts.ts';
+import { fromWire, outcomesOf, TEXT } from './result-mapping.ts';
 
 /** Brings a request to one server; null means that nothing arrived there, undefined that no answer came. */
 export type AskServer = (request: Request) => Promise<Reply | null | undefined>;

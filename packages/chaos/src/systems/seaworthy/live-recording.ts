@@ -1,6 +1,6 @@
-import type { Environment } from '../environment/environment.ts';
-import type { HistorySink, Recorder } from '../history/recorder.ts';
-import { feedOf } from './feed-of.ts';
+import type { Environment } from '../../environment/environment.ts';
+import type { HistorySink, Recorder } from '../../history/recorder.ts';
+import { feedOf } from './live-feed.ts';
 
 /** A longer recording would be of no use to a browser. */
 const MAX_CHARACTERS = 64 * 1_048_576;

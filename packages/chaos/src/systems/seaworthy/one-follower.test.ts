@@ -8,7 +8,7 @@ import type { NodeId } from '@seaworthy/core';
 import { startServer, type KvServer } from '@seaworthy/kv-server';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { freePorts } from '../environment/local/free-ports.ts';
+import { freePorts } from '../../environment/local/free-ports.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 

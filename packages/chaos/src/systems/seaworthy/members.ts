@@ -1,9 +1,9 @@
 import type { Member, Membership } from '@seaworthy/client';
 import { z } from 'zod';
 
-import { ChaosError } from '../errors.ts';
-import { PLAIN_REACH, type Reach } from './reach.ts';
-import type { ClusterMember, MemberOperations } from './system.ts';
+import type { ClusterMember, MemberOperations } from '../../environment/system.ts';
+import { ChaosError } from '../../errors.ts';
+import { PLAIN_REACH, type Reach } from './connector.ts';
 
 const digest = z.object({ node: z.string(), applied: z.int(), stateHash: z.string() });
 

@@ -1,6 +1,6 @@
-import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
-import { HttpClient } from '../clients/json-http-client.ts';
-import type { KeysRequest } from '../history/keys.ts';
+import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
+import { HttpClient } from '../../clients/json-http-client.ts';
+import type { KeysRequest } from '../../history/keys.ts';
 import { LibraryClient } from './library-client.ts';
 
 /**

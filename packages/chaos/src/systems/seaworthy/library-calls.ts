@@ -3,7 +3,7 @@ import { systemClock } from '@seaworthy/core';
 
 import type { KeysAnswer, KeysPlan, KeysRange, KeysRequest, WatchedKeys } from '../../history/keys.ts';
 import { OpenWatch } from './open-watch.ts';
-import { fromLibrary, partsOf } from './parts.ts';
+import { fromLibrary, partsOf } from './result-mapping.ts';
 
 export interface LibraryCallsOptions {
   readonly client: Client;

@@ -6,11 +6,11 @@ import {
   type ClientOptions,
 } from '@seaworthy/client';
 
-import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
-import { nameOfMember } from '../environment/member-name.ts';
-import { messageOf } from '../errors.ts';
-import type { KeysRequest } from '../history/keys.ts';
-import { LibraryCalls } from './keys/library-calls.ts';
+import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
+import { messageOf } from '../../errors.ts';
+import type { KeysRequest } from '../../history/keys.ts';
+import { LibraryCalls } from './library-calls.ts';
+import { nameOfMember } from './member-name.ts';
 
 type Settings = Pick<
   ClientOptions,

@@ -1,7 +1,7 @@
 import { systemClock } from '@seaworthy/core';
 import { LiveFeed, type Sight } from '@seaworthy/kv-server';
 
-import type { Environment } from '../environment/environment.ts';
+import type { Environment } from '../../environment/environment.ts';
 
 const LOOK_MS = 1_000;
 

@@ -1,7 +1,7 @@
 import { SeaworthyError, type ClientClock, type Watch } from '@seaworthy/client';
 
 import type { KeysAnswer, ToldRevision } from '../../history/keys.ts';
-import { fromLibrary } from './parts.ts';
+import { fromLibrary } from './result-mapping.ts';
 
 /** A watch that is read all the time, and asked now and then what it has told. */
 export class OpenWatch {
