@@ -6,7 +6,7 @@
  */
 export { runExperiment, type RunOptions, type RunOutcome } from './run/run-experiment.ts';
 export type { Experiment, Nemesis, NemesisContext } from './run/experiment.ts';
-export { analyzeRun, type JudgeOptions } from './run/judge.ts';
+export { analyzeRun, type JudgeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';
 export { EXIT, exitCodeOf } from './run/exit-codes.ts';
 export { summarize } from './run/summary.ts';

@@ -8,9 +8,9 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { liveCommand, type LiveOptions } from '../live/live-command.ts';
+import { analyzeRun } from '../run/analyze.ts';
 import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
-import { analyzeRun } from '../run/judge.ts';
 import type { Output } from '../run/progress.ts';
 import { defaultStore, RunFolder } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';

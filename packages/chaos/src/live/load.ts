@@ -5,9 +5,9 @@ import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 import type { Environment } from '../environment/environment.ts';
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
 import { Recorder } from '../history/recorder.ts';
+import { WorkloadRun } from '../run/workload-runner.ts';
 import { CopyReader } from '../systems/seaworthy/stale-read-client.ts';
 import { makeWorkload } from '../workload/make-workload.ts';
-import { WorkloadRun } from '../workload/run-workload.ts';
 import type { Workload } from '../workload/workload.ts';
 
 /** Answers that no single store could have given. */

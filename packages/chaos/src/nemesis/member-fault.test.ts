@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 
-import { canSpare } from './crew.ts';
+import { canSpare } from './member-admin.ts';
 import { LEADER, one, play } from './play.test.support.ts';
-import { ScriptedCrew } from './scripted-crew.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
+import { ScriptedCrew } from './scripted-members.test.support.ts';
 
 const namesOf = (crew: ScriptedCrew): string[] => crew.members.map(({ name }) => name).sort();
 const ANYBODY = { prefer: 'anybody', draw: 0.3 } as const;

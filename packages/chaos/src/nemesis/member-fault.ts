@@ -1,7 +1,7 @@
 import type { ClusterMember } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
-import { canSpare, type Crew } from './crew.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
+import { canSpare, type Crew } from './member-admin.ts';
 
 /** A newcomer has to find the others, to get all that they have, and to be given its vote. On a busy computer its start alone takes 20 s. */
 const VOTE_MS = 45_000;

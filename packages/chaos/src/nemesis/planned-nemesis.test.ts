@@ -5,8 +5,8 @@ import type { FaultRecord } from '../history/event.ts';
 import { plannedNemesis } from './planned-nemesis.ts';
 import { LEADER, one, play, type Line } from './play.test.support.ts';
 import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
-import { ScriptedCrew } from './scripted-crew.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
+import { ScriptedCrew } from './scripted-members.test.support.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 

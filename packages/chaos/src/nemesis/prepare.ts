@@ -1,9 +1,9 @@
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import { clockFault } from './clock-fault.ts';
-import { Crew } from './crew.ts';
 import { halves, isolate, majoritiesRing, oneWay } from './grudge.ts';
 import type { Injection } from './injection.ts';
+import { Crew } from './member-admin.ts';
 import {
   addMember,
   emptyMember,

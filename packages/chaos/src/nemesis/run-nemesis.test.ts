@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 
 import type { FaultRecord } from '../history/event.ts';
-import { planFaults, type PlannedFault } from './schedule.ts';
 import { LEADER, one, play } from './play.test.support.ts';
-import { ScriptedCrew } from './scripted-crew.test.support.ts';
+import { planFaults, type PlannedFault } from './schedule.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
+import { ScriptedCrew } from './scripted-members.test.support.ts';
 
 describe('a nemesis', () => {
   it('injects what is planned when it is due, and undoes it', async () => {

@@ -9,11 +9,11 @@ import type { Environment, EnvironmentOptions } from '../environment/environment
 import type { FaultRecord } from '../history/event.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
 import { planFaults, type PlanOptions } from '../nemesis/schedule.ts';
+import { analyzeRun } from './analyze.ts';
 import type { Experiment, Nemesis } from './experiment.ts';
 import { FakeClient, FakeCluster } from './fake-system.test.support.ts';
-import { analyzeRun } from './judge.ts';
-import { RunFolder } from './run-folder.ts';
 import { runExperiment, type RunOptions, type RunOutcome } from './run-experiment.ts';
+import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 
 const never = (): Promise<never> => new Promise(() => undefined);

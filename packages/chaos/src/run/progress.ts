@@ -1,6 +1,6 @@
 import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { Leader } from './watcher.ts';
+import type { Leader } from './cluster-monitor.ts';
 
 /** Where progress goes. */
 export interface Output {

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { readHistoryFile } from '../history/reader.ts';
-import { FakeClient, FakeCluster, killTheLeader } from './fake-system.test.support.ts';
+import { analyzeRun } from './analyze.ts';
 import type { Experiment } from './experiment.ts';
-import { analyzeRun } from './judge.ts';
+import { FakeClient, FakeCluster, killTheLeader } from './fake-system.test.support.ts';
 import type { Output } from './progress.ts';
-import { RunFolder } from './run-folder.ts';
 import { runExperiment } from './run-experiment.ts';
+import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 
 let store: string;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { toCompletion, toStoreOperation } from '../clients/client.ts';
 import { makeWorkload, KEY_WORKLOAD_NAMES } from './make-workload.ts';
-import { Pace } from './pace.ts';
+import { Pace } from './stagger.ts';
 
 const values = (count: number, next: () => { value: unknown }) => Array.from({ length: count }, next);
 

@@ -6,7 +6,7 @@ import { INITIAL_SETTINGS, KvService, KvStateMachine, type KvNode } from '@seawo
 import type { HistoryEvent } from '../../history/event.ts';
 import { Recorder } from '../../history/recorder.ts';
 import { WireCalls } from '../../systems/seaworthy/wire-calls.ts';
-import { completionOf } from '../../workload/keys/keys-part.ts';
+import { completionOf } from '../../workload/keys/keys-generator.ts';
 import { KeysWorkload, type KeysWorkloadOptions } from '../../workload/keys/keys-workload.ts';
 
 /** A node that replicates to nobody. */

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { atProcessEnd } from '../process-end.ts';
+import { atProcessEnd } from './process-end.ts';
 import { removeNow, type Resource } from './resource.ts';
 
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');

@@ -5,7 +5,7 @@ import type { Recorder } from '../../history/recorder.ts';
 import type { Invocation } from '../../history/recorder.ts';
 import { LibraryClient } from '../../systems/seaworthy/library-client.ts';
 import { KvWorkload } from '../../workload/kv-workload.ts';
-import { Pace } from '../../workload/pace.ts';
+import { Pace } from '../../workload/stagger.ts';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { Load } from '../plan.ts';
 import { DirectClient, type Later } from './direct-client.ts';

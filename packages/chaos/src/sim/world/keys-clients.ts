@@ -2,9 +2,9 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { KeysCompletion, TestClient } from '../../clients/client.ts';
 import type { KeysInvocation, Recorder } from '../../history/recorder.ts';
-import { completionOf } from '../../workload/keys/keys-part.ts';
+import { completionOf } from '../../workload/keys/keys-generator.ts';
 import { KeysWorkload } from '../../workload/keys/keys-workload.ts';
-import { Pace } from '../../workload/pace.ts';
+import { Pace } from '../../workload/stagger.ts';
 import type { KeysWorkloadName } from '../../workload/workload.ts';
 import type { KeysLoad } from '../plan.ts';
 import type { Gate } from './gate.ts';

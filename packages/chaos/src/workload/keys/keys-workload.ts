@@ -2,11 +2,11 @@ import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { ProcessRandoms } from '../process-randoms.ts';
 import type { KeysWorkloadName } from '../workload.ts';
-import type { KeysPart, Shared } from './keys-part.ts';
-import { LeasePart } from './lease-part.ts';
-import { LockPart } from './lock-part.ts';
-import { TxnPart, type TxnOptions } from './txn-part.ts';
-import { WatchPart } from './watch-part.ts';
+import type { KeysPart, Shared } from './keys-generator.ts';
+import { LeasePart } from './lease-generator.ts';
+import { LockPart } from './lock-generator.ts';
+import { TxnPart, type TxnOptions } from './txn-generator.ts';
+import { WatchPart } from './watch-generator.ts';
 
 export interface KeysWorkloadOptions extends Partial<TxnOptions> {
   readonly seed: number;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { NodeStatus, SystemUnderTest } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
-import { Watcher } from './watcher.ts';
+import { Watcher } from './cluster-monitor.ts';
 
 const never = new AbortController().signal;
 

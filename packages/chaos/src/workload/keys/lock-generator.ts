@@ -3,7 +3,7 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import { GUARDED } from '../../check/revisions/check-keys.ts';
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import { ask, type KeysPart } from './keys-part.ts';
+import { ask, type KeysPart } from './keys-generator.ts';
 
 interface Holding {
   readonly name: string;

@@ -13,11 +13,11 @@ import { ChaosError, messageOf } from '../errors.ts';
 import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
 import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
+import { completionOf } from '../workload/keys/keys-generator.ts';
+import type { KeysWorkload } from '../workload/keys/keys-workload.ts';
+import { Pace } from '../workload/stagger.ts';
+import type { Workload } from '../workload/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
-import { completionOf } from './keys/keys-part.ts';
-import type { KeysWorkload } from './keys/keys-workload.ts';
-import { Pace } from './pace.ts';
-import type { Workload } from './workload.ts';
 
 export interface WorkloadRunOptions {
   readonly workload: Workload;

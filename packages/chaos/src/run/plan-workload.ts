@@ -1,8 +1,8 @@
-import type { Experiment } from '../run/experiment.ts';
-import { KeysWorkload } from './keys/keys-workload.ts';
-import { KEY_WORKLOAD_NAMES, makeWorkload } from './make-workload.ts';
-import type { WorkloadRunOptions } from './run-workload.ts';
-import type { KeysWorkloadName, KeyWorkloadName } from './workload.ts';
+import { KeysWorkload } from '../workload/keys/keys-workload.ts';
+import { KEY_WORKLOAD_NAMES, makeWorkload } from '../workload/make-workload.ts';
+import type { KeysWorkloadName, KeyWorkloadName } from '../workload/workload.ts';
+import type { Experiment } from './experiment.ts';
+import type { WorkloadRunOptions } from './workload-runner.ts';
 
 /** Processes for each workload that runs beside another one. */
 const BESIDES: Readonly<Record<KeysWorkloadName, number>> = { txn: 2, watch: 1, lease: 1, lock: 2 };

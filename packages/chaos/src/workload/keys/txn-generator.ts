@@ -5,7 +5,7 @@ import type { KeysCompletion } from '../../clients/client.ts';
 import type { Item, KeysPlan, KeysRange, PartResult } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { mix, type Choice } from '../mix.ts';
-import { ask, token, type KeysPart, type Shared } from './keys-part.ts';
+import { ask, token, type KeysPart, type Shared } from './keys-generator.ts';
 
 type Kind = 'range' | 'past' | 'write' | 'conditional' | 'increment' | 'delete' | 'move' | 'compact' | 'many';
 

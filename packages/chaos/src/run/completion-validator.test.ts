@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 
-import { readShape } from '../history/schema.ts';
 import { Recorder, type Invocation, type KeysInvocation } from '../history/recorder.ts';
+import { readShape } from '../history/schema.ts';
+import { makeWorkload } from '../workload/make-workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
-import { makeWorkload } from './make-workload.ts';
 
 const READ: Invocation = { f: 'read', key: 'r', value: null };
 const WRITE: Invocation = { f: 'write', key: 'r', value: 3 };

@@ -4,7 +4,7 @@ import { SCOPE } from '../../check/revisions/check-keys.ts';
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysRange, WatchedKeys } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import { ask, type KeysPart, type Shared } from './keys-part.ts';
+import { ask, type KeysPart, type Shared } from './keys-generator.ts';
 
 interface Watching {
   readonly watch: WatchedKeys;

@@ -4,7 +4,7 @@ import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysFunction } from '../../history/event.ts';
 import type { KeysPlan } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import { ask, token, type KeysPart, type Shared } from './keys-part.ts';
+import { ask, token, type KeysPart, type Shared } from './keys-generator.ts';
 
 interface Held {
   readonly lease: number;

@@ -3,8 +3,8 @@ import { inspect } from 'node:util';
 import { toCompletion, type KeysCompletion, type StoreCompletion } from '../clients/client.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Completion, Invocation, KeysInvocation } from '../history/recorder.ts';
-import { ANSWER_SCHEMAS } from './keys/answer-schema.ts';
-import type { Workload } from './workload.ts';
+import { ANSWER_SCHEMAS } from '../workload/keys/answer-schema.ts';
+import type { Workload } from '../workload/workload.ts';
 
 type AnyInvocation = Invocation | KeysInvocation;
 type Fields = Readonly<Record<string, unknown>>;

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 
 import type { Environment, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, StateDigest } from '../environment/system.ts';
+import { awaitUnity } from './convergence.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
-import { awaitUnity } from './ending.ts';
 
 const never = new AbortController().signal;
 
