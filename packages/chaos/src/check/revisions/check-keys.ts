@@ -1,5 +1,6 @@
 import type { HistoryEvent } from '../../history/event.ts';
-import { checkForgotten } from './forgotten.ts';
+import { witnessOf } from './change-log.ts';
+import { checkForgotten } from './compaction.ts';
 import { checkLeases, type Clocks } from './leases.ts';
 import { checkLocks } from './locks.ts';
 import { keysOperationsIn, keyWritesIn, tellingsIn, type Telling } from './operations.ts';
@@ -7,7 +8,6 @@ import { checkLoose, checkOrder, sightingsIn } from './order.ts';
 import { replay } from './replay.ts';
 import type { KeysViolation } from './violation.ts';
 import { checkWatch } from './watches.ts';
-import { witnessOf } from './witness.ts';
 
 export interface KeysMaterial {
   readonly history: readonly HistoryEvent[];

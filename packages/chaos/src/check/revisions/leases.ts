@@ -1,10 +1,10 @@
 import type { PlainAction } from '@seaworthy/client/wire';
 
 import type { KeysPlan, PartResult } from '../../history/keys.ts';
+import type { Sightings } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
-import type { Past } from './past.ts';
 import type { Replayed } from './replay.ts';
-import type { Sightings } from './sightings.ts';
+import type { Past } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
 /** How far what leases go by may be from the time of the history. */

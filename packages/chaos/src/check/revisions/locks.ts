@@ -1,8 +1,8 @@
 import type { Item } from '../../history/keys.ts';
+import type { Sightings } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
-import type { Past } from './past.ts';
 import type { Replayed } from './replay.ts';
-import type { Sightings } from './sightings.ts';
+import type { Past } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
 interface Holder {

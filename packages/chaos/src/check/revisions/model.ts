@@ -1,7 +1,7 @@
 import type { Condition, PlainAction } from '@seaworthy/client/wire';
 
 import type { Item, KeysPlan, KeysRange, PartResult } from '../../history/keys.ts';
-import { inOrder, isIn, type Past } from './past.ts';
+import { inOrder, isIn, type Past } from './versioned-store.ts';
 
 /** What a transaction must come to. */
 export type Run =

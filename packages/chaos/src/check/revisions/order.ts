@@ -1,10 +1,10 @@
-import { findDifference } from './answers.ts';
+import type { Witness } from './change-log.ts';
+import { findDifference } from './compare-results.ts';
 import { carryOut } from './model.ts';
+import { Sightings, type Sighting } from './observed-revisions.ts';
 import { nameOf, type KeysOperation, type KeyWrite, type Telling } from './operations.ts';
 import { planOf, type Replayed } from './replay.ts';
-import { Sightings, type Sighting } from './sightings.ts';
 import type { KeysViolation } from './violation.ts';
-import type { Witness } from './witness.ts';
 
 /** Everything that tells of a revision. */
 export function sightingsIn(

@@ -1,11 +1,11 @@
 import type { Item, KeysPlan } from '../../history/keys.ts';
-import { areSame, describeChanges, findDifference, type Difference } from './answers.ts';
+import type { Witness } from './change-log.ts';
+import { areSame, describeChanges, findDifference, type Difference } from './compare-results.ts';
 import { carryOut } from './model.ts';
+import type { Sightings } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
-import { Past } from './past.ts';
-import type { Sightings } from './sightings.ts';
+import { Past } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
-import type { Witness } from './witness.ts';
 
 /** Who made the changes of a revision: an operation, or the end of a lease. */
 export type Maker = KeysOperation | { readonly lease: number };

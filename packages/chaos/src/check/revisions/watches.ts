@@ -1,11 +1,11 @@
 import type { Item, ToldChange } from '../../history/keys.ts';
-import { areSame, describeChanges, describeItem, isSame } from './answers.ts';
+import type { Witness } from './change-log.ts';
+import { areSame, describeChanges, describeItem, isSame } from './compare-results.ts';
 import type { Telling } from './operations.ts';
 import { nameOf } from './operations.ts';
-import { isIn } from './past.ts';
 import type { Replayed } from './replay.ts';
+import { isIn } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
-import type { Witness } from './witness.ts';
 
 /**
  * Checks what a watch was told against what happened: revisions in their order, each once and in one piece, none left out whatever

@@ -1,5 +1,5 @@
 import type { Item } from '../../history/keys.ts';
-import { areSame, describeChanges } from './answers.ts';
+import { areSame, describeChanges } from './compare-results.ts';
 import type { Telling } from './operations.ts';
 import type { KeysViolation } from './violation.ts';
 
