@@ -2,13 +2,13 @@ import { randomInt } from 'node:crypto';
 
 import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
 import { ChaosError } from '../errors.ts';
-import { judgeHostile } from '../hostile/judge.ts';
-import { KIND_NAMES, type KindName } from '../hostile/kinds/index.ts';
-import { planHostile } from '../hostile/plan.ts';
-import { tellAlone, tellEnd, tellStep } from '../hostile/report.ts';
-import { runHostile } from '../hostile/run-hostile.ts';
 import { EXIT } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
+import { judgeHostile } from '../scenarios/hostile/judge.ts';
+import { KIND_NAMES, type KindName } from '../scenarios/hostile/kinds/index.ts';
+import { planHostile } from '../scenarios/hostile/plan.ts';
+import { tellAlone, tellEnd, tellStep } from '../scenarios/hostile/report.ts';
+import { runHostile } from '../scenarios/hostile/run-hostile.ts';
 import { formatDuration } from '../util/temporal.ts';
 
 const LEAST_MS = 20_000;

@@ -7,7 +7,6 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
-import { liveCommand, type LiveOptions } from '../live/live-command.ts';
 import { analyzeRun } from '../run/analyze.ts';
 import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
@@ -20,6 +19,7 @@ import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-command.ts';
 import { featuresCommand, type FeaturesFlags } from './features-command.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
+import { liveCommand, type LiveOptions } from './live-command.ts';
 import { DOOR_NAMES, SYSTEM_NAMES } from './options.ts';
 import { NEMESIS_NAMES, runCommand } from './run-command.ts';
 import { createStoreServer } from './serve-command.ts';

@@ -18,8 +18,6 @@ import {
   readKinds,
   type FaultKind,
 } from '../nemesis/schedule.ts';
-import { Entrance } from '../operators/entrance.ts';
-import { Operators } from '../operators/operators.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import type { Experiment, Nemesis } from '../run/experiment.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
@@ -27,6 +25,8 @@ import type { Output } from '../run/progress.ts';
 import { runExperiment } from '../run/run-experiment.ts';
 import { defaultStore } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
+import { Operators } from '../scenarios/operators/operators.ts';
+import { Entrance } from '../scenarios/operators/tls-upgrade-connector.ts';
 import { naiveSystem } from '../systems/naive/naive-system.ts';
 import { SeaworthyClient } from '../systems/seaworthy/seaworthy-client.ts';
 import { pauseFor } from '../util/pause-for.ts';

@@ -1,0 +1,58 @@
+import { randomBytes, randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import type { AddressInfo } from 'node:net';
+
+import { systemClock, systemRandom } from '@seaworthy/core';
+
+import { chooseEnvironment, type EnvironmentChoice } from '../environment/choose-environment.ts';
+import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
+import { seaworthyServer } from '../environment/system.ts';
+import { Load } from '../scenarios/live/checked-load.ts';
+import { createLiveServer } from '../scenarios/live/live-server.ts';
+import { Storm } from '../scenarios/live/manual-nemesis.ts';
+import { feedOf } from '../systems/seaworthy/live-feed.ts';
+
+export interface LiveOptions {
+  readonly nodes: number;
+  readonly port: number;
+  readonly rate: number;
+  readonly env: EnvironmentChoice;
+  readonly signal: AbortSignal;
+  readonly print: (text: string) => void;
+}
+
+/** Starts a cluster with load, and the page to watch and hurt it, until it is told to end. */
+export async function liveCommand({ nodes, port, rate, env, signal, print }: LiveOptions): Promise<void> {
+  const folder = await temporaryFolder('seaworthy-live-');
+  const environment = await chooseEnvironment(env, {
+    system: seaworthyServer(),
+    nodes: Array.from({ length: nodes }, (_, position) => `n${position + 1}`),
+    runId: randomBytes(4).toString('hex'),
+    directory: folder.path,
+  });
+  const load = new Load(randomInt(2 ** 31), rate);
+  const feed = feedOf(environment, signal);
+  const storm = new Storm({
+    environment,
+    load,
+    clock: systemClock,
+    random: systemRandom,
+    tell: (text) => feed.note(text),
+  });
+  const token = randomBytes(24).toString('base64url');
+  const server = createLiveServer({ environment, feed, storm, load, token });
+  try {
+    print(`Starting ${nodes} nodes (${environment.description}).`);
+    await environment.start();
+    server.listen(port, '127.0.0.1');
+    await once(server, 'listening');
+    print(`\n  http://127.0.0.1:${(server.address() as AddressInfo).port}\n\nCtrl-C stops everything.`);
+    await load.run(environment, signal);
+  } finally {
+    storm.end();
+    server.close();
+    server.closeAllConnections();
+    await environment.stop();
+    await folder.remove();
+  }
+}

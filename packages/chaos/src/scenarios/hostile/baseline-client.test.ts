@@ -1,0 +1,102 @@
+import { SeededRandom, settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { beforeEach, describe, expect, it } from 'vitest';
+
+import { PoliteClient, type Store } from './baseline-client.ts';
+
+/** A store that answers after so many milliseconds. */
+class SlowStore implements Store {
+  readonly values = new Map<string, string>();
+  readonly #clock: VirtualClock;
+  delayMs = 2;
+  isBroken = false;
+
+  constructor(clock: VirtualClock) {
+    this.#clock = clock;
+  }
+
+  async put(key: string, value: string): Promise<void> {
+    await this.#work();
+    this.values.set(key, value);
+  }
+
+  async get(key: string): Promise<{ text: string } | null> {
+    await this.#work();
+    const text = this.values.get(key);
+    return text === undefined ? null : { text };
+  }
+
+  async #work(): Promise<void> {
+    await new Promise<void>((resolve) => this.#clock.schedule(this.delayMs, resolve));
+    if (this.isBroken) throw new Error('out of order');
+  }
+}
+
+describe('the polite client', () => {
+  let clock: VirtualClock;
+  let store: SlowStore;
+  let client: PoliteClient;
+
+  beforeEach(() => {
+    clock = new VirtualClock();
+    store = new SlowStore(clock);
+    client = new PoliteClient(store, clock, new SeededRandom(1), 100);
+    client.start();
+  });
+
+  /** Lets time pass, and promises settle on the way. */
+  async function pass(milliseconds: number): Promise<void> {
+    const end = clock.monotonicNow() + milliseconds;
+    await clock.advanceUntil(() => clock.monotonicNow() >= end, 60_000, 1);
+  }
+
+  it('asks at its rate and notes how long the answers took', async () => {
+    await pass(1_000);
+    client.stop();
+    await pass(10);
+    const { waits, troubles } = await client.turnOver();
+    expect(waits.count).toBeGreaterThanOrEqual(99);
+    expect(waits.count).toBeLessThanOrEqual(101);
+    expect(waits.max).toBe(2);
+    expect(troubles).toEqual([]);
+  });
+
+  it('goes on asking while nobody answers, and blames the time when it asked', async () => {
+    await pass(100);
+    const before = client.turnOver();
+    store.delayMs = 500;
+    await pass(100);
+    const stalled = client.turnOver();
+    store.delayMs = 2;
+    await pass(1_000);
+    expect((await before).waits.max).toBe(2);
+    const { waits } = await stalled;
+    expect(waits.min).toBe(500);
+    expect(waits.count).toBeGreaterThanOrEqual(9);
+  });
+
+  it('tells requests that fail', async () => {
+    store.isBroken = true;
+    await pass(50);
+    client.stop();
+    await pass(10);
+    const { troubles } = await client.turnOver();
+    expect(troubles.length).toBeGreaterThan(3);
+    expect(troubles[0]).toBe('out of order');
+  });
+
+  it('finds what it was told and is not there, or is something else', async () => {
+    await pass(500);
+    client.stop();
+    await pass(10);
+    const [first = '', second = ''] = store.values.keys();
+    store.values.delete(first);
+    store.values.set(second, 'x');
+    const read = client.readBack();
+    await settlePromises();
+    await pass(10);
+    expect(await read).toEqual([
+      `${first} was written, and is not there`,
+      `${second} was written, and has another value`,
+    ]);
+  });
+});

@@ -1,0 +1,105 @@
+import {
+  decodeItems,
+  decodeReply,
+  encodeCommand,
+  encodeItems,
+  FRAME_REPLIES,
+  FRAME_REQUESTS,
+  type Request,
+} from '@seaworthy/client/wire';
+import type { WebSocket } from 'ws';
+
+import type { Scene, ServerPorts } from '../kind.ts';
+import type { Tally } from '../tally.ts';
+import { HANGING_MS, NO_ANSWER } from './http-call.ts';
+import { leave, openWebSocket, untilClosed } from './open-web-socket.ts';
+import { DONE } from './response-label.ts';
+
+/** The server ended the connection before it answered. */
+const CUT_OFF = 'cut off';
+
+/** A connection of the native protocol that asks for as much as it is told to, and counts the answers. */
+export class NativeCaller {
+  /** The newest revision that an answer has told of. */
+  revision = 0;
+  readonly #socket: WebSocket;
+  readonly #tally: Tally;
+  /** When each request was sent that has no answer yet, by its id. */
+  readonly #open = new Map<number, number>();
+  #lastId = 0;
+  #onAnswers: () => void = () => undefined;
+
+  private constructor(socket: WebSocket, tally: Tally) {
+    this.#socket = socket;
+    this.#tally = tally;
+    socket.on('message', (frame: Buffer) => this.#take(frame));
+    socket.on('close', () => this.#onAnswers());
+  }
+
+  /** Null if the server did not let it in. */
+  static async open(scene: Scene, server: ServerPorts): Promise<NativeCaller | null> {
+    const socket = await openWebSocket(scene, server);
+    return socket === null ? null : new NativeCaller(socket, scene.tally);
+  }
+
+  get isOpen(): boolean {
+    return this.#socket.readyState === this.#socket.OPEN;
+  }
+
+  get inFlight(): number {
+    return this.#open.size;
+  }
+
+  /** Sends all in one frame. */
+  ask(requests: readonly Request[]): void {
+    const now = performance.now();
+    const items = requests.map((request) => {
+      const id = (this.#lastId = (this.#lastId + 1) % 0x1_0000_0000);
+      this.#open.set(id, now);
+      return { id, bytes: encodeCommand(request) };
+    });
+    this.#socket.send(encodeItems(FRAME_REQUESTS, items));
+  }
+
+  /** Resolves when some answers came, or the connection ended. */
+  async answers(): Promise<void> {
+    if (this.isOpen) await new Promise<void>((resolve) => (this.#onAnswers = resolve));
+  }
+
+  /** Takes nothing more from the connection, answers included. */
+  stopReading(): void {
+    this.#socket.pause();
+  }
+
+  /** See {@link untilClosed}. */
+  async closed(signal: AbortSignal): Promise<void> {
+    await untilClosed(this.#socket, signal);
+  }
+
+  /** Waits for what was asked, but no longer than ten seconds, and closes the connection. */
+  async end(): Promise<void> {
+    let isHanging = false;
+    const timer = setTimeout(() => {
+      isHanging = true;
+      leave(this.#socket);
+      this.#onAnswers();
+    }, HANGING_MS);
+    while (this.inFlight > 0 && this.isOpen) await this.answers();
+    clearTimeout(timer);
+    const now = performance.now();
+    for (const since of this.#open.values()) this.#tally.heard(isHanging ? NO_ANSWER : CUT_OFF, now - since);
+    leave(this.#socket);
+  }
+
+  #take(frame: Buffer): void {
+    if (frame[0] !== FRAME_REPLIES) return;
+    const now = performance.now();
+    for (const { id, bytes } of decodeItems(frame)) {
+      const reply = decodeReply(bytes);
+      this.#tally.heard(reply.ok ? DONE : reply.refusal.code, now - (this.#open.get(id) ?? now));
+      this.#open.delete(id);
+      if (reply.ok) this.revision = Math.max(this.revision, reply.answer.revision);
+    }
+    this.#onAnswers();
+  }
+}

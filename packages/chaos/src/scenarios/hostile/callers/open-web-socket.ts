@@ -1,0 +1,70 @@
+import { NATIVE_PATH, NATIVE_PROTOCOL } from '@seaworthy/client/wire';
+import { WebSocket } from 'ws';
+
+import type { Scene, ServerPorts } from '../kind.ts';
+import { CLOSED, HANGING_MS } from './http-call.ts';
+import { nameOfAnswer } from './response-label.ts';
+
+/** A connection that ended without a closing handshake. */
+const ABNORMAL = 1006;
+
+/**
+ * Opens a WebSocket as clients do, and counts how it was received and what ended it; null if it was refused, or the scene was over
+ * first.
+ */
+export async function openWebSocket(
+  { tally, signal }: Scene,
+  { clients: port }: ServerPorts,
+): Promise<WebSocket | null> {
+  const since = performance.now();
+  const heard = (what: string): void => tally.heard(what, performance.now() - since);
+  const socket = new WebSocket(`ws://127.0.0.1:${port}${NATIVE_PATH}`, NATIVE_PROTOCOL, {
+    perMessageDeflate: false,
+    handshakeTimeout: HANGING_MS,
+  });
+  socket.on('error', () => undefined);
+  return await new Promise((resolve) => {
+    let isRefused = false;
+    const giveUp = (): void => {
+      leave(socket);
+      resolve(null);
+    };
+    signal.addEventListener('abort', giveUp, { once: true });
+    const decided = (): void => signal.removeEventListener('abort', giveUp);
+    socket.once('unexpected-response', (_request, response) => {
+      isRefused = true;
+      let text = '';
+      response.on('data', (piece: Buffer) => (text += piece.toString('latin1')));
+      response.on('close', () => {
+        heard(nameOfAnswer(response.statusCode ?? 0, text));
+        resolve(null);
+      });
+    });
+    socket.once('open', () => {
+      decided();
+      heard('welcome');
+      resolve(socket);
+    });
+    socket.once('close', (code) => {
+      decided();
+      if (code !== ABNORMAL) heard(`closed with ${code}`);
+      else if (!isRefused && !signal.aborted) heard(CLOSED);
+      resolve(null);
+    });
+  });
+}
+
+/** Ends the connection at once, which does not count as heard. */
+export function leave(socket: WebSocket): void {
+  socket.removeAllListeners('close');
+  socket.terminate();
+}
+
+/** Resolves when the other side has ended the connection, or the scene is over. */
+export async function untilClosed(socket: WebSocket, signal: AbortSignal): Promise<void> {
+  if (signal.aborted || socket.readyState === socket.CLOSED) return;
+  await new Promise<void>((resolve) => {
+    socket.once('close', () => resolve());
+    signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+}

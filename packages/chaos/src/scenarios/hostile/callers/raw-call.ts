@@ -1,0 +1,35 @@
+import { connect, type Socket } from 'node:net';
+
+import type { Scene } from '../kind.ts';
+import { CLOSED } from './http-call.ts';
+import { nameOfFirst } from './response-label.ts';
+
+const KEPT_BYTES = 2_000;
+/** This side ended the connection before the other one said or did anything. */
+const NOTHING = 'no response';
+
+/**
+ * Opens a connection to a port, lets `speak` do what it likes with it, and counts what came back once the connection is
+ * over. The end of the scene ends it.
+ */
+export async function rawCall(
+  { signal, tally }: Scene,
+  port: number,
+  speak: (socket: Socket) => void | Promise<void>,
+): Promise<void> {
+  const since = performance.now();
+  const socket = connect({ port, host: '127.0.0.1' });
+  let received = '';
+  let isClosed = false;
+  const leave = (): void => void socket.destroy();
+  socket.on('data', (piece) => {
+    if (received.length < KEPT_BYTES) received += piece.toString('latin1');
+  });
+  socket.once('end', () => (isClosed = true));
+  socket.on('error', () => (isClosed = true));
+  socket.once('connect', () => void speak(socket));
+  signal.addEventListener('abort', leave, { once: true });
+  await new Promise<void>((resolve) => socket.once('close', () => resolve()));
+  signal.removeEventListener('abort', leave);
+  tally.heard(nameOfFirst(received) ?? (isClosed ? CLOSED : NOTHING), performance.now() - since);
+}

@@ -1,0 +1,143 @@
+import type { Request } from '@seaworthy/client/wire';
+import type { WebSocket } from 'ws';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { httpCall } from '../callers/http-call.ts';
+import { NativeCaller } from '../callers/native-caller.ts';
+import { leave, openWebSocket, untilClosed } from '../callers/open-web-socket.ts';
+import { rawCall } from '../callers/raw-call.ts';
+import { crowd, type Kind, type Scene } from '../kind.ts';
+
+const MIB = 1_048_576;
+const AGAIN_MS = 100;
+
+/** Keeps so many requests in flight over a few connections, refused or not. */
+export async function flood(
+  scene: Scene,
+  { connections, inFlight }: { connections: number; inFlight: number },
+  next: () => Request,
+): Promise<void> {
+  await crowd(scene, connections, async () => {
+    const caller = await NativeCaller.open(scene, scene.leader);
+    if (caller === null) return await pauseFor(AGAIN_MS, scene.signal);
+    do {
+      const requests = Array.from({ length: inFlight - caller.inFlight }, next);
+      scene.tally.did('requests', requests.length);
+      caller.ask(requests);
+      await caller.answers();
+    } while (caller.isOpen && !scene.signal.aborted);
+    await caller.end();
+  });
+}
+
+export const putsInFlight: Kind = {
+  does: 'keep 20,000 writes open on each of 4 connections, and retry refused ones immediately',
+  run: async (scene) => {
+    const keys = Array.from({ length: 1000 }, (_, n) => Buffer.from(`greedy/flood-${n}`));
+    const value = Buffer.alloc(100, 'x');
+    await flood(scene, { connections: 4, inFlight: 20_000 }, () => ({
+      op: 'put',
+      key: scene.random.pick(keys),
+      value,
+    }));
+  },
+};
+
+export const hotKey: Kind = {
+  does: 'write to a single key, 1,000 operations at a time: put, append and compare-and-set',
+  run: async (scene) => {
+    const key = Buffer.from('greedy/hot');
+    const value = Buffer.alloc(100, 'x');
+    const requests: readonly Request[] = [
+      { op: 'put', key, value },
+      { op: 'append', key, value },
+      { op: 'cas', key, expected: value, value },
+    ];
+    await flood(scene, { connections: 10, inFlight: 100 }, () => scene.random.pick(requests));
+  },
+};
+
+export const lazyReaders: Kind = {
+  does: 'request values of 1 MiB, 50 at a time on 30 connections, and do not read the responses',
+  run: async (scene) => {
+    const { leader, signal, tally } = scene;
+    const headers = { 'content-type': 'application/octet-stream' };
+    const path = '/v1/kv/greedy%2Fanswer';
+    await httpCall(scene, leader, { method: 'PUT', path, headers, body: Buffer.alloc(MIB, 'x') });
+    const read: Request = { op: 'get', key: Buffer.from('greedy/answer'), serializable: false };
+    const get = `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
+    await crowd(scene, 30, async (client) => {
+      tally.did('reads of 1 MiB', 50);
+      if (client % 2 === 0) {
+        await rawCall(scene, leader.clients, (socket) => {
+          socket.write(get.repeat(50));
+          socket.pause();
+        });
+        return;
+      }
+      const caller = await NativeCaller.open(scene, leader);
+      if (caller === null) return await pauseFor(AGAIN_MS, signal);
+      caller.ask(Array.from({ length: 50 }, () => read));
+      caller.stopReading();
+      await caller.closed(signal);
+    });
+  },
+};
+
+export const garbageFrames: Kind = {
+  does: 'send invalid WebSocket frames: text, random bytes, half a request, too much data',
+  run: async (scene) => {
+    const frames: readonly (string | Uint8Array)[] = [
+      '{"op":"put","key":"k","value":"v"}',
+      Buffer.alloc(1000, 0xff),
+      Buffer.from([1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0x7f, 17]),
+      Buffer.alloc(5 * MIB, 1),
+      Buffer.alloc(0),
+      // A request that is well-formed in its frame, and means nothing.
+      Buffer.from([1, 0, 0, 0, 0, 3, 0, 0, 0, 1, 2, 3]),
+    ];
+    await crowd(scene, 20, async () => {
+      const socket = await openWebSocket(scene, scene.leader);
+      if (socket === null) return await pauseFor(AGAIN_MS, scene.signal);
+      scene.tally.did('frames');
+      socket.send(scene.random.pick(frames));
+      // A refusal leaves the connection as it is.
+      await Promise.race([untilClosed(socket, scene.signal), pauseFor(AGAIN_MS, scene.signal)]);
+      leave(socket);
+    });
+  },
+};
+
+/** With more unanswered pings, `ws` gives a connection up. */
+const PINGS = 50;
+
+/** Sends a ping and resolves when its answer comes, or the connection ends. */
+async function answered(socket: WebSocket, text: string): Promise<void> {
+  await new Promise<void>((resolve) => {
+    const settle = (data: Buffer | number): void => {
+      if (typeof data !== 'number' && data.toString() !== text) return;
+      socket.off('pong', settle);
+      socket.off('close', settle);
+      resolve();
+    };
+    socket.on('pong', settle);
+    socket.on('close', settle);
+    socket.ping(text);
+  });
+}
+
+export const endlessPings: Kind = {
+  does: 'send pings without pause, 50 at a time on each of 20 WebSockets',
+  run: async (scene) => {
+    const { signal, tally } = scene;
+    await crowd(scene, 20, async () => {
+      const socket = await openWebSocket(scene, scene.leader);
+      if (socket === null) return await pauseFor(AGAIN_MS, signal);
+      while (!signal.aborted && socket.readyState === socket.OPEN) {
+        tally.did('pings', PINGS);
+        for (let ping = 1; ping < PINGS; ping++) socket.ping();
+        await answered(socket, 'the last');
+      }
+    });
+  },
+};

@@ -1,0 +1,74 @@
+import { readdir, readFile } from 'node:fs/promises';
+
+import { httpStatus } from '../../environment/system.ts';
+import type { Server } from './servers.ts';
+
+const ANSWER_MS = 5_000;
+
+/** What a server's process takes of its computer. */
+export interface Footprint {
+  readonly residentBytes: number;
+  /** The most that it ever took. */
+  readonly peakBytes: number;
+  /** Of its objects and buffers, without keys and values. The allocator keeps more for the next time. */
+  readonly workingBytes: number;
+  readonly descriptors: number;
+}
+
+/** Null where the system does not tell, as it has no `/proc`. */
+export async function footprintOf({ process: { pid }, health }: Server): Promise<Footprint | null> {
+  try {
+    const status = await readFile(`/proc/${pid}/status`, 'utf8');
+    const kib = (field: string): number =>
+      Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]);
+    const { length: descriptors } = await readdir(`/proc/${pid}/fd`);
+    const response = await fetch(`http://${health}/metrics`, { signal: AbortSignal.timeout(ANSWER_MS) });
+    const metrics = await response.text();
+    const bytes = (name: string): number =>
+      Number(new RegExp(`^seaworthy_${name}_bytes (\\d+)`, 'm').exec(metrics)?.[1]);
+    const workingBytes = bytes('used_memory') - bytes('store');
+    return { residentBytes: kib('VmRSS') * 1024, peakBytes: kib('VmHWM') * 1024, workingBytes, descriptors };
+  } catch {
+    return null;
+  }
+}
+
+/** Who leads, as a server sees it. */
+export interface Reign {
+  readonly term: number;
+  readonly leader: string;
+}
+
+/** Rejects where the server does not answer, or knows no leader. */
+export async function reignAt({ clientUrl, id }: Server): Promise<Reign> {
+  const { term, leader } = await httpStatus(clientUrl, AbortSignal.timeout(ANSWER_MS));
+  if (leader === undefined) throw new Error(`${id} knows no leader`);
+  return { term, leader };
+}
+
+export async function isReady({ clientUrl }: Server): Promise<boolean> {
+  const response = await fetch(`${clientUrl}/readyz`, { signal: AbortSignal.timeout(ANSWER_MS) });
+  await response.arrayBuffer();
+  return response.status === 200;
+}
+
+/** What of a server's log is an error, and how often it warned of what. */
+export interface LogFindings {
+  readonly errors: readonly string[];
+  readonly warnings: Readonly<Record<string, number>>;
+}
+
+export async function readLog({ logFile }: Pick<Server, 'logFile'>): Promise<LogFindings> {
+  const errors: string[] = [];
+  const warnings: Record<string, number> = {};
+  for (const line of (await readFile(logFile, 'utf8')).split('\n')) {
+    if (/"level":"(error|fatal)"/.test(line)) errors.push(line);
+    // What Node itself prints before it dies, among others.
+    else if (line !== '' && !line.startsWith('{')) errors.push(line);
+    else if (line.includes('"level":"warn"')) {
+      const what = /"code":"(\w+)"/.exec(line)?.[1] ?? 'other';
+      warnings[what] = (warnings[what] ?? 0) + 1;
+    }
+  }
+  return { errors, warnings };
+}

@@ -1,0 +1,84 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { freePorts } from '../../environment/local/free-ports.ts';
+import { NodeProcess } from '../../environment/local/node-process.ts';
+import { seaworthyServer, type NodeCommand } from '../../environment/system.ts';
+import type { ServerPorts } from './kind.ts';
+
+const IDS = ['n1', 'n2', 'n3'] as const;
+const MIB = 1_048_576;
+
+/** What each server may have, which is little. */
+export const LIMITS = { descriptors: 512, heapMib: 192 } as const;
+
+const FLAGS = [
+  ...['--max-request-memory-bytes', String(32 * MIB)],
+  ...['--max-log-memory-bytes', String(16 * MIB)],
+  ...['--snapshot-every-entries', '50000'],
+];
+
+/** A server of the group: a process of this computer. */
+export interface Server {
+  readonly id: string;
+  readonly clientUrl: string;
+  /** Where health checks are answered, as `host:port`. */
+  readonly health: string;
+  readonly ports: ServerPorts;
+  readonly logFile: string;
+  readonly process: NodeProcess;
+}
+
+/** Three servers that reach each other directly, each with little memory and few descriptors. */
+export class ServerGroup {
+  readonly servers: readonly Server[];
+  readonly #dataDirectory: string;
+
+  private constructor(servers: readonly Server[], dataDirectory: string) {
+    this.servers = servers;
+    this.#dataDirectory = dataDirectory;
+  }
+
+  /** `directory` is for what they store and log. Resolves when their processes run. */
+  static async start(directory: string): Promise<ServerGroup> {
+    await mkdir(join(directory, 'data'), { recursive: true });
+    const ports = await freePorts(3 * IDS.length);
+    const places = IDS.map((id, index) => {
+      const own = { clients: ports[3 * index] as number, peers: ports[3 * index + 1] as number };
+      const health = `127.0.0.1:${ports[3 * index + 2]}`;
+      return { id, ports: own, health, clientUrl: `http://127.0.0.1:${own.clients}` };
+    });
+    const peers = new Map(places.map(({ id, ports: { peers } }) => [id, `127.0.0.1:${peers}`]));
+    const servers = places.map((place): Server => {
+      const system = seaworthyServer({ flags: [...FLAGS, '--listen-health', place.health] });
+      const command = system.command({
+        id: place.id,
+        clusterId: 'hostile',
+        listenClients: `127.0.0.1:${place.ports.clients}`,
+        listenPeers: `127.0.0.1:${place.ports.peers}`,
+        clientUrl: place.clientUrl,
+        peers,
+        dataDir: join(directory, 'data', place.id),
+      });
+      const logFile = join(directory, `${place.id}.log`);
+      return { ...place, logFile, process: new NodeProcess(place.id, limited(command), logFile) };
+    });
+    const group = new ServerGroup(servers, join(directory, 'data'));
+    await Promise.all(servers.map((server) => server.process.start()));
+    return group;
+  }
+
+  /** Ends all, and deletes what they stored; their logs remain. */
+  async stop(): Promise<void> {
+    await Promise.all(this.servers.map((server) => server.process.kill()));
+    await rm(this.#dataDirectory, { recursive: true, force: true });
+  }
+}
+
+/** Node raises the limit of descriptors as far as it may, so both limits are set. */
+function limited({ argv, env }: NodeCommand): NodeCommand {
+  return {
+    argv: ['/bin/sh', '-c', 'ulimit -n "$0" && exec "$@"', String(LIMITS.descriptors), ...argv],
+    env: { ...env, NODE_OPTIONS: `--max-old-space-size=${LIMITS.heapMib}` },
+  };
+}

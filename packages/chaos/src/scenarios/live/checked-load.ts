@@ -1,0 +1,127 @@
+import { performance } from 'node:perf_hooks';
+
+import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
+
+import type { Environment } from '../../environment/environment.ts';
+import { isOfKeys, type HistoryEvent } from '../../history/event.ts';
+import { Recorder } from '../../history/recorder.ts';
+import { WorkloadRun } from '../../run/workload-runner.ts';
+import { CopyReader } from '../../systems/seaworthy/stale-read-client.ts';
+import { makeWorkload } from '../../workload/make-workload.ts';
+import type { Workload } from '../../workload/workload.ts';
+
+/** Answers that no single store could have given. */
+export interface Clash {
+  readonly key: string;
+  readonly why: string;
+  /** So many operations cannot all be right; 0: nobody knows which. */
+  readonly operations: number;
+}
+
+export interface Verdict {
+  /** When it began anew, in milliseconds since 1970; null: it began with the cluster. */
+  readonly since: number | null;
+  /** Since then. */
+  readonly operations: number;
+  /** Keys whose answers no single store could have given, and why. */
+  readonly invalid: readonly Clash[];
+  /** Operations that have no verdict yet, as others are still open. */
+  readonly open: number;
+  /** Of the last seconds. */
+  readonly perSecond: number;
+  readonly p99Ms: number | null;
+}
+
+const WINDOW_MS = 5_000;
+const PROCESSES = 12;
+const TIMEOUT_MS = 2_000;
+
+/** Clients that use the cluster all the time, and a checker that follows what they are told. */
+export class Load {
+  readonly #recorder = new Recorder(null, undefined, null, false);
+  readonly #run: WorkloadRun;
+  readonly #seed: number;
+  #checker: StreamChecker = createChecker(kv);
+  #workload: Workload;
+  /** How often the verdict began, and when it did so last; null: with the cluster. */
+  #beginnings = 0;
+  #since: number | null = null;
+  /** What each process does: since when, and who judges it. */
+  readonly #begun = new Map<number, { readonly at: number; readonly checker: StreamChecker }>();
+  /** Whether clients are content with what one node has, which may be old. */
+  readsCopies = false;
+  /** When operations succeeded, and how long they took. */
+  #done: { readonly at: number; readonly ms: number }[] = [];
+
+  constructor(seed: number, ratePerSecond: number) {
+    this.#seed = seed;
+    this.#workload = this.#newWorkload();
+    this.#recorder.subscribe((event) => this.#see(event));
+    this.#run = new WorkloadRun({
+      workload: {
+        name: 'kv',
+        model: 'kv',
+        next: (process) => this.#workload.next(process),
+        observe: (process, invocation, completion) => this.#workload.observe(process, invocation, completion),
+        finalReads: () => this.#workload.finalReads(),
+        decode: (stored) => this.#workload.decode(stored),
+      },
+      concurrency: PROCESSES,
+      recorder: this.#recorder,
+      makeClient: () => new CopyReader(() => this.readsCopies),
+      ratePerSecond,
+      operationTimeoutMs: TIMEOUT_MS,
+      seed,
+    });
+  }
+
+  /** Resolves when `end` was aborted and all clients are closed. */
+  async run(environment: Environment, end: AbortSignal): Promise<void> {
+    await this.#run.open(environment.nodes);
+    await this.#run.mainPhase(end, end);
+    await this.#run.close();
+  }
+
+  /** Judges what is asked from now on, and nothing of what was before: other keys are used, which nobody has written to. */
+  beginAnew(): void {
+    this.#beginnings++;
+    this.#since = Date.now();
+    this.#checker = createChecker(kv);
+    this.#workload = this.#newWorkload();
+  }
+
+  #newWorkload(): Workload {
+    const prefix = this.#beginnings === 0 ? 'k' : `k${this.#beginnings}-`;
+    return makeWorkload('kv', { seed: this.#seed + this.#beginnings, prefix });
+  }
+
+  get verdict(): Verdict {
+    const { operations, waiting, invalid } = this.#checker.status();
+    const now = performance.now();
+    this.#done = this.#done.filter(({ at }) => now - at < WINDOW_MS);
+    const times = this.#done.map(({ ms }) => ms).sort((a, b) => a - b);
+    return {
+      since: this.#since,
+      operations,
+      open: waiting.reduce((sum, { held }) => sum + held, 0),
+      invalid: invalid.map(({ key, explanation }) => ({
+        key: String(key),
+        why: explanation?.sentence ?? 'no order of the operations explains what they were answered',
+        operations: explanation?.operations.length ?? 0,
+      })),
+      perSecond: Math.round((1_000 * times.length) / WINDOW_MS),
+      p99Ms: times[Math.floor(times.length * 0.99)] ?? null,
+    };
+  }
+
+  #see(event: HistoryEvent): void {
+    if (event.process === 'nemesis' || isOfKeys(event)) return;
+    const now = performance.now();
+    if (event.type === 'invoke') this.#begun.set(event.process, { at: now, checker: this.#checker });
+    const begun = this.#begun.get(event.process);
+    if (begun === undefined) return;
+    if (event.type === 'ok') this.#done.push({ at: now, ms: now - begun.at });
+    // Nobody waits any longer for a verdict on what began before.
+    if (begun.checker === this.#checker) this.#checker.add(event);
+  }
+}

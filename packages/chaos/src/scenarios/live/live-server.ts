@@ -1,0 +1,148 @@
+import { timingSafeEqual } from 'node:crypto';
+import { createServer, request, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+
+import { systemClock } from '@seaworthy/core';
+import { livePage, LiveSockets, type LiveFeed } from '@seaworthy/kv-server';
+
+import type { Environment } from '../../environment/environment.ts';
+import { messageOf } from '../../errors.ts';
+import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from '../../live/page-script.generated.ts';
+import type { Load } from './checked-load.ts';
+import { deed, type Storm } from './manual-nemesis.ts';
+
+export interface LiveServerOptions {
+  readonly environment: Environment;
+  readonly feed: LiveFeed;
+  readonly storm: Storm;
+  readonly load: Load;
+  /** Only the page knows it, so no other page can hurt the cluster. */
+  readonly token: string;
+}
+
+const MAX_BODY_BYTES = 65_536;
+/** Requests for a certain node: `/node/n3/v1/…`. */
+const OF_NODE = /^\/node\/([^/]+)(\/.*)$/;
+const MAX_UNSENT_BYTES = 4 * 1_048_576;
+
+/** Serves the page with which a cluster can be watched and hurt, to browsers of this computer. */
+export function createLiveServer(options: LiveServerOptions): Server {
+  const { token } = options;
+  const page = livePage(
+    { pageScript, pageScriptHash, pageStyle, pageStyleHash },
+    `<meta name="storm" content="${token}">\n`,
+  );
+  const server = createServer((asked, response) => {
+    answer(asked, response, options, page).catch((error: unknown) => {
+      if (response.headersSent) response.destroy();
+      else sendJson(response, 502, { error: messageOf(error) });
+    });
+  });
+  const sockets = new LiveSockets(options.feed, systemClock);
+  server.on('upgrade', (asked, socket, head) => {
+    if (isForHere(asked) && sockets.isFor(asked)) sockets.upgrade(asked, socket, head);
+    else socket.destroy();
+  });
+  return server;
+}
+
+/** A page of somebody else's, whose name resolves to this computer, is not to reach it. */
+function isForHere({ headers: { host = '' } }: IncomingMessage): boolean {
+  return /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/.test(host);
+}
+
+async function answer(
+  asked: IncomingMessage,
+  response: ServerResponse,
+  options: LiveServerOptions,
+  { html, headers }: ReturnType<typeof livePage>,
+): Promise<void> {
+  const { url = '/', method } = asked;
+  if (!isForHere(asked))
+    return sendJson(response, 403, { error: 'this server only accepts requests for localhost' });
+  if (url === '/') {
+    options.feed.prepare();
+    return void response.writeHead(200, headers).end(html);
+  }
+  if (url === '/v1/live') return stream(response, options.feed);
+  if (url === '/storm' && method === 'GET')
+    return sendJson(response, 200, { ...options.storm.state, verdict: options.load.verdict });
+  if (url === '/storm') return await hurt(asked, response, options);
+  const [, name, path] = OF_NODE.exec(url) ?? [];
+  pass(asked, response, nodeFor(options, name), path ?? url);
+}
+
+function stream(response: ServerResponse, feed: LiveFeed): void {
+  response.writeHead(200, { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' });
+  const end = (): void => {
+    leave();
+    response.end();
+  };
+  const leave = feed.join({
+    send: (lines) => {
+      if (response.writableLength < MAX_UNSENT_BYTES) response.write(lines);
+      else response.destroy();
+    },
+    end,
+  });
+  response.on('close', leave);
+}
+
+async function hurt(
+  asked: IncomingMessage,
+  response: ServerResponse,
+  { storm, token }: LiveServerOptions,
+): Promise<void> {
+  const given = Buffer.from(String(asked.headers['x-storm-token'] ?? ''));
+  const known = Buffer.from(token);
+  if (given.length !== known.length || !timingSafeEqual(given, known))
+    return sendJson(response, 403, { error: 'this is for the live page alone' });
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of asked as AsyncIterable<Buffer>) {
+    bytes += piece.length;
+    if (bytes > MAX_BODY_BYTES) return sendJson(response, 413, { error: 'the body is too long' });
+    pieces.push(piece);
+  }
+  const parsed = deed.safeParse(JSON.parse(Buffer.concat(pieces).toString()));
+  if (!parsed.success)
+    return sendJson(response, 400, { error: parsed.error.issues[0]?.message ?? 'an unknown deed' });
+  await storm.act(parsed.data);
+  sendJson(response, 200, storm.state);
+}
+
+/** The one that is named, or one that is not known to be hurt. */
+function nodeFor({ environment, storm }: LiveServerOptions, name: string | undefined): string {
+  const { stopped, frozen, cut } = storm.state;
+  const isHurt = (id: string): boolean => stopped.includes(id) || frozen.includes(id);
+  const cutFrom = (id: string): number => cut.filter(({ from }) => from === id).length;
+  const [best] = [...environment.nodes]
+    .filter(({ id }) => (name === undefined ? !isHurt(id) : id === name))
+    .sort((a, b) => cutFrom(a.id) - cutFrom(b.id));
+  if (best === undefined) throw new Error('no node can be asked');
+  return best.clientUrl;
+}
+
+/** Hands a request to a node, and its answer back. */
+function pass(asked: IncomingMessage, response: ServerResponse, node: string, path: string): void {
+  // The path is an option, not resolved as a link: `//host/x` would lead to another host.
+  const target = new URL(node);
+  const outgoing = request(
+    target,
+    { path, method: asked.method, headers: { ...asked.headers, host: target.host } },
+    (incoming) => {
+      response.writeHead(incoming.statusCode ?? 502, incoming.headers);
+      incoming.pipe(response);
+    },
+  );
+  outgoing.on('error', (error) => {
+    if (response.headersSent) response.destroy();
+    else sendJson(response, 502, { error: `the node does not answer: ${error.message}` });
+  });
+  response.on('close', () => outgoing.destroy());
+  asked.pipe(outgoing);
+}
+
+function sendJson(response: ServerResponse, status: number, body: unknown): void {
+  response.writeHead(status, { 'content-type': 'application/json', 'cache-control': 'no-store' });
+  response.end(JSON.stringify(body));
+}

@@ -1,0 +1,245 @@
+import type { Cancel, Clock, Random } from '@seaworthy/core';
+import { z } from 'zod';
+
+import type { Environment, Link } from '../../environment/environment.ts';
+import type { Load } from './checked-load.ts';
+
+const node = z.string().min(1).max(64);
+
+/** What somebody wants done to the cluster. */
+export const deed = z.discriminatedUnion('do', [
+  z.strictObject({ do: z.enum(['stop', 'start', 'freeze', 'thaw']), node }),
+  /** The nodes lose sight of all others, and not of each other. */
+  z.strictObject({ do: z.literal('cut-off'), nodes: z.array(node).min(1) }),
+  /** What `from` sends does not reach `to`, nor the other way round if `both`. */
+  z.strictObject({ do: z.literal('cut'), from: node, to: node, both: z.boolean().optional() }),
+  z.strictObject({ do: z.literal('clock'), node, offsetMs: z.number().min(-86_400_000).max(86_400_000) }),
+  z.strictObject({ do: z.literal('disk'), node, fault: z.enum(['slow', 'full']) }),
+  /** Lets clients read from the own copy of any node, which may be old. */
+  z.strictObject({ do: z.literal('read-copies'), on: z.boolean() }),
+  z.strictObject({ do: z.literal('heal') }),
+  /** Heals everything, and judges only what comes then. */
+  z.strictObject({ do: z.literal('begin-anew') }),
+  /** Hurts the cluster by chance and heals it, until it is told to end. */
+  z.strictObject({ do: z.literal('blow'), on: z.boolean() }),
+]);
+export type Deed = z.infer<typeof deed>;
+
+export interface StormState {
+  readonly stopped: readonly string[];
+  readonly frozen: readonly string[];
+  readonly cut: readonly Link[];
+  readonly clocks: readonly string[];
+  /** Nodes with a slow or a full disk; null where disks cannot be hurt. */
+  readonly disks: readonly string[] | null;
+  /** Whether clients read from the own copy of any node. */
+  readonly readsCopies: boolean;
+  /** Whether faults come by themselves. */
+  readonly blows: boolean;
+}
+
+export interface StormOptions {
+  readonly environment: Environment;
+  readonly load: Pick<Load, 'readsCopies' | 'beginAnew'>;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Hears in words what was done. */
+  readonly tell: (text: string) => void;
+}
+
+/** How long a fault of the automatic storm lasts, and the calm after it. */
+const FAULT_MS = 5_000;
+const CALM_MS = 4_000;
+const SKEW_MS = 60_000;
+/** So much longer each write to a slow disk takes. */
+const SLOW_MS = 150;
+
+/** Hurts a cluster as it is told, and remembers what is to be mended. */
+export class Storm {
+  readonly #environment: Environment;
+  readonly #stopped = new Set<string>();
+  readonly #frozen = new Set<string>();
+  readonly #clocks = new Set<string>();
+  readonly #disks = new Set<string>();
+  #cut: readonly Link[] = [];
+  /** One after the other, as they come. */
+  #last: Promise<void> = Promise.resolve();
+  /** Set while faults come by themselves. */
+  #cancel: Cancel | null = null;
+  readonly #options: StormOptions;
+
+  constructor(options: StormOptions) {
+    this.#options = options;
+    this.#environment = options.environment;
+  }
+
+  get state(): StormState {
+    return {
+      stopped: [...this.#stopped].sort(),
+      frozen: [...this.#frozen].sort(),
+      cut: this.#cut,
+      clocks: [...this.#clocks].sort(),
+      disks: this.#environment.setDisk === undefined ? null : [...this.#disks].sort(),
+      readsCopies: this.#options.load.readsCopies,
+      blows: this.#cancel !== null,
+    };
+  }
+
+  /** No more faults come by themselves. */
+  end(): void {
+    this.#cancel?.();
+    this.#cancel = null;
+  }
+
+  /** Resolves when it is done. */
+  async act(wanted: Deed): Promise<void> {
+    const done = this.#last.then(async () => {
+      await this.#act(wanted);
+      this.#options.tell(inWords(wanted));
+    });
+    this.#last = done.catch(() => undefined);
+    await done;
+  }
+
+  async #act(wanted: Deed): Promise<void> {
+    const environment = this.#environment;
+    switch (wanted.do) {
+      case 'stop':
+        await this.#thaw(wanted.node);
+        await environment.kill(wanted.node);
+        this.#stopped.add(wanted.node);
+        return;
+      case 'start':
+        if (this.#stopped.delete(wanted.node)) await environment.restart(wanted.node);
+        return;
+      case 'freeze':
+        if (this.#stopped.has(wanted.node)) return;
+        await environment.pause(wanted.node);
+        this.#frozen.add(wanted.node);
+        return;
+      case 'thaw':
+        return await this.#thaw(wanted.node);
+      case 'cut-off': {
+        const inside = new Set(wanted.nodes);
+        const names = environment.nodes.map(({ id }) => id);
+        const apart = names.flatMap((from) => names.map((to) => ({ from, to })));
+        return await this.#cutLinks(apart.filter(({ from, to }) => inside.has(from) !== inside.has(to)));
+      }
+      case 'cut':
+        return await this.#cutLinks([
+          ...this.#cut,
+          { from: wanted.from, to: wanted.to },
+          ...(wanted.both === true ? [{ from: wanted.to, to: wanted.from }] : []),
+        ]);
+      case 'clock':
+        await environment.setClock(wanted.node, { offsetMs: wanted.offsetMs, rate: 1, clocks: 'wall' });
+        this.#clocks.add(wanted.node);
+        return;
+      case 'disk':
+        if (environment.setDisk === undefined)
+          throw new Error(`the disks of ${environment.name} nodes cannot be hurt`);
+        await environment.setDisk(
+          wanted.node,
+          wanted.fault === 'full' ? { isFull: true } : { delayMs: SLOW_MS },
+        );
+        this.#disks.add(wanted.node);
+        return;
+      case 'read-copies':
+        this.#options.load.readsCopies = wanted.on;
+        return;
+      case 'heal':
+        return await this.#heal();
+      case 'begin-anew':
+        await this.#heal();
+        return this.#options.load.beginAnew();
+      case 'blow':
+        this.end();
+        if (wanted.on) this.#blow(0, false);
+        return;
+    }
+  }
+
+  /** After a while hurts a minority, or heals all. */
+  #blow(afterMs: number, isHurt: boolean): void {
+    this.#cancel = this.#options.clock.schedule(afterMs, () => {
+      const next: Deed = isHurt ? { do: 'heal' } : this.#draw();
+      const goOn = (): void => {
+        if (this.#cancel !== null) this.#blow(isHurt ? CALM_MS : FAULT_MS, !isHurt);
+      };
+      // What could not be done is healed all the same.
+      void this.act(next).then(goOn, goOn);
+    });
+  }
+
+  /** A fault that a cluster must bear. */
+  #draw(): Deed {
+    const names = this.#environment.nodes.map(({ id }) => id);
+    const below = (end: number): number => this.#options.random.uint32() % Math.max(1, end);
+    const first = below(names.length);
+    const [one = '', other = ''] = [names[first], names[(first + 1) % names.length]];
+    const faults: readonly Deed[] = [
+      { do: 'stop', node: one },
+      { do: 'freeze', node: one },
+      { do: 'cut-off', nodes: names.length > 4 ? [one, other] : [one] },
+      { do: 'cut', from: one, to: other },
+      { do: 'clock', node: one, offsetMs: SKEW_MS },
+      ...(this.#environment.setDisk === undefined ? [] : [{ do: 'disk', node: one, fault: 'slow' } as const]),
+    ];
+    return faults[below(faults.length)] ?? { do: 'heal' };
+  }
+
+  async #thaw(frozen: string): Promise<void> {
+    if (this.#frozen.delete(frozen)) await this.#environment.resume(frozen);
+  }
+
+  async #cutLinks(links: readonly Link[]): Promise<void> {
+    await this.#environment.cut(links);
+    this.#cut = links;
+  }
+
+  async #heal(): Promise<void> {
+    this.#options.load.readsCopies = false;
+    await this.#cutLinks([]);
+    for (const each of [...this.#frozen]) await this.#thaw(each);
+    for (const each of [...this.#stopped]) await this.#act({ do: 'start', node: each });
+    for (const each of [...this.#disks]) {
+      await this.#environment.setDisk?.(each, null);
+      this.#disks.delete(each);
+    }
+    for (const each of [...this.#clocks]) {
+      await this.#environment.resetClock(each);
+      this.#clocks.delete(each);
+    }
+  }
+}
+
+function inWords(done: Deed): string {
+  switch (done.do) {
+    case 'stop':
+      return `stopped ${done.node}`;
+    case 'start':
+      return `started ${done.node}`;
+    case 'freeze':
+      return `froze ${done.node}`;
+    case 'thaw':
+      return `thawed ${done.node}`;
+    case 'cut-off':
+      return `cut ${done.nodes.join(' and ')} off from the others`;
+    case 'cut':
+      return `cut the way from ${done.from} to ${done.to}${done.both === true ? ', and back' : ''}`;
+    case 'clock':
+      return `set the clock of ${done.node} ${done.offsetMs / 1_000} s off`;
+    case 'disk':
+      return done.fault === 'full' ? `filled the disk of ${done.node}` : `made the disk of ${done.node} slow`;
+    case 'read-copies':
+      return done.on
+        ? 'let clients read from the own copy of any node'
+        : 'let clients read only what is current';
+    case 'heal':
+      return 'healed everything';
+    case 'begin-anew':
+      return 'healed everything, and the verdict begins anew';
+    case 'blow':
+      return done.on ? 'faults come by themselves' : 'no more faults come by themselves';
+  }
+}

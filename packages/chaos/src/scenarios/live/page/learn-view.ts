@@ -1,0 +1,288 @@
+import { ask, fieldsOf, h, nowView, shown, standingOf, type Frame } from '@seaworthy/kv-server/live/page';
+import { visible } from '@seaworthy/porcupine/page';
+import { signal } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import type { Clash } from '../checked-load.ts';
+import { hurt, said, weather } from './fault-feed.ts';
+
+/** One thing to do, and what it shows. */
+interface Step {
+  readonly title: string;
+  readonly text: string;
+  readonly action?: string;
+  readonly act?: (frame: Frame) => Promise<unknown>;
+  /** Whether it is done to the leader, so that there must be one. */
+  readonly concernsLeader?: boolean;
+  /** Whether it has come to pass. */
+  readonly isDone: (frame: Frame) => boolean;
+  readonly lesson: string;
+  /** The verdict is no longer good, so that it has to begin anew. */
+  readonly isSpoilt?: boolean;
+}
+
+const step = signal(0);
+const answer = signal('');
+/** Who led when a step began. */
+let leaderBefore = '';
+/** How the writes of the lesson ended, by the side that was asked. */
+const written = signal<Readonly<Record<string, string>>>({});
+/** Whether the step that is shown has come to pass. What was learned stays, whatever the cluster does next. */
+let isLearned = false;
+/** So long a minority is asked, which cannot accept anything. */
+const IN_VAIN_MS = 2_500;
+/** A majority accepts as soon as it has a leader. */
+const PATIENCE_MS = 15_000;
+const AGAIN_MS = 250;
+
+function tellWritten(side: string, outcome: string): void {
+  written.value = { ...written.value, [side]: outcome };
+}
+
+/** Asks again until it is accepted: the same value twice is as good as once. */
+async function write(side: string, value: string): Promise<void> {
+  tellWritten(side, '');
+  const end = AbortSignal.timeout(PATIENCE_MS);
+  while (written.value[side] !== 'accepted' && !end.aborted) {
+    tellWritten(side, await tryToWrite('', value, end));
+    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+  }
+}
+
+/** Says how it ended. */
+async function tryToWrite(prefix: string, value: string, signal: AbortSignal): Promise<string> {
+  try {
+    await ask(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
+    return 'accepted';
+  } catch (error) {
+    return `not accepted: ${signal.aborted ? 'it waits, and promises nothing' : String(error)}`;
+  }
+}
+
+const leaderOf = (frame: Frame): string => standingOf(frame).leader ?? '';
+/** Cuts the leader off, with one other node. Returns its name. */
+async function cutOffWithLeader(frame: Frame): Promise<string> {
+  const leader = leaderOf(frame);
+  const other = [...frame.nodes.keys()].find((name) => name !== leader) ?? '';
+  await hurt({ do: 'cut-off', nodes: [leader, other] });
+  return leader;
+}
+
+/** Where the operation stands in the history, which newcomers do not see. */
+const PLACE = / \(index [^)]*\)/g;
+/** Two operations that cannot both be right. */
+const clash = (): Clash | undefined =>
+  weather.value?.verdict.invalid.find(({ operations }) => operations === 2);
+const upToDate = (frame: Frame): boolean => {
+  const ends = [...frame.nodes.values()].map(({ look, silentSince }) =>
+    silentSince === null ? (look?.status.commit ?? 0) : 0,
+  );
+  return Math.max(...ends) - Math.min(...ends) < 50 && Math.min(...ends) > 0;
+};
+
+const STEPS: readonly Step[] = [
+  {
+    title: 'Find the leader',
+    text: 'Five nodes keep the same data. One of them leads: all writes go through it. Which one is it?',
+    isDone: (frame) => answer.value === leaderOf(frame),
+    lesson:
+      'The leader sends a sign of life ten times a second. As long as the others hear it, nobody else wants to lead.',
+  },
+  {
+    title: 'Write something',
+    text: 'Write that the colour is blue. The leader adds it to its log and sends it to the others.',
+    action: 'Write colour = blue',
+    act: () => write('first', 'blue'),
+    isDone: () => written.value['first'] === 'accepted',
+    lesson:
+      'It counted as soon as three of the five had it on their disks, not when the first had it. Any three nodes have one in common with those three, so it can never be forgotten.',
+  },
+  {
+    title: 'Stop the leader',
+    text: 'What will happen to the cluster? Make a guess, then stop the process of the leader.',
+    action: 'Stop the leader',
+    concernsLeader: true,
+    act: (frame) => hurt({ do: 'stop', node: leaderOf(frame) }),
+    isDone: (frame) => leaderOf(frame) !== '' && leaderOf(frame) !== leaderBefore,
+    lesson:
+      'The others heard nothing for half a second. One asked for votes in a new term, and a majority agreed. “What happened” below tells it moment by moment.',
+  },
+  {
+    title: 'Start it again',
+    text: 'The old leader comes back. Will it lead again?',
+    action: 'Start it',
+    act: () => hurt({ do: 'heal' }),
+    isDone: (frame) => (weather.value?.stopped.length ?? 1) === 0 && upToDate(frame),
+    lesson: 'It saw a newer term than its own, so it follows. It got all that it had missed.',
+  },
+  {
+    title: 'Cut the leader off, with one other',
+    text: 'Now nobody stops, but the network breaks: the leader and one more node on one side, three on the other. Then a write goes to the old leader at once.',
+    action: 'Cut them off, and write green there',
+    concernsLeader: true,
+    act: async (frame) => {
+      const leader = await cutOffWithLeader(frame);
+      tellWritten('minority', await tryToWrite(`node/${leader}/`, 'green', AbortSignal.timeout(IN_VAIN_MS)));
+    },
+    isDone: () => (written.value['minority'] ?? '').startsWith('not'),
+    lesson: 'Two of five are no majority. The old leader could write it down, but promise nothing.',
+  },
+  {
+    title: 'Write to the other three',
+    text: 'Three nodes can still talk to each other.',
+    action: 'Write colour = red there',
+    act: () => write('majority', 'red'),
+    isDone: () => written.value['majority'] === 'accepted',
+    lesson: 'Three of five are a majority. They have a leader of their own by now, in a newer term.',
+  },
+  {
+    title: 'Mend the network',
+    text: 'Two sides, two colours. Which one will it be?',
+    action: 'Heal all',
+    act: () => hurt({ do: 'heal' }),
+    isDone: (frame) => (weather.value?.cut.length ?? 1) === 0 && upToDate(frame),
+    lesson:
+      'Red. The old leader saw the newer term and gave way; what only the minority had was dropped, and nobody had been promised anything about it.',
+  },
+  {
+    title: 'Stop three of the five',
+    text: 'One more than the cluster can bear. Is anything lost?',
+    action: 'Stop three',
+    act: async (frame) => {
+      for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await hurt({ do: 'stop', node });
+    },
+    isDone: (frame) => weather.value?.stopped.length === 3 && leaderOf(frame) === '',
+    lesson:
+      'Two are left, and nobody can win three votes. So nobody leads, and every write waits. What was promised is on the disks.',
+  },
+  {
+    title: 'Start one of them',
+    text: 'Three of five are a majority again.',
+    action: 'Start one',
+    act: () => hurt({ do: 'start', node: weather.value?.stopped[0] ?? '' }),
+    isDone: (frame) => (weather.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
+    lesson:
+      'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Storm starts them.',
+  },
+  {
+    title: 'Read from any copy',
+    text: 'So far, each read made sure that it saw the newest value. Now the leader is cut off again with one other, and clients are content with what a single node has. Will the verdict at the top stay good?',
+    action: 'Cut them off, and read from any copy',
+    concernsLeader: true,
+    act: async (frame) => {
+      await hurt({ do: 'heal' });
+      await cutOffWithLeader(frame);
+      await hurt({ do: 'read-copies', on: true });
+    },
+    isDone: () => clash() !== undefined,
+    lesson:
+      'The two answers in the red box cannot both be right. The minority did not know what the majority had accepted, and answered with old values. So a node that cannot reach a majority must not answer such reads either.',
+    isSpoilt: true,
+  },
+  {
+    title: 'Why did the minority refuse?',
+    text: 'Say it in your own words.',
+    isSpoilt: true,
+    isDone: () => answer.value.length > 10,
+    lesson:
+      'If it had accepted, both sides could have promised different things, and one promise would have been broken. Only a majority may promise, because there can never be two of them.',
+  },
+];
+
+function go(next: number): void {
+  const { frame } = shown.value;
+  step.value = next;
+  answer.value = '';
+  written.value = {};
+  isLearned = false;
+  if (frame !== null) leaderBefore = leaderOf(frame);
+}
+
+export function learnView(): VNode {
+  const { frame } = shown.value;
+  const current = STEPS[step.value];
+  if (frame === null || current === undefined) return h('p', { class: 'hint' }, 'Waiting for the cluster…');
+  if (leaderBefore === '') leaderBefore = leaderOf(frame);
+  isLearned ||= current.isDone(frame);
+  const outcome = Object.values(written.value).at(-1);
+  const clashing = current.isSpoilt === true ? clash() : undefined;
+  return h(
+    'div',
+    { class: 'care' },
+    h(
+      'section',
+      { class: 'card lesson', 'aria-live': 'polite' },
+      h('p', { class: 'hint' }, `Step ${step.value + 1} of ${STEPS.length}`),
+      h('h2', null, current.title),
+      h('p', null, current.text),
+      current.act === undefined
+        ? question(frame)
+        : h(
+            'button',
+            {
+              disabled: current.concernsLeader === true && leaderOf(frame) === '',
+              onClick: () => void current.act?.(frame),
+            },
+            current.action ?? 'Go',
+          ),
+      h('p', { role: 'status', class: 'hint' }, visible(said.value)),
+      outcome === undefined || outcome === ''
+        ? null
+        : h('p', { class: 'hint' }, `The last write: ${visible(outcome)}.`),
+      clashing === undefined
+        ? null
+        : h('p', { class: 'notice alarm' }, visible(clashing.why.replaceAll(PLACE, ''))),
+      isLearned ? h('p', { class: 'learned' }, current.lesson) : null,
+      h(
+        'div',
+        { class: 'bar' },
+        h('button', { disabled: step.value === 0, onClick: () => go(step.value - 1) }, 'Back'),
+        h(
+          'button',
+          { disabled: !isLearned || step.value === STEPS.length - 1, onClick: () => go(step.value + 1) },
+          'Next',
+        ),
+        h(
+          'button',
+          {
+            class: 'link',
+            onClick: () =>
+              void hurt({ do: current.isSpoilt === true ? 'begin-anew' : 'heal' }).then(() => go(step.value)),
+          },
+          current.isSpoilt === true
+            ? 'Heal all and begin again, the verdict too'
+            : 'Heal all and begin this step again',
+        ),
+      ),
+    ),
+    nowView(),
+  );
+}
+
+/** The first step asks for a node, the last one for words. */
+function question(frame: Frame): VNode {
+  if (step.value === 0)
+    return h(
+      'div',
+      { class: 'bar', role: 'group', 'aria-label': 'The leader is' },
+      ...[...frame.nodes.keys()]
+        .sort()
+        .map((name) =>
+          h(
+            'button',
+            { class: 'chip', 'aria-pressed': answer.value === name, onClick: () => (answer.value = name) },
+            name,
+          ),
+        ),
+    );
+  const onSubmit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    answer.value = fieldsOf(event)('words');
+  };
+  return h(
+    'form',
+    { onSubmit },
+    h('textarea', { name: 'words', rows: 3, 'aria-label': 'Because…', required: true, minLength: 11 }),
+    h('button', null, 'Compare with ours'),
+  );
+}

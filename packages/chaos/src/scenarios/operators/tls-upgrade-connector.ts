@@ -1,0 +1,64 @@
+import { Agent as PlainAgent } from 'node:http';
+import { Agent as TlsAgent } from 'node:https';
+
+import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
+
+import { ask, type HttpAnswer, type HttpRequest } from '../../clients/json-http-client.ts';
+import type { Reach } from '../../systems/seaworthy/connector.ts';
+
+/** The user whom clients are once they have to be somebody, and its password. */
+export const CLIENTS = { user: 'clients', password: 'in the clear, for a cluster of a minute' } as const;
+
+/** How a cluster is reached that changes to TLS while it is used. */
+export class Entrance implements Reach {
+  readonly #plain = new PlainAgent({ keepAlive: true });
+  #tls: { readonly agent: TlsAgent; readonly admin: ClientTlsOptions } | null = null;
+  #token: string | null = null;
+
+  /** From now on, new connections are encrypted. `admin`: the certificate of who may do everything. */
+  encrypt(admin: ClientTlsOptions): void {
+    this.#tls = { agent: new TlsAgent({ keepAlive: true, ca: admin.ca as string }), admin };
+  }
+
+  get isEncrypted(): boolean {
+    return this.#tls !== null;
+  }
+
+  /** By which clients of the HTTP door are known from now on. */
+  set token(token: string) {
+    this.#token = token;
+  }
+
+  async ask(request: HttpRequest, signal: AbortSignal): Promise<HttpAnswer> {
+    const url = this.#urlOf(request.url);
+    const headers = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
+    return await ask({ agent: this.#tls?.agent ?? this.#plain, headers }, { ...request, url }, signal);
+  }
+
+  async getJson(url: string, signal: AbortSignal): Promise<unknown> {
+    const { status, body } = await this.ask({ method: 'GET', url }, signal);
+    if (status !== 200) throw new Error(`it answers with status ${status}`);
+    return body;
+  }
+
+  /** A client that may do everything. */
+  openClient(clientUrls: readonly string[]): Client {
+    return createClient({
+      endpoints: clientUrls.map((url) => this.#urlOf(url)),
+      ...(this.#tls === null ? {} : { tls: this.#tls.admin }),
+    });
+  }
+
+  close(): void {
+    this.#plain.destroy();
+    this.#tls?.agent.destroy();
+  }
+
+  #urlOf(url: string): string {
+    return this.#tls === null ? url : encrypted(url);
+  }
+}
+
+export function encrypted(url: string): string {
+  return url.replace(/^http:/, 'https:');
+}
