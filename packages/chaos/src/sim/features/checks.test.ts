@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 
 import { Checks } from './checks.ts';
-import type { Holding } from './holders.ts';
+import type { Holding } from './holder-check.ts';
 import type { Change } from './store-client.ts';
-import type { OpenWatch } from './watches.ts';
+import type { OpenWatch } from './watch-check.ts';
 
 const BOUND_SECONDS = 5;
 const KEY = 'data/0';

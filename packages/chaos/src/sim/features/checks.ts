@@ -1,9 +1,9 @@
-import { Deadlines } from './deadlines.ts';
-import { Holders } from './holders.ts';
-import { Numbers } from './numbers.ts';
+import { Holders } from './holder-check.ts';
+import { Deadlines } from './liveness-check.ts';
+import { Numbers } from './monotonic-id-check.ts';
 import type { Violate } from './properties.ts';
-import { Watches } from './watches.ts';
-import { Writes } from './writes.ts';
+import { Watches } from './watch-check.ts';
+import { Writes } from './write-check.ts';
 
 /** All checks of a run. They know what clients were told and what the operator did, and nothing of the servers. */
 export class Checks {

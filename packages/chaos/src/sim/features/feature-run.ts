@@ -1,14 +1,14 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Features } from '../plan.ts';
-import type { Faults } from '../world/faults.ts';
+import type { Faults } from '../world/fault-injector.ts';
 import { converge } from '../world/finish.ts';
 import { ComputerClock, ProcessClock } from '../world/node-clock.ts';
 import { simulatedAgent } from '../world/simulated-agent.ts';
 import { CLIENT_PORT } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
+import { whyMisjudged } from './diagnostics-check.ts';
 import { Host } from './host.ts';
-import { whyMisjudged } from './outside-view.ts';
 import { Rebuilder } from './rebuilder.ts';
 import { Scenario } from './scenario.ts';
 

@@ -1,11 +1,11 @@
 import { isSeaworthyError, type SeaworthyError } from '@seaworthy/client';
 
 import type { Checks } from './checks.ts';
-import type { Holding } from './holders.ts';
+import type { Holding } from './holder-check.ts';
 import { attempt, type Host } from './host.ts';
 import type { RunContext } from './run-context.ts';
 import { DATA_PREFIX, HELD_PREFIX, type HeldLease, type StoreClient } from './store-client.ts';
-import type { WatchStart } from './watches.ts';
+import type { WatchStart } from './watch-check.ts';
 
 /** How often a client that is owed something looks whether it has come. */
 const LOOK_MS = 250;

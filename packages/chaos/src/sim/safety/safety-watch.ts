@@ -1,13 +1,13 @@
 import type { Observation } from '../plan.ts';
 import type { Watch } from '../world/world.ts';
-import { Births } from './births.ts';
-import { Commits } from './commits.ts';
-import { Configurations } from './configurations.ts';
-import { Elections } from './elections.ts';
-import { Lineage } from './lineage.ts';
-import { Newcomers } from './newcomers.ts';
+import { Births } from './cluster-identity-check.ts';
+import { Commits } from './commit-check.ts';
+import { Configurations } from './configuration-check.ts';
+import { Elections } from './election-check.ts';
+import { Lineage } from './log-matching-check.ts';
 import { ObservedLog } from './observed-log.ts';
-import { demand, isUnchanged, reigns, type Seen } from './watched.ts';
+import { demand, isUnchanged, reigns, type Seen } from './observed-node.ts';
+import { Newcomers } from './promotion-check.ts';
 
 /** Every property that is watched for, by the name that a violation has. */
 export const SAFETY_PROPERTIES = {

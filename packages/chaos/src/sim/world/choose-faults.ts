@@ -1,7 +1,7 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault, Plan, Target } from '../plan.ts';
-import { chooseOperation, OPERATIONS, type Operation } from './choose-mistakes.ts';
+import { chooseOperation, OPERATIONS, type Operation } from './choose-operations.ts';
 
 type Kind =
   | 'partition'

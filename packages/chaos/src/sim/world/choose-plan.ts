@@ -3,7 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { chooseFeaturePlan } from '../features/choose-features.ts';
 import type { LinkQuality, Plan } from '../plan.ts';
 import { chooseFaults } from './choose-faults.ts';
-import { roughen } from './choose-weather.ts';
+import { roughen } from './choose-stress.ts';
 
 const ELECTION_TIMEOUT_MS = 500;
 

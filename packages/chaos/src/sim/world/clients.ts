@@ -9,7 +9,7 @@ import { Pace } from '../../workload/stagger.ts';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { Load } from '../plan.ts';
 import { DirectClient, type Later } from './direct-client.ts';
-import { Gate } from './gate.ts';
+import { Gate } from './event-loop.ts';
 import { chanceOf, KeysClients, type MakeProcess } from './keys-clients.ts';
 import { shorten, withLongValues } from './long-values.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';

@@ -1,7 +1,7 @@
 import net, { Server, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-import { Gate } from './gate.ts';
+import { Gate } from './event-loop.ts';
 import { breathe, type Scheduler } from './scheduler.ts';
 
 /** While a way is cut, what is on it is sent again so often, as TCP does. */

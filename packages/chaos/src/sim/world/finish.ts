@@ -1,6 +1,6 @@
-import { membersOf } from './members.ts';
 import type { Clients } from './clients.ts';
-import type { Faults } from './faults.ts';
+import type { Faults } from './fault-injector.ts';
+import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 

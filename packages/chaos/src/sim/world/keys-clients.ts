@@ -7,7 +7,7 @@ import { KeysWorkload } from '../../workload/keys/keys-workload.ts';
 import { Pace } from '../../workload/stagger.ts';
 import type { KeysWorkloadName } from '../../workload/workload.ts';
 import type { KeysLoad } from '../plan.ts';
-import type { Gate } from './gate.ts';
+import type { Gate } from './event-loop.ts';
 import type { World } from './world.ts';
 
 /** What each does; those at odd places talk to one node, leader or not, and the others use the client library. */

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import type { Gate } from './gate.ts';
+import type { Gate } from './event-loop.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** The clocks of one computer: they may run at a wrong rate, and the wall clock may jump. They outlive processes. */

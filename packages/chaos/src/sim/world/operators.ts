@@ -4,11 +4,11 @@ import type { MembershipError } from '@seaworthy/kv-server';
 import type { MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Fault } from '../plan.ts';
-import { canLose } from './keepers.ts';
-import { addressOf, hostsIn, outgrownExpect, type Launch } from './launch.ts';
+import { canLose } from './disk-quorum.ts';
+import { addressOf, hostsIn, outgrownExpect, type Launch } from './launch-options.ts';
 import { membersOf } from './members.ts';
-import { OldDisks, type Hands } from './old-disks.ts';
 import type { SimulatedNode } from './simulated-node.ts';
+import { OldDisks, type Hands } from './stale-disks.ts';
 import type { World } from './world.ts';
 
 /** People read what a server said before they do anything. */

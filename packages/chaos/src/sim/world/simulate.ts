@@ -7,11 +7,11 @@ import { FeatureRun } from '../features/feature-run.ts';
 import type { Features, Plan, RunResult } from '../plan.ts';
 import { SafetyWatch } from '../safety/safety-watch.ts';
 import { Clients } from './clients.ts';
-import { Faults } from './faults.ts';
+import { Faults } from './fault-injector.ts';
 import { finish } from './finish.ts';
 import { installInstantScrypt } from './instant-scrypt.ts';
+import { Witnesses } from './node-watchers.ts';
 import { breathe } from './scheduler.ts';
-import { Witnesses } from './witnesses.ts';
 import { World, type Watch } from './world.ts';
 
 export interface SimulateOptions {

@@ -12,11 +12,11 @@ import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import type { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import type { Limits, Moment } from '../plan.ts';
-import { Gate } from './gate.ts';
-import { GatedTransport } from './gated-transport.ts';
-import type { Known } from './keepers.ts';
-import { addressOf, launchOptions, limitOptions, type Launch } from './launch.ts';
+import type { Known } from './disk-quorum.ts';
+import { Gate } from './event-loop.ts';
+import { addressOf, launchOptions, limitOptions, type Launch } from './launch-options.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
+import { GatedTransport } from './pausable-transport.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** Small, so that a run of a minute goes through many of them. */

@@ -1,7 +1,7 @@
 import type { Socket, SocketHandlers } from '@seaworthy/client';
 import type { ClientSocket, ClientSocketHandlers } from '@seaworthy/kv-server';
 
-import type { Gate } from './gate.ts';
+import type { Gate } from './event-loop.ts';
 
 /** How what clients and servers say to each other fares. */
 export interface ClientNetwork {

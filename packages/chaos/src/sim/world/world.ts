@@ -8,18 +8,18 @@ import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import type { Observation, Plan, Target, Violation } from '../plan.ts';
 import { nothingExercised, type Counts } from '../tally.ts';
-import type { Ask } from './direct-client.ts';
 import { Connections } from './connections.ts';
-import { Gate } from './gate.ts';
-import { hostsTo, type Launch } from './launch.ts';
-import { Lulls } from './lulls.ts';
+import type { Ask } from './direct-client.ts';
+import { Gate } from './event-loop.ts';
+import { Moments } from './fault-triggers.ts';
+import { hostsTo, type Launch } from './launch-options.ts';
+import { Lulls } from './load-throttle.ts';
 import { hasSameMembers } from './members.ts';
-import { Moments } from './moments.ts';
 import { describe, observe } from './observe.ts';
-import { findNode } from './targets.ts';
 import { breathe, Scheduler, settlePromises } from './scheduler.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
 import { Connection } from './simulated-sockets.ts';
+import { findNode } from './targets.ts';
 
 /** What is checked after every step. */
 export interface Watch {

@@ -1,8 +1,8 @@
 import { decodeChanges, encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 
 import type { HistoryEvent } from '../../history/event.ts';
-import { Effects } from '../safety/effects.ts';
-import type { Gate } from './gate.ts';
+import { Effects } from '../safety/exactly-once-check.ts';
+import type { Gate } from './event-loop.ts';
 import { lastToken } from './long-values.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { ViolationError, type World } from './world.ts';

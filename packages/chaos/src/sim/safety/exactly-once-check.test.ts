@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import type { OperationEvent } from '../../history/event.ts';
-import { Effects } from './effects.ts';
+import { Effects } from './exactly-once-check.ts';
 
 type Answer = Pick<OperationEvent, 'type'> & Partial<OperationEvent>;
 

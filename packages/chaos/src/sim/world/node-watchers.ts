@@ -6,7 +6,7 @@ import type { Recorder } from '../../history/recorder.ts';
 import { changesOf } from '../../systems/seaworthy/wire-calls.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
-import { WriteWitness } from './write-witness.ts';
+import { WriteWitness } from './write-watcher.ts';
 
 /** How often a node tells how far it has come where nothing changes. */
 const WAIT_MS = 1_000;

@@ -3,7 +3,7 @@ import { decides } from '@seaworthy/core/testing';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { demand, reigns, type Seen, type SeenNodes } from './watched.ts';
+import { demand, reigns, type Seen, type SeenNodes } from './observed-node.ts';
 
 /** Watches what is committed: by whom, on whom, and that it stays. */
 export class Commits {

@@ -1,7 +1,7 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault, Plan, Target } from '../plan.ts';
-import { outgrownExpect } from './launch.ts';
+import { outgrownExpect } from './launch-options.ts';
 
 /** What operators do, by mistake and on purpose. */
 export const OPERATIONS = ['emptied-disk', 'old-disk', 'copied-disk', 'wrong-list', 'members'] as const;

@@ -1,6 +1,6 @@
 import type { Observation } from '../plan.ts';
 import { membersOf } from '../world/members.ts';
-import { demand, reigns, type Seen, type SeenNodes } from './watched.ts';
+import { demand, reigns, type Seen, type SeenNodes } from './observed-node.ts';
 
 /**
  * Watches that whoever comes to vote has what there was when it was taken in (thesis §4.2.1): until then, it would count among

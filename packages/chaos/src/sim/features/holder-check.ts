@@ -1,4 +1,4 @@
-import type { Deadlines } from './deadlines.ts';
+import type { Deadlines } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 
 /** A lease or a lock that a client believes it holds. */

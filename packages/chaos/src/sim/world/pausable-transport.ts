@@ -3,7 +3,7 @@ import type { PeerHooks } from '@seaworthy/transport-ws';
 import type { MemoryNetwork, MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Moment } from '../plan.ts';
-import type { Gate } from './gate.ts';
+import type { Gate } from './event-loop.ts';
 
 export interface GatedTransportOptions {
   readonly id: NodeId;

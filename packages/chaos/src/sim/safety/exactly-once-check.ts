@@ -1,5 +1,5 @@
 import { isOfKeys, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
-import { demand } from './watched.ts';
+import { demand } from './observed-node.ts';
 
 const PROPERTY = 'applied-once';
 

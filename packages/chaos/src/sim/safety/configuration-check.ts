@@ -2,8 +2,8 @@ import type { Configuration } from '@seaworthy/core';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
+import { demand, reigns, type Seen } from './observed-node.ts';
 import { disjointMajorities } from './overlap.ts';
-import { demand, reigns, type Seen } from './watched.ts';
 
 interface Placed {
   readonly index: number;

@@ -3,7 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault } from '../plan.ts';
 import { INSTANT } from './instant.ts';
-import { LEAD_MS } from './lulls.ts';
+import { LEAD_MS } from './load-throttle.ts';
 import { Operators } from './operators.ts';
 import { phaseOf } from './phase.ts';
 import type { SimulatedNode } from './simulated-node.ts';

@@ -10,8 +10,8 @@ import {
   type Plan,
   type Target,
 } from '../plan.ts';
-import { hurtOneNode } from './choose-alone.ts';
-import { chooseOutages } from './choose-mistakes.ts';
+import { chooseOutages } from './choose-operations.ts';
+import { hurtOneNode } from './choose-single-node.ts';
 import { INSTANT } from './instant.ts';
 
 /** Faults of which each comes at each moment in some seed, whatever else a plan draws. */

@@ -1,5 +1,5 @@
 import type { Observation } from '../plan.ts';
-import { demand } from './watched.ts';
+import { demand } from './observed-node.ts';
 
 /** Watches that the nodes belong to one cluster for ever: one that was born again would know nothing of what was committed. */
 export class Births {

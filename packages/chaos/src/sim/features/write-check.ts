@@ -1,6 +1,6 @@
 import type { Outcome } from '@seaworthy/client';
 
-import type { Numbers } from './numbers.ts';
+import type { Numbers } from './monotonic-id-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change, Reading } from './store-client.ts';
 

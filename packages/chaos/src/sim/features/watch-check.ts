@@ -1,6 +1,6 @@
 import type { SeaworthyErrorCode } from '@seaworthy/client';
 
-import type { Deadlines } from './deadlines.ts';
+import type { Deadlines } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change } from './store-client.ts';
 

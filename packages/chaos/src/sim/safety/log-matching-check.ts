@@ -1,6 +1,6 @@
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { demand } from './watched.ts';
+import { demand } from './observed-node.ts';
 
 interface Origin {
   /** The term of the entry before. */

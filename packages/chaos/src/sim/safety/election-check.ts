@@ -1,7 +1,7 @@
 import { decides } from '@seaworthy/core/testing';
 
 import type { Observation } from '../plan.ts';
-import { demand, reigns, type Seen } from './watched.ts';
+import { demand, reigns, type Seen } from './observed-node.ts';
 
 interface Leader {
   readonly id: string;
