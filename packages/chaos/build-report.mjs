@@ -14,8 +14,8 @@ await bundlePage({
 });
 await bundlePage({
   root,
-  page: 'src/live/page',
-  target: 'src/live/page-script.generated.ts',
+  page: 'src/scenarios/live/page',
+  target: 'src/scenarios/live/page-script.generated.ts',
   command,
   hashes: true,
 });

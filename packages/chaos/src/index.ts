@@ -4,8 +4,10 @@
  *
  * @packageDocumentation
  */
-export { runExperiment, type RunOptions, type RunOutcome } from './run/run-experiment.ts';
-export type { Experiment, Nemesis, NemesisContext } from './run/experiment.ts';
+export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
+export { runExperiment } from './systems/seaworthy/run-experiment.ts';
+export type { Experiment } from './run/experiment.ts';
+export type { Nemesis, NemesisContext } from './nemesis/nemesis.ts';
 export { analyzeRun, type JudgeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';
 export { EXIT, exitCodeOf } from './run/exit-codes.ts';
@@ -33,20 +35,19 @@ export {
   ENVIRONMENT_CHOICES,
   type EnvironmentChoice,
 } from './environment/choose-environment.ts';
-export {
-  httpStatus,
-  seaworthyServer,
-  type ClusterMember,
-  type ContainerImage,
-  type ContainerSpec,
-  type MemberOperations,
-  type NodeCommand,
-  type NodeContext,
-  type NodeStatus,
-  type SeaworthyServerOptions,
-  type StateDigest,
-  type SystemUnderTest,
+export type {
+  ClusterMember,
+  ContainerImage,
+  ContainerSpec,
+  MemberOperations,
+  NodeCommand,
+  NodeContext,
+  NodeStatus,
+  StateDigest,
+  SystemUnderTest,
 } from './environment/system.ts';
+export { seaworthyServer, type SeaworthyServerOptions } from './systems/seaworthy/server.ts';
+export { httpStatus } from './systems/seaworthy/status.ts';
 export { naiveSystem } from './systems/naive/naive-system.ts';
 
 export { plannedNemesis, type PlannedNemesisOptions } from './nemesis/planned-nemesis.ts';
@@ -71,7 +72,7 @@ export type {
   StoreOperation,
   TestClient,
 } from './clients/client.ts';
-export { HttpClient } from './clients/json-http-client.ts';
+export { HttpClient } from './systems/seaworthy/http-client.ts';
 export { LibraryClient } from './systems/seaworthy/library-client.ts';
 export { SeaworthyClient } from './systems/seaworthy/seaworthy-client.ts';
 export { WORKLOAD_NAMES } from './workload/make-workload.ts';

@@ -1,6 +1,6 @@
 import type { Environment, Link } from '../../src/environment/environment.ts';
 import type { FaultRecord } from '../../src/history/event.ts';
-import type { Nemesis, NemesisContext } from '../../src/run/experiment.ts';
+import type { Nemesis, NemesisContext } from '../../src/nemesis/nemesis.ts';
 import { pauseFor } from '../../src/util/pause-for.ts';
 
 /** The words in which scripts are written: faults at known moments, on nodes known by their role. */

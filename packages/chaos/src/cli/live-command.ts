@@ -6,11 +6,11 @@ import { systemClock, systemRandom } from '@seaworthy/core';
 
 import { chooseEnvironment, type EnvironmentChoice } from '../environment/choose-environment.ts';
 import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
-import { seaworthyServer } from '../environment/system.ts';
 import { Load } from '../scenarios/live/checked-load.ts';
 import { createLiveServer } from '../scenarios/live/live-server.ts';
 import { Storm } from '../scenarios/live/manual-nemesis.ts';
 import { feedOf } from '../systems/seaworthy/live-feed.ts';
+import { seaworthyServer } from '../systems/seaworthy/server.ts';
 
 export interface LiveOptions {
   readonly nodes: number;

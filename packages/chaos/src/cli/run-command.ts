@@ -4,10 +4,10 @@ import { resolve } from 'node:path';
 import { existsSync } from 'node:fs';
 
 import { EtcdClient } from '../clients/etcd-client.ts';
-import { HttpClient } from '../clients/json-http-client.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
-import { seaworthyServer, type SystemUnderTest } from '../environment/system.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
 import {
   FAULT_GROUPS,
@@ -19,16 +19,18 @@ import {
   type FaultKind,
 } from '../nemesis/schedule.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
-import type { Experiment, Nemesis } from '../run/experiment.ts';
+import type { Experiment } from '../run/experiment.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import type { Output } from '../run/progress.ts';
-import { runExperiment } from '../run/run-experiment.ts';
 import { defaultStore } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
 import { Operators } from '../scenarios/operators/operators.ts';
 import { Entrance } from '../scenarios/operators/tls-upgrade-connector.ts';
 import { naiveSystem } from '../systems/naive/naive-system.ts';
+import { HttpClient } from '../systems/seaworthy/http-client.ts';
+import { runExperiment } from '../systems/seaworthy/run-experiment.ts';
 import { SeaworthyClient } from '../systems/seaworthy/seaworthy-client.ts';
+import { seaworthyServer } from '../systems/seaworthy/server.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { nearestName } from '../util/unknown-names.ts';
 import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';

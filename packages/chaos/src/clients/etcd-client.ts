@@ -1,7 +1,12 @@
 import { z } from 'zod';
 
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
-import { HttpClient, type HttpAnswer, type HttpClientSettings, type HttpRequest } from './json-http-client.ts';
+import {
+  JsonHttpClient,
+  type HttpAnswer,
+  type HttpClientSettings,
+  type HttpRequest,
+} from './json-http-client.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const value = z
@@ -85,10 +90,10 @@ function readError({ f }: StoreOperation, status: number, body: unknown): StoreC
 
 /** Reaches a cluster as clients of etcd do, through its API in JSON. */
 export class EtcdClient implements TestClient {
-  readonly #http: HttpClient;
+  readonly #http: JsonHttpClient;
 
   constructor(settings: Omit<HttpClientSettings, 'dialect'> = {}) {
-    this.#http = new HttpClient({ ...settings, dialect: { describe, read } });
+    this.#http = new JsonHttpClient({ ...settings, dialect: { describe, read } });
   }
 
   async open(context: ClientContext): Promise<void> {

@@ -2,27 +2,12 @@ import { Agent, request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps } from 'node:https';
 
 import type { Clock } from '@seaworthy/core';
-import { z } from 'zod';
 
 import type { NodeAddress } from '../environment/environment.ts';
 import { messageOf } from '../errors.ts';
-import { nameOfMember } from '../systems/seaworthy/member-name.ts';
 import { withDeadline } from '../util/deadline.ts';
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
 
-const revision = z.number().optional();
-const keyState = z.object({ value: z.string() });
-const getAnswer = keyState.extend({ revision, modRevision: revision });
-const writeAnswer = z.object({ succeeded: z.boolean(), revision, current: keyState.nullish() });
-const errorAnswer = z.object({
-  error: z.string(),
-  code: z.string(),
-  leader: z.string().nullish(),
-  leaderUrl: z.string().nullish(),
-});
-
-/** Codes that leave open whether a write took effect. */
-const UNCLEAR = new Set(['outcome_unknown', 'internal']);
 /** A node that was silent so many times in a row is given up by those who stay: it may be gone for good. */
 const PATIENCE = 4;
 
@@ -56,8 +41,20 @@ export interface HttpClientSettings {
   readonly clock?: Pick<Clock, 'schedule'>;
 }
 
+/** A node's answer that it is not the leader, with what it knows of the leader. */
+export interface Redirect {
+  readonly id: string | undefined;
+  readonly clientUrl: string | undefined;
+}
+
+export interface JsonHttpClientSettings extends HttpClientSettings {
+  readonly dialect: Dialect;
+  /** Returns undefined for an answer that is no redirect. Default: the system has no redirects. */
+  readonly readRedirect?: (answer: HttpAnswer) => Redirect | undefined;
+}
+
 /** Reaches a store through HTTP and JSON, one node at a time; see {@link Routing}. */
-export class HttpClient implements TestClient {
+export class JsonHttpClient implements TestClient {
   #nodes: readonly NodeAddress[] = [];
   #timeoutMs = 0;
   #patience = PATIENCE;
@@ -65,15 +62,17 @@ export class HttpClient implements TestClient {
   readonly #agent: Agent;
   readonly #ask: Ask;
   readonly #dialect: Dialect;
+  readonly #readRedirect: JsonHttpClientSettings['readRedirect'];
   readonly #clock: Pick<Clock, 'schedule'> | undefined;
   #disappointments = 0;
 
   /** Default: the network and the clock of this computer. */
-  constructor(settings: HttpClientSettings = {}) {
+  constructor(settings: JsonHttpClientSettings) {
     this.#agent = settings.agent ?? new Agent({ keepAlive: true });
     this.#ask = settings.ask ?? ((request, signal) => ask({ agent: this.#agent }, request, signal));
     this.#clock = settings.clock;
-    this.#dialect = settings.dialect ?? OWN;
+    this.#dialect = settings.dialect;
+    this.#readRedirect = settings.readRedirect;
   }
 
   open({ nodes, routing, timeoutMs }: ClientContext): Promise<void> {
@@ -120,12 +119,11 @@ export class HttpClient implements TestClient {
     return { type: harmless ? 'fail' : 'info', node: node.id, error: reasonOf(error) };
   }
 
-  /** A node that says it does not lead knows better than we do. It may name one that came later. */
-  #follow({ body }: HttpAnswer): void {
-    const parsed = errorAnswer.safeParse(body);
-    if (!parsed.success || parsed.data.code !== 'not_leader') return;
-    const { leader, leaderUrl: clientUrl } = parsed.data;
-    const id = leader ? nameOfMember(leader) : undefined;
+  /** A node that is not the leader may name it, also one that joined after the client was opened. */
+  #follow(answer: HttpAnswer): void {
+    const redirect = this.#readRedirect?.(answer);
+    if (redirect === undefined) return;
+    const { id, clientUrl } = redirect;
     if (id !== undefined && clientUrl && !this.#nodes.some((node) => node.id === id))
       this.#nodes = [...this.#nodes, { id, clientUrl }];
     const named = this.#nodes.findIndex((node) => node.id === id);
@@ -163,58 +161,6 @@ async function readJson(incoming: IncomingMessage): Promise<unknown> {
   } catch {
     return undefined;
   }
-}
-
-/** How Seaworthy speaks. */
-export const OWN: Dialect = { describe, read };
-
-function describe(clientUrl: string, operation: StoreOperation): HttpRequest {
-  const path = `${clientUrl}/v1/kv/${encodeURIComponent(operation.key)}`;
-  switch (operation.f) {
-    case 'get':
-      return { url: path, method: 'GET' };
-    case 'put':
-      return { url: path, method: 'PUT', body: { value: operation.value } };
-    case 'append':
-      return { url: `${path}/append`, method: 'POST', body: { value: operation.value } };
-    case 'delete':
-      return { url: path, method: 'DELETE' };
-    case 'cas': {
-      const { expected, value } = operation;
-      return { url: `${path}/cas`, method: 'POST', body: { expected, value } };
-    }
-  }
-}
-
-function read(operation: StoreOperation, { status, body }: HttpAnswer): StoreCompletion {
-  if (status !== 200) return readError(operation, status, body);
-  if (operation.f === 'get') {
-    const { value, modRevision } = getAnswer.parse(body);
-    return { type: 'ok', value, ...(modRevision === undefined ? {} : { revision: modRevision }) };
-  }
-  const { succeeded, current, ...rest } = writeAnswer.parse(body);
-  const more = rest.revision === undefined ? {} : { revision: rest.revision };
-  switch (operation.f) {
-    case 'put':
-    case 'append':
-      return { type: 'ok', ...more };
-    case 'delete':
-      return { type: 'ok', value: succeeded, ...more };
-    case 'cas':
-      return succeeded || current === undefined
-        ? { type: 'ok', value: succeeded, ...more }
-        : { type: 'ok', value: false, current: current?.value ?? null, ...more };
-  }
-}
-
-function readError(operation: StoreOperation, status: number, body: unknown): StoreCompletion {
-  const parsed = errorAnswer.safeParse(body);
-  if (!parsed.success)
-    return { type: operation.f === 'get' ? 'fail' : 'info', error: `HTTP status ${status}` };
-  const { code, error } = parsed.data;
-  if (operation.f === 'get' && code === 'key_not_found') return { type: 'ok', value: null };
-  const unclear = operation.f !== 'get' && UNCLEAR.has(code);
-  return { type: unclear ? 'info' : 'fail', error: `${code}: ${error}` };
 }
 
 /** No connection came to be, so nothing was asked. */

@@ -4,9 +4,9 @@ import { delimiter, join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
+import { seaworthyServer } from '../systems/seaworthy/server.ts';
 import { chooseEnvironment } from './choose-environment.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
-import { seaworthyServer } from './system.ts';
 import { standIn } from './testing/stand-in.test.support.ts';
 
 describe('without an engine', () => {

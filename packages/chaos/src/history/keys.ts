@@ -1,5 +1,10 @@
 import type { Keys, PlainTransaction } from '@seaworthy/client/wire';
 
+/** All keys that are judged by their revisions begin with this. */
+export const SCOPE = 'x/';
+/** Below this, and the name of a lock, is the token of whoever wrote there last under that lock. */
+export const GUARDED = 'x/held/';
+
 /** A transaction over keys that are text; see `Client.transaction`. */
 export type KeysPlan = PlainTransaction<string>;
 

@@ -1,6 +1,6 @@
 import type { Environment, FaultClass } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
-import type { Nemesis, NemesisContext } from '../run/experiment.ts';
+import type { Nemesis, NemesisContext } from './nemesis.ts';
 import { runNemesis } from './run-nemesis.ts';
 import {
   FAULT_GROUPS,

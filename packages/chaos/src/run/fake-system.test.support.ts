@@ -6,7 +6,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import type { StoreCompletion, StoreOperation, TestClient } from '../clients/client.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
-import type { Nemesis } from './experiment.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
 
 /** A cluster that exists in memory alone: one store, and nodes that take turns in leading it. */
 export class FakeCluster implements Environment {

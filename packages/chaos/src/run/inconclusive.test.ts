@@ -7,12 +7,14 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import type { FaultRecord } from '../history/event.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
 import { planFaults, type PlanOptions } from '../nemesis/schedule.ts';
+import { runExperiment } from '../systems/seaworthy/run-experiment.ts';
 import { analyzeRun } from './analyze.ts';
-import type { Experiment, Nemesis } from './experiment.ts';
+import type { Experiment } from './experiment.ts';
 import { FakeClient, FakeCluster } from './fake-system.test.support.ts';
-import { runExperiment, type RunOptions, type RunOutcome } from './run-experiment.ts';
+import type { RunOptions, RunOutcome } from './run-experiment.ts';
 import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { readHistoryFile } from '../history/reader.ts';
+import { runExperiment } from '../systems/seaworthy/run-experiment.ts';
 import { analyzeRun } from './analyze.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeClient, FakeCluster, killTheLeader } from './fake-system.test.support.ts';
 import type { Output } from './progress.ts';
-import { runExperiment } from './run-experiment.ts';
 import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 

@@ -14,7 +14,7 @@ import { guardEnvironment } from './guard-environment.ts';
 import { planWork } from './plan-workload.ts';
 import type { Output } from './progress.ts';
 import { RunFolder } from './run-folder.ts';
-import { Run } from './run.ts';
+import { Run, type RunObserver } from './run.ts';
 
 export interface RunOptions {
   /** The folder that holds the folders of all runs. */
@@ -40,12 +40,12 @@ export interface RunOutcome {
 
 const CALL_TIMEOUT_MS = 60_000;
 
-/**
- * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
- * environment is stopped, and what was recorded is kept and checked. Rejects if no leader came up, the
- * environment failed, or a client returned what cannot be recorded.
- */
-export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
+/** The general runner behind the public `runExperiment`, which documents it. */
+export async function executeExperiment(
+  experiment: Experiment,
+  options: RunOptions,
+  observer?: RunObserver,
+): Promise<RunOutcome> {
   warnOfUnknownOptions('runExperiment', options, {
     ...{ store: true, output: true, signal: true },
     ...{ keepData: true, checkTimeLimitMs: true, command: true },
@@ -72,7 +72,7 @@ export async function runExperiment(experiment: Experiment, options: RunOptions)
     });
   const environment = guardEnvironment(made, guard, callTimeoutMs);
   const { output, signal } = options;
-  const run = new Run(experiment, { environment, guard, folder, callTimeoutMs, output, signal });
+  const run = new Run(experiment, { environment, guard, folder, callTimeoutMs, output, signal, observer });
   let record: ExperimentRecord;
   try {
     await folder.becomeLatest();

@@ -5,7 +5,6 @@ import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
-import { recordRun } from '../systems/seaworthy/live-recording.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { warn } from '../util/unknown-names.ts';
 import { awaitNodes, findEnded } from './await-nodes.ts';
@@ -21,7 +20,15 @@ import { WorkloadRun } from './workload-runner.ts';
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
 const LEADER_TIMEOUT_MS = 30_000;
 
+/** Records something of a particular system from the start of its nodes on. Returns the function that ends the recording. */
+export type RunObserver = (
+  environment: Environment,
+  recorder: Recorder,
+  folder: RunFolder,
+) => () => Promise<void>;
+
 export interface RunParts {
+  readonly observer: RunObserver | undefined;
   readonly environment: Environment;
   readonly guard: CallGuard;
   readonly folder: RunFolder;
@@ -47,10 +54,10 @@ export class Run {
   /** Aborted by the caller, or by a mistake of a client. */
   readonly #interrupted: AbortSignal;
   readonly #over = new AbortController();
-  readonly #liveFile: string;
+  readonly #folder: RunFolder;
+  readonly #observer: RunObserver | undefined;
   readonly #neverUp = new Set<string>();
-  /** Set while the nodes are looked at for the live page. */
-  #endLive = (): Promise<void> => Promise.resolve();
+  #stopObserver = (): Promise<void> => Promise.resolve();
 
   constructor(experiment: Experiment, parts: RunParts) {
     const { environment, guard, folder } = parts;
@@ -59,7 +66,8 @@ export class Run {
     this.#environment = environment;
     this.#guard = guard;
     this.#callTimeoutMs = parts.callTimeoutMs;
-    this.#liveFile = folder.file('live');
+    this.#folder = folder;
+    this.#observer = parts.observer;
     const work = planWork(experiment);
     const keysSink = work.keys === undefined ? null : fileSink(folder.file('keys'));
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink);
@@ -107,7 +115,7 @@ export class Run {
     const steps = [
       () => this.#clients.close().catch((error: unknown) => void this.troubles.push(messageOf(error))),
       () => this.watcher.stop(),
-      () => this.#endLive(),
+      () => this.#stopObserver(),
       () => this.#environment.stop(),
       async () => this.#guard.close(),
       () => this.recorder.end(),
@@ -143,8 +151,8 @@ export class Run {
     this.#phase('set-up', 'starting the nodes');
     await environment.start();
     this.watcher.start();
-    if (environment.system.look !== undefined)
-      this.#endLive = recordRun(environment, this.recorder, fileSink(this.#liveFile));
+    if (this.#observer !== undefined)
+      this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
     if (this.#interrupted.aborted) return;
     const leader = await this.#awaitLeader(leaderTimeoutMs);
     if (leader === undefined) return;

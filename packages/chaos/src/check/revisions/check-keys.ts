@@ -1,4 +1,5 @@
 import type { HistoryEvent } from '../../history/event.ts';
+import { GUARDED, SCOPE } from '../../history/keys.ts';
 import { witnessOf } from './change-log.ts';
 import { checkForgotten } from './compaction.ts';
 import { checkLeases, type Clocks } from './leases.ts';
@@ -31,11 +32,6 @@ export interface KeysResults {
   readonly leaseEnds: number;
   readonly violations: readonly KeysViolation[];
 }
-
-/** All keys that are judged by their revisions begin with this. */
-export const SCOPE = 'x/';
-/** Below this, and the name of a lock, is the token of whoever wrote there last under that lock. */
-export const GUARDED = 'x/held/';
 
 /**
  * Judges operations on ordered keys. Those who watch all of them tell what each revision changed; null where nobody used such keys.

@@ -1,6 +1,8 @@
 // A runner to be killed: it starts two nodes, pauses one, and prints a line. Arguments: the environment, the run's id and folder.
+import { seaworthyServer } from '../../systems/seaworthy/server.ts';
+import { httpStatus } from '../../systems/seaworthy/status.ts';
 import { chooseEnvironment, type EnvironmentChoice } from '../choose-environment.ts';
-import { httpStatus, seaworthyServer, type NodeCommand } from '../system.ts';
+import type { NodeCommand } from '../system.ts';
 import { until } from '../testing/stand-in.test.support.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 

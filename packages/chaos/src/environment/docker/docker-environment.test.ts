@@ -6,15 +6,10 @@ import { promisify } from 'node:util';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
+import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import { startRunner } from '../cleanup/start-runner.test.support.ts';
 import type { Environment, NodeAddress } from '../environment.ts';
-import {
-  seaworthyServer,
-  type ContainerSpec,
-  type NodeCommand,
-  type NodeContext,
-  type SystemUnderTest,
-} from '../system.ts';
+import type { ContainerSpec, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
 import { environmentContract } from '../testing/environment-contract.test.support.ts';
 import { ask, standIn, standInFlags, STAND_IN_PROGRAM, until } from '../testing/stand-in.test.support.ts';
 import { docker, lines } from './docker-cli.ts';

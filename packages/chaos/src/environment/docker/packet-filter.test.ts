@@ -4,8 +4,9 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
+import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { Carried, Environment } from '../environment.ts';
-import { seaworthyServer, type ContainerSpec } from '../system.ts';
+import type { ContainerSpec } from '../system.ts';
 import { until } from '../testing/stand-in.test.support.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { readCounter } from './packet-filter.ts';

@@ -6,8 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { isolate } from '../../nemesis/grudge.ts';
 import { findRoles } from '../../nemesis/roles.ts';
+import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { Environment } from '../environment.ts';
-import { seaworthyServer } from '../system.ts';
 import { until } from '../testing/stand-in.test.support.ts';
 import { createLocalEnvironment } from './local-environment.ts';
 

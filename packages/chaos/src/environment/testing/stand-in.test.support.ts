@@ -1,7 +1,8 @@
 import { fileURLToPath } from 'node:url';
 
+import { httpStatus } from '../../systems/seaworthy/status.ts';
 import type { NodeAddress } from '../environment.ts';
-import { httpStatus, type NodeContext, type SystemUnderTest } from '../system.ts';
+import type { NodeContext, SystemUnderTest } from '../system.ts';
 
 export const STAND_IN_PROGRAM: string = fileURLToPath(
   new URL('./stand-in.test.support.mjs', import.meta.url),

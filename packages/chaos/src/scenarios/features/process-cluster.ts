@@ -8,10 +8,11 @@ import { createClient } from '@seaworthy/client';
 
 import { freePorts } from '../../environment/local/free-ports.ts';
 import { NodeProcess } from '../../environment/local/node-process.ts';
-import { packagedServer, type NodeCommand } from '../../environment/system.ts';
+import type { NodeCommand } from '../../environment/system.ts';
 import { attempt } from '../../sim/features/host.ts';
 import type { Rebuilds } from '../../sim/features/operator.ts';
 import type { RunContext } from '../../sim/features/run-context.ts';
+import { packagedServer } from '../../systems/seaworthy/server.ts';
 
 const NAMES = ['n1', 'n2', 'n3'] as const;
 const BACKUP_MS = 20_000;

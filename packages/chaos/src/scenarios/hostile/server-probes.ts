@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 
-import { httpStatus } from '../../environment/system.ts';
+import { httpStatus } from '../../systems/seaworthy/status.ts';
 import type { Server } from './servers.ts';
 
 const ANSWER_MS = 5_000;

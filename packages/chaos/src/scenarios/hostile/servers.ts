@@ -3,7 +3,8 @@ import { join } from 'node:path';
 
 import { freePorts } from '../../environment/local/free-ports.ts';
 import { NodeProcess } from '../../environment/local/node-process.ts';
-import { seaworthyServer, type NodeCommand } from '../../environment/system.ts';
+import type { NodeCommand } from '../../environment/system.ts';
+import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { ServerPorts } from './kind.ts';
 
 const IDS = ['n1', 'n2', 'n3'] as const;

@@ -6,7 +6,7 @@ import { livePage, LiveSockets, type LiveFeed } from '@seaworthy/kv-server';
 
 import type { Environment } from '../../environment/environment.ts';
 import { messageOf } from '../../errors.ts';
-import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from '../../live/page-script.generated.ts';
+import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
 import type { Load } from './checked-load.ts';
 import { deed, type Storm } from './manual-nemesis.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 
-import { packagedServer } from '../../environment/system.ts';
+import { packagedServer } from '../../systems/seaworthy/server.ts';
 
 const ANSWER_MS = 1000;
 /** Every node has it, so that others know it wherever it is. */

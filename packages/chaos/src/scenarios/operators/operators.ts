@@ -10,7 +10,7 @@ import { removeFolderAtExit } from '../../environment/cleanup/remove-at-exit.ts'
 import type { Environment, NodeAddress } from '../../environment/environment.ts';
 import type { NodeCommand, NodeContext, SystemUnderTest } from '../../environment/system.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
-import type { Nemesis, NemesisContext } from '../../run/experiment.ts';
+import type { Nemesis, NemesisContext } from '../../nemesis/nemesis.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { faultOfBackup } from './backup-check.ts';
 import { Balancer } from './balancer.ts';

@@ -1,5 +1,5 @@
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
-import { HttpClient } from '../../clients/json-http-client.ts';
+import { HttpClient } from '../../systems/seaworthy/http-client.ts';
 import { LibraryClient } from '../../systems/seaworthy/library-client.ts';
 import { CLIENTS, encrypted, type Entrance } from './tls-upgrade-connector.ts';
 

@@ -1,8 +1,8 @@
 import { toCompletion, toStoreOperation, type TestClient } from '../../clients/client.ts';
-import { HttpClient } from '../../clients/json-http-client.ts';
 import type { NodeAddress } from '../../environment/environment.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Invocation } from '../../history/recorder.ts';
+import { HttpClient } from '../../systems/seaworthy/http-client.ts';
 import { LibraryClient } from '../../systems/seaworthy/library-client.ts';
 import { KvWorkload } from '../../workload/kv-workload.ts';
 import { Pace } from '../../workload/stagger.ts';

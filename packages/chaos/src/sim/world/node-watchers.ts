@@ -1,7 +1,7 @@
 import { encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 
-import { SCOPE } from '../../check/revisions/check-keys.ts';
 import type { Telling, TellingPart } from '../../check/revisions/operations.ts';
+import { SCOPE } from '../../history/keys.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { changesOf } from '../../systems/seaworthy/wire-calls.ts';
 import type { SimulatedNode } from './simulated-node.ts';

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
-import { httpStatus, type SystemUnderTest } from '../../environment/system.ts';
+import type { SystemUnderTest } from '../../environment/system.ts';
+import { httpStatus } from '../seaworthy/status.ts';
 
 /** The program as it was built, be this module the source or its build. */
 const PROGRAM = fileURLToPath(new URL('../../../dist/systems/naive/naive-server.js', import.meta.url));

@@ -4,8 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import type { Routing, StoreOperation } from '../../clients/client.ts';
-import { HttpClient } from '../../clients/json-http-client.ts';
 import type { NodeAddress } from '../../environment/environment.ts';
+import { HttpClient } from './http-client.ts';
 
 type Answer = { status: number; body: unknown } | 'silence';
 

@@ -6,7 +6,13 @@ import {
   type ClientOptions,
 } from '@seaworthy/client';
 
-import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
+import type {
+  ClientContext,
+  KeysCompletion,
+  StoreCompletion,
+  StoreOperation,
+  TestClient,
+} from '../../clients/client.ts';
 import { messageOf } from '../../errors.ts';
 import type { KeysRequest } from '../../history/keys.ts';
 import { LibraryCalls } from './library-calls.ts';

@@ -1,5 +1,6 @@
 import type { Environment } from '../../environment/environment.ts';
-import type { HistorySink, Recorder } from '../../history/recorder.ts';
+import { fileSink, type Recorder } from '../../history/recorder.ts';
+import type { RunFolder } from '../../run/run-folder.ts';
 import { feedOf } from './live-feed.ts';
 
 /** A longer recording would be of no use to a browser. */
@@ -9,8 +10,10 @@ const MAX_CHARACTERS = 64 * 1_048_576;
 export function recordRun(
   environment: Environment,
   recorder: Recorder,
-  sink: HistorySink,
+  folder: RunFolder,
 ): () => Promise<void> {
+  if (environment.system.look === undefined) return () => Promise.resolve();
+  const sink = fileSink(folder.file('live'));
   const end = new AbortController();
   const feed = feedOf(environment, end.signal);
   let characters = 0;

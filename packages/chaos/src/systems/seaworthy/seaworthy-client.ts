@@ -1,6 +1,12 @@
-import type { ClientContext, KeysCompletion, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
-import { HttpClient } from '../../clients/json-http-client.ts';
+import type {
+  ClientContext,
+  KeysCompletion,
+  StoreCompletion,
+  StoreOperation,
+  TestClient,
+} from '../../clients/client.ts';
 import type { KeysRequest } from '../../history/keys.ts';
+import { HttpClient } from './http-client.ts';
 import { LibraryClient } from './library-client.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
-import { HttpClient, OWN } from '../../clients/json-http-client.ts';
+import { HttpClient, OWN } from './http-client.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';
 
 /** A client that reads what one node has, however old it is, whenever `readsCopies` says so. */

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
-import { GUARDED } from '../../check/revisions/check-keys.ts';
 import type { KeysCompletion } from '../../clients/client.ts';
+import { GUARDED } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { ask, type KeysPart } from './keys-generator.ts';
 

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
-import { SCOPE } from '../../check/revisions/check-keys.ts';
 import type { KeysCompletion } from '../../clients/client.ts';
+import { SCOPE } from '../../history/keys.ts';
 import type { KeysRange, WatchedKeys } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { ask, type KeysPart, type Shared } from './keys-generator.ts';

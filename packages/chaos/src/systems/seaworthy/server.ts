@@ -1,0 +1,113 @@
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+
+import type { Look } from '@seaworthy/kv-server';
+
+import type { NodeContext, SystemUnderTest } from '../../environment/system.ts';
+import { ChaosError } from '../../errors.ts';
+import { PLAIN_REACH, type Reach } from './connector.ts';
+import { membersBy } from './members.ts';
+import { statusBy } from './status.ts';
+
+// Declared here because its result is a type of the server, which the general runner must not import.
+declare module '../../environment/system.ts' {
+  interface SystemUnderTest {
+    /** What the live page shows of a node, with what happened after an event of that number. Missing where nodes tell no such thing. */
+    look?(clientUrl: string, since: number, signal: AbortSignal): Promise<Look>;
+  }
+}
+
+export interface SeaworthyServerOptions {
+  /** Default 500. */
+  readonly electionTimeoutMs?: number;
+  /** Default 100. */
+  readonly heartbeatMs?: number;
+  /** The program to start instead of the packaged daemon. */
+  readonly program?: string;
+  /** More flags, as the daemon reads them. */
+  readonly flags?: readonly string[];
+  /** More environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** How its servers are asked. Default: without encryption. */
+  readonly reach?: Reach;
+}
+
+/** The daemon of `@seaworthy/kv-server`. */
+export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnderTest {
+  const { electionTimeoutMs = 500, heartbeatMs = 100, flags: more = [], env = {} } = options;
+  const { reach = PLAIN_REACH } = options;
+  const flags = (context: NodeContext): readonly string[] => [
+    ...['--node-id', context.id],
+    ...['--cluster-id', context.clusterId],
+    ...placeFlags(context),
+    ...['--listen-clients', context.listenClients],
+    ...['--listen-peers', context.listenPeers],
+    ...['--advertise-clients', context.clientUrl],
+    ...['--data-dir', context.dataDir],
+    ...['--election-timeout-ms', String(electionTimeoutMs)],
+    ...['--heartbeat-ms', String(heartbeatMs)],
+    ...['--log-format', 'json'],
+    '--insecure',
+    ...more,
+  ];
+  return {
+    name: 'seaworthy-server',
+    electionTimeoutMs,
+    runtime: 'node',
+    command: (context) => ({
+      argv: [process.execPath, options.program ?? packagedServer(), ...flags(context)],
+      env,
+    }),
+    ...(options.program !== undefined
+      ? {}
+      : {
+          container: {
+            image: { ...packagedImage(), target: 'chaos' },
+            clientPort: 7400,
+            peerPort: 7500,
+            dataDir: '/data',
+            command: (context) => ({
+              argv: ['node', '/opt/seaworthy/seaworthy-server.mjs', ...flags(context)],
+              env,
+            }),
+          },
+        }),
+    status: (clientUrl, signal) => statusBy(reach, clientUrl, signal),
+    look: async (clientUrl, since, signal) =>
+      (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as Look,
+    members: membersBy(reach),
+  };
+}
+
+/** How a node finds its cluster. One that begins it is found by the others where the list says. */
+function placeFlags({ id, peers, join }: NodeContext): readonly string[] {
+  if (join === undefined)
+    return ['--cluster', [...peers].map(([peer, address]) => `${peer}=${address}`).join(',')];
+  const way = join.length === 0 ? ['--wait-to-be-added'] : ['--join', join.join(',')];
+  return [...way, '--advertise-peers', peers.get(id) ?? ''];
+}
+
+/** The directory of `@seaworthy/kv-server`, wherever it is installed. */
+function serverPackage(): string {
+  return dirname(createRequire(import.meta.url).resolve('@seaworthy/kv-server/package.json'));
+}
+
+export function packagedServer(): string {
+  const root = serverPackage();
+  const programs = [join(root, 'bundle', 'seaworthy-server.mjs'), join(root, 'dist', 'cli.js')];
+  const found = programs.find((path) => existsSync(path));
+  if (found !== undefined) return found;
+  throw new ChaosError('environment_unavailable', `expected the server at ${programs.join(' or ')}`);
+}
+
+/** The image is built of the bundled server, or, in a checkout without one, of the whole repository. */
+function packagedImage(): { readonly dockerfile: string; readonly context: string } {
+  const root = serverPackage();
+  const [bundle, repository] = [join(root, 'bundle'), join(root, '..', '..')];
+  const dockerfile = join(repository, 'docker', 'Dockerfile');
+  const isWhole = existsSync(join(bundle, 'Dockerfile')) || !existsSync(dockerfile);
+  return isWhole
+    ? { dockerfile: join(bundle, 'Dockerfile'), context: bundle }
+    : { dockerfile, context: repository };
+}
