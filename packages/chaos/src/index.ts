@@ -90,14 +90,13 @@ export type {
 export type {
   Item,
   KeysAnswer,
-  KeysPlan,
-  KeysRange,
   KeysRequest,
   PartResult,
   ToldChange,
   ToldRevision,
   WatchedKeys,
 } from './history/keys.ts';
+export type { KeysPlan, KeysRange } from './history/transaction.ts';
 export { parseHistory, readHistoryFile } from './history/reader.ts';
 export {
   fileSink,

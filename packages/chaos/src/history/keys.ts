@@ -1,14 +1,9 @@
-import type { Keys, PlainTransaction } from '@seaworthy/client/wire';
+import type { KeysPlan, KeysRange } from './transaction.ts';
 
 /** All keys that are judged by their revisions begin with this. */
 export const SCOPE = 'x/';
 /** Below this, and the name of a lock, is the token of whoever wrote there last under that lock. */
 export const GUARDED = 'x/held/';
-
-/** A transaction over keys that are text; see `Client.transaction`. */
-export type KeysPlan = PlainTransaction<string>;
-
-export type KeysRange = Keys<string>;
 
 /** A key at one revision. Of a deleted one, the version is 0 and the value empty. */
 export interface Item {

@@ -1,6 +1,5 @@
-import type { PlainAction } from '@seaworthy/client/wire';
-
-import type { KeysPlan, PartResult } from '../../history/keys.ts';
+import type { PartResult } from '../../history/keys.ts';
+import type { KeysAction, KeysPlan } from '../../history/transaction.ts';
 import type { Sightings } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { Replayed } from './replay.ts';
@@ -115,7 +114,7 @@ function inPlan(
   results: readonly PartResult[],
   operation: KeysOperation,
 ): readonly Renewal[] {
-  const actions: readonly PlainAction<string>[] = (succeeded ? plan.then : plan.else) ?? [];
+  const actions: readonly KeysAction[] = (succeeded ? plan.then : plan.else) ?? [];
   return actions.flatMap((action, place): readonly Renewal[] => {
     const result = results[place];
     if (result?.did === 'choose' && ('then' in action || 'else' in action))

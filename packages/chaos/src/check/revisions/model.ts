@@ -1,6 +1,5 @@
-import type { Condition, PlainAction } from '@seaworthy/client/wire';
-
-import type { Item, KeysPlan, KeysRange, PartResult } from '../../history/keys.ts';
+import type { Item, PartResult } from '../../history/keys.ts';
+import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { inOrder, isIn, type Past } from './versioned-store.ts';
 
 /** What a transaction must come to. */
@@ -48,7 +47,7 @@ class Draft {
   }
 
   /** A condition holds for a range if it does for each key that exists; where there is none, as for a key that does not exist. */
-  #holds({ of, exists, value, is = 'equal', ...numbers }: Condition<string>): boolean {
+  #holds({ of, exists, value, is = 'equal', ...numbers }: KeysCondition): boolean {
     const items = this.#in(of);
     if (exists !== undefined && exists !== items.length > 0) return false;
     if (value !== undefined) {
@@ -63,7 +62,7 @@ class Draft {
     });
   }
 
-  #do(action: PlainAction<string>): PartResult {
+  #do(action: KeysAction): PartResult {
     if ('get' in action) return this.#get(action);
     if ('put' in action) {
       const { put: key, value, lease = 0, previous = false } = action;
@@ -99,7 +98,7 @@ class Draft {
     return { did: 'choose', ...this.choose(action) };
   }
 
-  #get(action: Extract<PlainAction<string>, { get: unknown }>): PartResult {
+  #get(action: Extract<KeysAction, { get: unknown }>): PartResult {
     const { get, limit = 0, revision = 0, reverse = false, want = 'values' } = action;
     if (revision >= this.#revision) throw new Refusal(`revision ${revision} is in the future`);
     const all = revision === 0 ? this.#in(get) : this.#past.in(get, revision);
@@ -158,7 +157,7 @@ function leaseOf(lease: number, ttlMs: number): PartResult {
   return { did: 'lease', lease, ttlMs, keys: [] };
 }
 
-function relates(difference: number, is: NonNullable<Condition<string>['is']>): boolean {
+function relates(difference: number, is: NonNullable<KeysCondition['is']>): boolean {
   switch (is) {
     case 'equal':
       return difference === 0;

@@ -1,4 +1,5 @@
-import type { Item, KeysPlan } from '../../history/keys.ts';
+import type { Item } from '../../history/keys.ts';
+import type { KeysPlan } from '../../history/transaction.ts';
 import type { Witness } from './change-log.ts';
 import { areSame, describeChanges, findDifference, type Difference } from './compare-results.ts';
 import { carryOut } from './model.ts';

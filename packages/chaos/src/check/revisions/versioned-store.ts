@@ -1,4 +1,5 @@
-import type { Item, KeysRange } from '../../history/keys.ts';
+import type { Item } from '../../history/keys.ts';
+import type { KeysRange } from '../../history/transaction.ts';
 
 /** All keys as they were at every revision. */
 export class Past {

@@ -1,7 +1,8 @@
 import type { Client, ClientClock, Lock } from '@seaworthy/client';
 import { systemClock } from '@seaworthy/core';
 
-import type { KeysAnswer, KeysPlan, KeysRange, KeysRequest, WatchedKeys } from '../../history/keys.ts';
+import type { KeysAnswer, KeysRequest, WatchedKeys } from '../../history/keys.ts';
+import type { KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { OpenWatch } from './open-watch.ts';
 import { fromLibrary, partsOf } from './result-mapping.ts';
 

@@ -13,7 +13,8 @@ import {
 } from '@seaworthy/client/wire';
 
 import type { KeysCompletion } from '../../clients/client.ts';
-import type { Item, KeysAnswer, KeysPlan, KeysRange, KeysRequest, ToldChange } from '../../history/keys.ts';
+import type { Item, KeysAnswer, KeysRequest, ToldChange } from '../../history/keys.ts';
+import type { KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { fromWire, outcomesOf, TEXT } from './result-mapping.ts';
 
 /** Brings a request to one server; null means that nothing arrived there, undefined that no answer came. */

@@ -2,8 +2,9 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysFunction } from '../../history/event.ts';
-import type { KeysRange, KeysRequest } from '../../history/keys.ts';
+import type { KeysRequest } from '../../history/keys.ts';
 import type { Completion, KeysInvocation } from '../../history/recorder.ts';
+import type { KeysRange } from '../../history/transaction.ts';
 
 /** What all processes that use ordered keys know together. */
 export interface Shared {

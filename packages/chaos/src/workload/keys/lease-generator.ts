@@ -2,8 +2,8 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysFunction } from '../../history/event.ts';
-import type { KeysPlan } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
+import type { KeysPlan } from '../../history/transaction.ts';
 import { ask, token, type KeysPart, type Shared } from './keys-generator.ts';
 
 interface Held {

@@ -1,9 +1,9 @@
-import type { Condition, PlainAction } from '@seaworthy/client/wire';
 import type { SeededRandom } from '@seaworthy/core/testing';
 
 import type { KeysCompletion } from '../../clients/client.ts';
-import type { Item, KeysPlan, KeysRange, PartResult } from '../../history/keys.ts';
+import type { Item, PartResult } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
+import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { mix, type Choice } from '../mix.ts';
 import { ask, token, type KeysPart, type Shared } from './keys-generator.ts';
 
@@ -142,9 +142,9 @@ export class TxnPart implements KeysPart {
   }
 
   /** Changes of different keys. */
-  #writes(random: SeededRandom, count: number): readonly PlainAction<string>[] {
+  #writes(random: SeededRandom, count: number): readonly KeysAction[] {
     const keys = new Set(Array.from({ length: count }, () => this.#key(random)));
-    return [...keys].map((key): PlainAction<string> => {
+    return [...keys].map((key): KeysAction => {
       const previous = random.chance(0.3);
       if (random.chance(0.2)) return { append: key, value: token(this.#shared, '+'), previous };
       if (random.chance(0.15)) return { delete: key, previous };
@@ -160,16 +160,16 @@ export class TxnPart implements KeysPart {
       [{ get: this.#someRange(random), limit: random.below(4) }],
       this.#writes(random, 1),
       [],
-    ] as readonly (readonly PlainAction<string>[])[]);
+    ] as readonly (readonly KeysAction[])[]);
     return { if: conditions, then: [...then, { get: this.#key(random) }], else: otherwise };
   }
 
   /** Something that was so a moment ago, or may be. */
-  #condition(random: SeededRandom): Condition<string> {
+  #condition(random: SeededRandom): KeysCondition {
     const of = this.#key(random);
     const seen = this.#seen.get(of);
     const { revision } = this.#shared;
-    return random.pick<Condition<string>>([
+    return random.pick<KeysCondition>([
       { of, exists: random.chance(0.7) },
       { of: { prefix: `${PREFIX}none` }, version: random.below(2) },
       { of: { prefix: PREFIX }, is: 'less', modRevision: revision + random.below(3) },

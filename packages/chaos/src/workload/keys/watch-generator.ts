@@ -2,8 +2,9 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 
 import type { KeysCompletion } from '../../clients/client.ts';
 import { SCOPE } from '../../history/keys.ts';
-import type { KeysRange, WatchedKeys } from '../../history/keys.ts';
+import type { WatchedKeys } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
+import type { KeysRange } from '../../history/transaction.ts';
 import { ask, type KeysPart, type Shared } from './keys-generator.ts';
 
 interface Watching {
