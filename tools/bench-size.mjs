@@ -4,10 +4,12 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { until } from '@seaworthy/test-support';
+
 import { startSeaworthy, status } from './bench/clusters/seaworthy.mjs';
 import { Loader } from './bench/load/loader.mjs';
 import { describeMachine, machineLine } from './bench/machine.mjs';
-import { cpuSeconds, eventually, residentBytes, stop } from './bench/processes.mjs';
+import { cpuSeconds, residentBytes, stop } from './bench/processes.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 import { MIB, round, sum } from './numbers.mjs';
 
@@ -57,7 +59,7 @@ async function measure(directory, keys) {
     cluster.restart(follower);
     const { commit } = await status(endpoints[leader]);
     const isBack = async () => ((await status(endpoints[follower])).applied >= commit ? true : undefined);
-    await eventually('a node comes back', isBack, MOST_SECONDS);
+    await until('a node to come back', isBack, { retryOnError: true, timeoutMs: MOST_SECONDS * 1000 });
     return round((performance.now() - begin) / 1000);
   };
   const line = {

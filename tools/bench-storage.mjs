@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 
+import { until } from '@seaworthy/test-support';
+
 import { startNode, systemClock, systemRandom } from '../packages/core/dist/index.js';
 import { MemoryHub } from '../packages/core/dist/testing/index.js';
 import { openStorage } from '../packages/storage-fs/dist/index.js';
@@ -230,7 +232,7 @@ async function memoryOfNode() {
     snapshotEveryBytes: 1e12,
     maxLogMemoryBytes: CACHE_BYTES,
   });
-  while (node.status().role !== 'leader') await new Promise((resolve) => setTimeout(resolve, 20));
+  await until('the node to lead', () => node.status().role === 'leader');
   const propose = () =>
     new Promise((resolve, reject) =>
       node.propose(Buffer.alloc(4096, 7), (outcome) => (outcome.ok ? resolve() : reject(outcome.error))),

@@ -9,12 +9,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
+import { until, withDeadline } from '@seaworthy/test-support';
 
 import { startEtcd } from './bench/clusters/etcd.mjs';
 import { startSeaworthy, startWithEtcdApi } from './bench/clusters/seaworthy.mjs';
 import { GrpcConnection } from './bench/etcd/grpc-connection.mjs';
 import { fieldsIn, putRequest, watchRequest } from './bench/etcd/protobuf.mjs';
-import { cpuSeconds, eventually } from './bench/processes.mjs';
+import { cpuSeconds } from './bench/processes.mjs';
 import { EtcdWatchers } from './bench/watches/etcd-watchers.mjs';
 import { NativeWatchers } from './bench/watches/native-watchers.mjs';
 import { withWorkplace } from './bench/workplace.mjs';
@@ -135,7 +136,7 @@ async function check(client) {
     Buffer.from(`${number}`),
   ]);
   for (const [key, value] of put) await client.put(key, value);
-  await eventually('a watcher hears of all', async () => (heard.length < put.length ? undefined : true));
+  await until('a watcher to hear of all', () => heard.length >= put.length);
   const wrong = heard.findIndex((event, at) => !isDeepStrictEqual(event, put[at]));
   if (wrong >= 0) throw new Error(`event ${wrong} of ${heard.length} is ${heard[wrong]}, not ${put[wrong]}`);
 }
@@ -169,7 +170,7 @@ async function measure(cluster, open) {
     const began = performance.now();
     const all = heard.until(change * 1_000);
     await client.put(`${PREFIX}one`, VALUE);
-    await all;
+    await withDeadline('a change to reach all watchers', all);
     times.push(performance.now() - began);
   }
   figures['one change to 1,000 watchers, ms'] = median(times.slice(WARM_UP));

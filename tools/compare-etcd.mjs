@@ -2,9 +2,10 @@
 // npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000]   (needs etcd-server of Debian)
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
+import { until } from '@seaworthy/test-support';
+
 import { startEtcd } from './bench/clusters/etcd.mjs';
 import { startSeaworthy } from './bench/clusters/seaworthy.mjs';
-import { eventually } from './bench/processes.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 import { Requests } from './compare/requests.mjs';
 import { Watch } from './compare/watch.mjs';
@@ -84,7 +85,7 @@ for (let seed = from; seed <= to; seed++)
       startSeaworthy(directory, { nodes: 1 }),
     ]);
     const isReady = async () => (await ask(clusters[1].endpoints[0], READY)).status === 200 || undefined;
-    await eventually('the server takes requests', isReady);
+    await until('the server to take requests', isReady, { retryOnError: true });
     const different = await compare(seed, clusters);
     console.log(`seed ${seed}: ${flags.requests} requests, ${different.length} answered differently`);
     for (const { request, answers } of different.slice(0, SHOWN))

@@ -1,13 +1,12 @@
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { expect, onTestFinished, vi } from 'vitest';
+import { TestProcess } from '@seaworthy/test-support';
+import { expect, onTestFinished } from 'vitest';
 
 const run = promisify(execFile);
-const PATIENCE = { timeout: 300_000, interval: 50 };
 
 /** A command of an installed package, which notes the subcommands that it was run with. */
 export class InstalledCommand {
@@ -33,20 +32,14 @@ export class InstalledCommand {
   /** Starts what runs until Ctrl-C, and waits until it prints `expected`. Gives the way to end it. */
   async start(line: string, expected: RegExp): Promise<() => Promise<void>> {
     this.#lines.push(line);
-    const child = spawn(this.#program, line.split(' '), { cwd: this.#project, env: this.#env });
-    const exit = once(child, 'exit');
-    const stop = async (): Promise<void> => {
-      child.kill('SIGINT');
-      await exit;
-    };
+    const command = new TestProcess(this.#program, line.split(' '), {
+      cwd: this.#project,
+      env: this.#env,
+      stdio: 'pipe',
+    });
+    const stop = async (): Promise<void> => void (await command.stop('SIGINT'));
     onTestFinished(stop);
-    let output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream.on('data', (chunk) => (output += String(chunk)));
-    await vi
-      .waitUntil(() => expected.test(output) || child.exitCode !== null, PATIENCE)
-      .catch(() => undefined);
-    expect(output, line).toMatch(expected);
+    await command.printed(expected);
     return stop;
   }
 

@@ -7,10 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { connect } from '@seaworthy/client';
+import { freePorts, until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { startSeaworthy } from './bench/clusters/seaworthy.mjs';
-import { eventually, freePorts, spawnProgram, stop } from './bench/processes.mjs';
+import { spawnProgram, stop } from './bench/processes.mjs';
 
 const path = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
 const run = promisify(execFile);
@@ -70,11 +71,9 @@ async function startKubernetes(directory, endpoints, tls) {
       ...['--authorization-mode=RBAC', '--disable-admission-plugins=ServiceAccount'],
     ]),
   ];
-  await eventually(
-    'the API server is ready',
-    async () => (await kubectl('get', '--raw', '/readyz')) === 'ok' || undefined,
-    120,
-  );
+  await until('the API server to be ready', async () => (await kubectl('get', '--raw', '/readyz')) === 'ok', {
+    retryOnError: true,
+  });
   for (const [at, program] of PROGRAMS.slice(1).entries())
     processes.push(
       spawnProgram(program, [
@@ -106,14 +105,14 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
     const { kubectl } = kubernetes;
     /** Waits until so many pods of an application have a computer, or none needs one. */
     const pods = (selector, count, isPlaced) =>
-      eventually(
+      until(
         `${count} pods`,
         async () => {
           const { items } = JSON.parse(await kubectl('get', 'pods', '-l', selector, '-o', 'json'));
           const found = items.filter(({ spec }) => !isPlaced || spec.nodeName === NODE.metadata.name);
-          return found.length === count || undefined;
+          return found.length === count;
         },
-        120,
+        { retryOnError: true },
       );
 
     // The manifests of this project are right, and do what they say.
@@ -135,11 +134,9 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
 
     expect(await kv.count({ prefix: '/registry/pods/default/' })).toBe(23);
     // What came before is forgotten from time to time, and Kubernetes goes on.
-    await eventually(
-      'a compaction',
-      async () => Number((await kv.get('compact_rev_key'))?.text) > 0 || undefined,
-      60,
-    );
+    await until('a compaction', async () => Number((await kv.get('compact_rev_key'))?.text) > 0, {
+      retryOnError: true,
+    });
     await kubectl('delete', 'deployment', 'web', '--cascade=orphan');
     expect(await kubectl('get', 'deployments', '-o', 'name')).toBe('');
   } finally {

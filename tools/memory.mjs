@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
+import { freePorts, until } from '@seaworthy/test-support';
 
-import { eventually, freePorts } from './bench/processes.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 import { baseImage, Containers, MIB, NODES } from './memory/containers.mjs';
 
@@ -87,13 +87,16 @@ async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
 async function untilCaughtUp(cluster, node) {
   const revision = await cluster.metric('n1', 'revision');
   const check = async () => (await cluster.metric(node, 'revision')) >= revision || undefined;
-  await eventually(`${node} catches up`, check, 120);
+  await until(`${node} to catch up`, check, { retryOnError: true });
 }
 
 async function readAndDelete(kv) {
   assert.notEqual(await kv.get('k0'), null);
   // On a busy machine the leader may change meanwhile, and the outcome of an attempt is unknown then.
-  await eventually('a deletion', () => kv.deleteRange({ prefix: 'k' }), 300);
+  await until('a deletion', () => kv.deleteRange({ prefix: 'k' }), {
+    retryOnError: true,
+    timeoutMs: 300_000,
+  });
   assert.equal(await kv.get('k0'), null);
   await kv.put('k0', 'there is room again');
 }
@@ -103,7 +106,7 @@ function untilQuota(cluster, what, isRight) {
     const quota = await cluster.metric('n1', 'quota_bytes');
     return isRight(quota) ? quota : undefined;
   };
-  return eventually(`a quota that is ${what}`, check, 30);
+  return until(`a quota that is ${what}`, check, { retryOnError: true });
 }
 
 const SCENARIOS = {

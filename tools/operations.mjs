@@ -12,8 +12,9 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
+import { freePorts, until } from '@seaworthy/test-support';
 
-import { eventually, freePorts, spawnProgram, stop } from './bench/processes.mjs';
+import { spawnProgram, stop } from './bench/processes.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 
 const SERVER = fileURLToPath(new URL('../packages/kv-server/dist/cli.js', import.meta.url));
@@ -85,13 +86,13 @@ class Cluster {
   }
 
   async untilReady(node) {
-    await eventually(
-      `${node} is ready`,
+    await until(
+      `${node} to be ready`,
       async () => {
         const state = await docker('inspect', '-f', '{{.State.Health.Status}}', this.container(node));
-        return state === 'healthy' || undefined;
+        return state === 'healthy';
       },
-      60,
+      { retryOnError: true },
     );
   }
 
@@ -163,16 +164,14 @@ await inDirectory(undefined, async (directory) => {
       ),
     );
     const count = () => [...load.done.values()].reduce((sum, each) => sum + each, 0);
-    await pause(1_000);
+    await until('an append of every writer', () => load.done.size === WRITERS);
 
     const before = await Promise.all(ports.map((port) => fingerprint(port, ca)));
     await makeCertificates(directory, ...NODES);
     for (const [at, port] of ports.entries())
-      await eventually(
-        'a new certificate',
-        async () => (await fingerprint(port, ca)) !== before[at] || undefined,
-        30,
-      );
+      await until('a new certificate', async () => (await fingerprint(port, ca)) !== before[at], {
+        retryOnError: true,
+      });
     say(`all certificates renewed; ${count()} appends, ${load.errors.length} failed`);
 
     const other = await access.createToken('app', { note: 'for a moment' });
@@ -217,10 +216,14 @@ await inDirectory(undefined, async (directory) => {
         load.done.get(each),
         `${each} lost an append, or has one twice`,
       );
-    const findings = await eventually('all is well', async () => {
-      const found = await admin.examine();
-      return found.every(({ level }) => level !== 'bad') ? found : undefined;
-    });
+    const findings = await until(
+      'a healthy cluster',
+      async () => {
+        const found = await admin.examine();
+        return found.every(({ level }) => level !== 'bad') ? found : undefined;
+      },
+      { retryOnError: true },
+    );
     assert.ok(findings.length > 5);
 
     const restored = join(directory, 'restored');

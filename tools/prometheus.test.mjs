@@ -5,10 +5,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { connect } from '@seaworthy/client';
+import { freePorts, until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { startSeaworthy } from './bench/clusters/seaworthy.mjs';
-import { eventually, freePorts, spawnProgram, stop } from './bench/processes.mjs';
+import { spawnProgram, stop } from './bench/processes.mjs';
 
 const path = (name) => fileURLToPath(new URL(`../${name}`, import.meta.url));
 const hasPrometheus = () => {
@@ -58,19 +59,19 @@ it.skipIf(!hasPrometheus())('Prometheus has an answer to every query of the dash
     return (await ask(`query?query=${encodeURIComponent(here)}`)).result.length > 0;
   };
   try {
-    await eventually('Prometheus listens', () => ask('status/buildinfo').catch(() => undefined), 60);
+    await until('Prometheus to listen', () => ask('status/buildinfo'), { retryOnError: true });
     expect(queries.length).toBeGreaterThan(20);
     let unanswered = queries;
-    await eventually(
-      'all queries are answered',
+    await until(
+      'all queries to be answered',
       async () => {
         await kv.put('key', 'value');
         await expect(kv.increment('key')).rejects.toMatchObject({ code: 'not_a_number' });
         const found = await Promise.all(unanswered.map(answers));
         unanswered = unanswered.filter((_, at) => !found[at]);
-        return unanswered.length === 0 || undefined;
+        return unanswered.length === 0;
       },
-      120,
+      { retryOnError: true },
     ).catch((error) => expect(unanswered, error.message).toEqual([]));
     const { groups } = await ask('rules');
     const health = groups.flatMap(({ rules }) => rules.map((rule) => rule.health));

@@ -1,12 +1,12 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { freePort, TestProcess, until } from '@seaworthy/test-support';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { InstalledCommand } from './installed-commands.test.support.ts';
 
@@ -63,15 +63,7 @@ async function compileExamples(): Promise<void> {
   expect(stdout).toBe('');
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
-async function startServer(): Promise<{ process: ChildProcess; endpoint: string }> {
+async function startServer(): Promise<{ process: TestProcess; endpoint: string }> {
   const [clients, peers] = [await freePort(), await freePort()];
   const bin = join(project, 'node_modules', '.bin', 'seaworthy-server');
   const flags = [
@@ -83,7 +75,7 @@ async function startServer(): Promise<{ process: ChildProcess; endpoint: string 
     join(project, 'data'),
   ];
   const listen = ['--listen-clients', `127.0.0.1:${clients}`, '--listen-peers', `127.0.0.1:${peers}`];
-  const process = spawn(bin, [...flags, ...listen], { stdio: 'ignore' });
+  const process = new TestProcess(bin, [...flags, ...listen]);
   return { process, endpoint: `127.0.0.1:${clients}` };
 }
 
@@ -100,7 +92,7 @@ describe('every package, packed and installed into an empty project', () => {
         });
         expect(stdout.trim()).not.toBe('');
       } finally {
-        server?.process.kill();
+        await server?.process.stop();
       }
     });
 
@@ -250,7 +242,7 @@ describe('all packages as one, as npm makes it when the repository is installed 
     const stopThird = await start('n3', await freePort(), third, '--wait-to-be-added');
     await ask(`member add 127.0.0.1:${second} --learner`);
     // A learner is promoted only once it has caught up.
-    await vi.waitFor(() => ask('member promote n2'), 120_000);
+    await until('n2 to be promoted', () => ask('member promote n2'), { retryOnError: true });
     for (const line of [`replace n2 127.0.0.1:${third}`, 'list', 'move-leader n1', 'remove n3'])
       await ask(`member ${line}`);
     await stopThird();

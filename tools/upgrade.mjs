@@ -6,9 +6,10 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
+import { until } from '@seaworthy/test-support';
 
 import { startSeaworthy } from './bench/clusters/seaworthy.mjs';
-import { eventually, stop } from './bench/processes.mjs';
+import { stop } from './bench/processes.mjs';
 import { inDirectory } from './bench/workplace.mjs';
 
 const { from } = parseArgs({ options: { from: { type: 'string' } } }).values;
@@ -16,6 +17,7 @@ if (from === undefined)
   throw new RangeError('--from: expected the path of a built checkout of the older release');
 const HERE = fileURLToPath(new URL('..', import.meta.url));
 const WRITERS = 4;
+const APPENDS_BETWEEN = 500;
 
 async function statusOf(endpoint) {
   return await (await fetch(`http://${endpoint}/v1/status?hash=true`)).json();
@@ -42,11 +44,12 @@ await inDirectory(undefined, async (directory) => {
   const keys = Array.from({ length: WRITERS }, (_, number) => `log ${number}`);
   const writers = Promise.all(keys.map((key) => write(kv, key, load)));
   for (const position of processes.keys()) {
-    await pause(1_000);
+    const before = load.done;
+    await until('appends between two replacements', () => load.done >= before + APPENDS_BETWEEN);
     await stop([processes[position]], 'SIGTERM');
     cluster.restart(position, HERE);
     const isReady = async () => (await fetch(`http://${endpoints[position]}/readyz`)).ok || undefined;
-    await eventually(`n${position + 1} is ready`, isReady);
+    await until(`n${position + 1} to be ready`, isReady, { retryOnError: true });
     console.log(`n${position + 1} replaced; ${load.done} appends, ${load.errors.length} failed`);
   }
   const { value } = await kv.increment('number', 5);
@@ -60,16 +63,21 @@ await inDirectory(undefined, async (directory) => {
     'an append took effect twice, or not at all',
   );
   assert.equal(value, 5);
-  await eventually('all replicas are alike', async () => {
-    const found = await Promise.all(endpoints.map(statusOf));
-    return new Set(found.map(({ applied, stateHash }) => `${applied} ${stateHash}`)).size === 1 || undefined;
-  });
+  await until(
+    'all replicas to be alike',
+    async () => {
+      const found = await Promise.all(endpoints.map(statusOf));
+      return new Set(found.map(({ applied, stateHash }) => `${applied} ${stateHash}`)).size === 1;
+    },
+    { retryOnError: true },
+  );
   console.log(
     `${load.done} appends, none failed, each once; the longest took ${load.longestMs.toFixed(0)} ms`,
   );
 
   await stop([processes[2]], 'SIGTERM');
   cluster.restart(2, from);
+  // The check is that nothing happens, so there is no condition to wait for.
   await pause(3_000);
   await kv.increment('number');
   assert.equal(

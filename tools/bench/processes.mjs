@@ -1,8 +1,8 @@
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
+
+import { withDeadline } from '@seaworthy/test-support';
 
 import { sum } from '../numbers.mjs';
 
@@ -11,7 +11,6 @@ const TICKS_PER_SECOND = 100;
 const USER_TICKS = 11;
 const SYSTEM_TICKS = 12;
 const KILL_AFTER_MS = 10_000;
-const POLL_MS = 20;
 
 /** All that were started, for {@link killAll}. */
 const started = new Set();
@@ -21,7 +20,10 @@ export async function forkProgram(file, args = [], nodeFlags = []) {
   const child = remembered(
     fork(file, args, { execArgv: nodeFlags, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] }),
   );
-  const [said] = await Promise.race([once(child, 'message'), endOf(child, file)]);
+  const [said] = await withDeadline(
+    `the first message of ${file}`,
+    Promise.race([once(child, 'message'), endOf(child, file)]),
+  );
   return { child, said };
 }
 
@@ -52,7 +54,7 @@ export async function stop(processes, signal = 'SIGKILL') {
   const ends = running.map((child) => once(child, 'exit'));
   for (const child of running) child.kill(signal);
   const late = setTimeout(() => running.forEach((child) => child.kill('SIGKILL')), KILL_AFTER_MS);
-  await Promise.all(ends);
+  await withDeadline(`${running.map(({ spawnfile }) => spawnfile).join(', ')} to exit`, Promise.all(ends));
   clearTimeout(late);
 }
 
@@ -86,27 +88,4 @@ export function machineSeconds() {
 export function residentBytes(pid) {
   const [, kib] = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return Number(kib) * 1024;
-}
-
-export async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports = [];
-  for (const server of servers) {
-    server.listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    ports.push(server.address().port);
-  }
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
-}
-
-/** Asks `find` again and again until it finds something. Rejects when nothing was found for `seconds`. */
-export async function eventually(what, find, seconds = 20) {
-  const end = performance.now() + seconds * 1000;
-  while (performance.now() < end) {
-    const found = await find().catch(() => undefined);
-    if (found !== undefined) return found;
-    await pause(POLL_MS);
-  }
-  throw new Error(`${what}: nothing within ${seconds} s`);
 }

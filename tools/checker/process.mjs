@@ -3,7 +3,11 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { withDeadline } from '@seaworthy/test-support';
+
 const run = promisify(execFile);
+/** A checker may search one history for minutes. */
+const ANSWER_MS = 3_600_000;
 
 /** Runs a program of this folder in a process of its own; what it prints is JSON. */
 export async function runFresh(program, argument, nodeFlags = []) {
@@ -27,7 +31,9 @@ export class Answerer {
   async ask(line) {
     this.#process.stdin.write(`${line}\n`);
     for (;;) {
-      const { value, done } = await this.#lines.next();
+      const { value, done } = await withDeadline(`the answer to "${line}"`, this.#lines.next(), {
+        timeoutMs: ANSWER_MS,
+      });
       if (done) throw new Error(`${this.#process.spawnfile} ended before it answered "${line}"`);
       if (value.startsWith('answer ')) return value.split(' ').slice(1);
     }
@@ -36,6 +42,6 @@ export class Answerer {
   end() {
     const ended = new Promise((resolve) => this.#process.once('exit', resolve));
     this.#process.stdin.end();
-    return ended;
+    return withDeadline(`${this.#process.spawnfile} to exit`, ended);
   }
 }

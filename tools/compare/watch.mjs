@@ -1,3 +1,5 @@
+import { withDeadline } from '@seaworthy/test-support';
+
 /** One watch of etcd's JSON gateway. */
 export class Watch {
   #lines;
@@ -9,7 +11,7 @@ export class Watch {
       body: JSON.stringify(body),
     });
     const watch = new Watch(linesOf(response.body));
-    await watch.#lines.next();
+    await withDeadline(`a watch at ${endpoint} to begin`, watch.#lines.next());
     return watch;
   }
 
@@ -18,7 +20,11 @@ export class Watch {
   }
 
   /** All events up to that of a key, however they were put together; or how it ended before. */
-  async untilEnd(key) {
+  untilEnd(key) {
+    return withDeadline(`the event of the key ${key}`, this.#readTo(key));
+  }
+
+  async #readTo(key) {
     const events = [];
     for await (const { result } of this.#lines) {
       if (result.canceled) return { events, canceled: true, compacted: result.compact_revision };

@@ -5,7 +5,7 @@ import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 
-import { eventually } from '../bench/processes.mjs';
+import { until } from '@seaworthy/test-support';
 
 export const MIB = 1_048_576;
 export const NODES = ['n1', 'n2', 'n3'];
@@ -144,6 +144,10 @@ export class Containers {
       const state = await this.stateOf(node);
       return isReady || state !== 'running' ? state : undefined;
     };
-    assert.equal(await eventually(`${node} is ready`, check, 180), 'running', `${node} did not start`);
+    assert.equal(
+      await until(`${node} to be ready`, check, { retryOnError: true, timeoutMs: 180_000 }),
+      'running',
+      `${node} did not start`,
+    );
   }
 }

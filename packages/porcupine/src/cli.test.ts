@@ -1,11 +1,8 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { TestProcess } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { event, run } from './cli/run.test.support.ts';
 import { builtInModels } from './models/built-in.ts';
@@ -309,18 +306,16 @@ describe('the command', () => {
 
   const program = fileURLToPath(new URL('./cli.ts', import.meta.url));
   const start = (script: string, ...args: string[]) =>
-    spawn(process.execPath, ['--import', import.meta.resolve('tsx'), script, ...args]);
+    new TestProcess(process.execPath, ['--import', import.meta.resolve('tsx'), script, ...args], {
+      stdio: 'pipe',
+    });
   const file = (name: string, text: string) => {
     writeFileSync(join(directory, name), text);
     return join(directory, name);
   };
-  async function finish(child: ChildProcessWithoutNullStreams) {
-    const [stdout, stderr, [status]] = await Promise.all([
-      text(child.stdout),
-      text(child.stderr),
-      once(child, 'close') as Promise<[number | null]>,
-    ]);
-    return { status, stdout, stderr };
+  async function finish(command: TestProcess) {
+    const status = await command.exited();
+    return { status, stdout: command.stdout, stderr: command.stderr };
   }
 
   it('runs through a link, as npm installs it', async () => {
@@ -333,9 +328,9 @@ describe('the command', () => {
   });
 
   it('reads the standard input', async () => {
-    const child = start(program, 'check', '-', '--model', 'kv');
-    child.stdin.end(INVALID.join('\n'));
-    expect(await finish(child)).toMatchObject({ status: 1, stderr: '' });
+    const command = start(program, 'check', '-', '--model', 'kv');
+    command.child.stdin?.end(INVALID.join('\n'));
+    expect(await finish(command)).toMatchObject({ status: 1, stderr: '' });
   });
 
   it('refuses a directory', async () => {
@@ -349,19 +344,21 @@ describe('the command', () => {
     const events = (type: string) =>
       Array.from({ length: 40 }, (_, i) => JSON.stringify({ process: i, type, f: 'x', value: i }));
     const history = file('history.jsonl', [...events('invoke'), ...events('ok')].join('\n'));
-    const child = start(program, 'check', history, '--model', model);
-    child.stderr.once('data', () => child.kill('SIGINT'));
-    const { status, stdout } = await finish(child);
+    const command = start(program, 'check', history, '--model', model);
+    await command.until('the model to load', ({ stderr }) => stderr !== '');
+    command.child.kill('SIGINT');
+    const { status, stdout } = await finish(command);
     expect(status).toBe(2);
     expect(stdout).toContain('unknown (aborted): 40 operations');
   });
 
   it('ends when it is interrupted while it waits for input', async () => {
     const model = file('loud.mjs', `process.stderr.write('loaded\\n');${ENDLESS}`);
-    const child = start(program, 'check', '-', '--model', model);
-    child.stdin.write(VALID.join('\n'));
-    child.stderr.once('data', () => child.kill('SIGINT'));
-    expect(await finish(child)).toEqual({
+    const command = start(program, 'check', '-', '--model', model);
+    command.child.stdin?.write(VALID.join('\n'));
+    await command.until('the model to load', ({ stderr }) => stderr !== '');
+    command.child.kill('SIGINT');
+    expect(await finish(command)).toEqual({
       status: 2,
       stdout: '',
       stderr: 'loaded\nporcupine: interrupted before the history was read\n',
@@ -373,8 +370,8 @@ describe('the command', () => {
     async (workers) => {
       const model = file('broken.mjs', BROKEN);
       const history = file('history.jsonl', VALID.join('\n'));
-      const child = start(program, 'check', history, '--model', model, '--workers', workers);
-      const { status, stderr } = await finish(child);
+      const command = start(program, 'check', history, '--model', model, '--workers', workers);
+      const { status, stderr } = await finish(command);
       expect(status).toBe(255);
       expect(stderr).toContain(
         'porcupine: the step of model broken threw on operation 2: RangeError: no reads, please\noperation: {"id":2,',
@@ -387,8 +384,8 @@ describe('the command', () => {
     ['export default { name: "m", init() {}, step() {} };', 'needs readInput and readOutput'],
     ['throw new Error("not today");', 'not today'],
   ])('refuses the model %s', async (source, message) => {
-    const child = start(program, 'check', file('h.jsonl', ''), '--model', file('model.mjs', source));
-    const { status, stderr } = await finish(child);
+    const command = start(program, 'check', file('h.jsonl', ''), '--model', file('model.mjs', source));
+    const { status, stderr } = await finish(command);
     expect(status).toBe(254);
     expect(stderr).toContain(message);
   });

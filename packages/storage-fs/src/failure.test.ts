@@ -1,5 +1,6 @@
 import { configuration } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { StorageError } from './errors.ts';
@@ -159,7 +160,7 @@ describe('a disk that fails', () => {
       await atRest();
     }
     await logStore.compact(position(last, 1));
-    while (isSpaceLow()) await atRest();
+    await until('enough space', () => !isSpaceLow());
     for (let more = 0; more < 8; more++) await logStore.append(write(entry(++last, 1, new Uint8Array(300))));
   });
 
@@ -172,7 +173,7 @@ describe('a disk that fails', () => {
         (error: unknown) => (error as StorageError).code,
       ),
     );
-    while (!isSpaceLow()) await atRest();
+    await until('low space', isSpaceLow);
     await atRest();
     await close();
     const outcomes = new Set(await Promise.all(calls));

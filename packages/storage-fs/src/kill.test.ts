@@ -1,10 +1,8 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 
+import { TestProcess } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { openStorage, type Storage } from './storage.ts';
@@ -16,53 +14,27 @@ const ROUNDS = Number(process.env['SEAWORTHY_KILLS'] ?? 3);
 
 const PROGRAM = new URL('./testing/writer-process.test.support.ts', import.meta.url).pathname;
 
-/** A writing process; `lines` grows with what it says. */
-class Writer {
-  readonly process: ChildProcess;
-  readonly lines: string[] = [];
-  #heard: () => void = () => undefined;
-  #complaints = '';
+function startWriter(directory: string): TestProcess {
+  const args = ['--conditions=@seaworthy/source', '--import', 'tsx', PROGRAM, directory];
+  return new TestProcess(process.execPath, args);
+}
 
-  constructor(directory: string) {
-    const args = ['--conditions=@seaworthy/source', '--import', 'tsx', PROGRAM, directory];
-    this.process = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    this.process.stderr?.on('data', (text: Buffer) => (this.#complaints += text.toString()));
-    this.process.once('exit', () => this.#heard());
-    if (this.process.stdout === null) throw new Error('no output to read');
-    createInterface(this.process.stdout).on('line', (line) => {
-      this.lines.push(line);
-      this.#heard();
-    });
-  }
+async function untilLines(writer: TestProcess, count: number): Promise<void> {
+  await writer.until(`${count} lines`, ({ lines }) => lines.length >= count);
+}
 
-  async said(lines: number): Promise<void> {
-    while (this.lines.length < lines) {
-      if (this.process.exitCode !== null) throw new Error(`the writer ended: ${this.#complaints}`);
-      await new Promise<void>((resolve) => (this.#heard = resolve));
-    }
-  }
-
-  /** Kills it as `kill -9` does; resolves when it is gone and all it said was heard. */
-  async kill(): Promise<void> {
-    const closed = once(this.process, 'close');
-    this.process.kill('SIGKILL');
-    await closed;
-  }
-
-  acknowledged(): number {
-    const last = this.lines.findLast((line) => line.startsWith('acknowledged '));
-    return Number(last?.split(' ')[1] ?? 0);
-  }
+function lastAcknowledged({ lines }: TestProcess): number {
+  return Number(lines.findLast((line) => line.startsWith('acknowledged '))?.split(' ')[1] ?? 0);
 }
 
 describe('a process that is killed', () => {
   let directory: string;
-  let writer: Writer | null = null;
+  let writer: TestProcess | null = null;
   beforeEach(async () => {
     directory = join(await mkdtemp(join(tmpdir(), 'seaworthy-kill-')), 'data');
   });
   afterEach(async () => {
-    if (writer?.process.exitCode === null && writer.process.signalCode === null) await writer.kill();
+    await writer?.stop('SIGKILL');
     await rm(join(directory, '..'), { recursive: true });
   });
 
@@ -73,15 +45,15 @@ describe('a process that is killed', () => {
   it('has lost nothing that it acknowledged, and has left no lock, time and again', async () => {
     let acknowledged = 0;
     for (let round = 0; round < ROUNDS; round++) {
-      writer = new Writer(directory);
-      await writer.said(2);
+      writer = startWriter(directory);
+      await untilLines(writer, 2);
       const refused = await failureOf(open());
       expect(refused.code).toBe('locked');
-      expect(refused.message).toContain(`process ${writer.process.pid}`);
-      await writer.said(2 + ((round * 97 + 100) % 450));
-      await writer.kill();
+      expect(refused.message).toContain(`process ${writer.child.pid}`);
+      await untilLines(writer, 2 + ((round * 97 + 100) % 450));
+      await writer.stop('SIGKILL');
       // A process may be killed before it acknowledged anything.
-      acknowledged = Math.max(acknowledged, writer.acknowledged());
+      acknowledged = Math.max(acknowledged, lastAcknowledged(writer));
 
       await using storage = await open();
       const { entries, hardState, base } = await storage.logStore.load();

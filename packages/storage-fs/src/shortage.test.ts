@@ -1,5 +1,6 @@
 import { configuration } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import type { StorageError } from './errors.ts';
@@ -16,16 +17,17 @@ async function atRest(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await atRest();
-}
-
 /** Lets time pass until `work` is done. */
 async function inTime<Value>(clock: VirtualClock, work: Promise<Value>): Promise<Value> {
   let isDone = false;
   const settled = work.finally(() => (isDone = true));
   settled.catch(() => undefined);
-  for (await atRest(); !isDone; await atRest()) clock.advance(100);
+  const step = async (): Promise<boolean> => {
+    await atRest();
+    if (!isDone) clock.advance(100);
+    return isDone;
+  };
+  await until('the work to finish in virtual time', step, { intervalMs: 0 });
   return settled;
 }
 
@@ -61,7 +63,7 @@ describe.each([
       await inTime(clock, life(storage));
       await inTime(
         clock,
-        until(() => !storage.isSpaceLow()),
+        until('enough space', () => !storage.isSpaceLow()),
       );
       expect(storage.warnings.filter((each) => each.code !== warning)).toEqual([]);
       waited += storage.warnings.length;
@@ -85,7 +87,7 @@ describe.each([
         (error: StorageError) => error.code,
       ),
     );
-    await until(isSpaceLow);
+    await until('low space', isSpaceLow);
     for (let second = 0; second < 10; second++) {
       clock.advance(1000);
       await atRest();

@@ -1,7 +1,8 @@
 import type { NodeId, TransportHandler } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { eventually, turnClock } from './turn-clock.test.support.ts';
+import { turnClock } from './turn-clock.test.support.ts';
 import { formatAddress } from './address.ts';
 import { SilentProxy } from './testing/silent-proxy.test.support.ts';
 import { RefusingServer } from './testing/refusing-server.test.support.ts';
@@ -59,7 +60,7 @@ describe('a peer', () => {
     a.setPeers(new Map([[B, told.address]]));
     expect(a.addressOf(B)).toBe(told.address);
     await a.start(DEAF);
-    await eventually(() => isOpen(a, B, given.address), 'the link to where b was given');
+    await until('the link to where b was given', () => isOpen(a, B, given.address));
     expect(told.requests).toBe(1);
     // What is told again is no news.
     a.setPeers(new Map([[B, told.address]]));
@@ -73,7 +74,7 @@ describe('a peer', () => {
     const a = world.create(A, { peers: { b: given.address } });
     a.setPeers(new Map([[B, told.address]]));
     await a.start(DEAF);
-    await eventually(() => there.requests >= 3 && given.requests >= 3, 'several attempts at both');
+    await until('several attempts at both', () => there.requests >= 3 && given.requests >= 3);
     expect(Math.abs(there.requests - given.requests)).toBeLessThanOrEqual(1);
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toEqual([
       ['unreachable', B],
@@ -83,7 +84,7 @@ describe('a peer', () => {
     b.setPeers(new Map([[A, null]]));
     await b.start(DEAF);
     ({ port } = b.address());
-    await eventually(() => isOpen(a, B, told.address), 'the link');
+    await until('the link', () => isOpen(a, B, told.address));
   });
 
   it('that moved is found where it says that it is, when it calls', async () => {
@@ -92,7 +93,7 @@ describe('a peer', () => {
     const limits = { minBackoffMs: 600_000, maxBackoffMs: 600_000 };
     const a = world.create(A, { peers: { b: old.address }, limits });
     await a.start(DEAF);
-    await eventually(() => world.warnings.length > 0, 'the vain attempt');
+    await until('the vain attempt', () => world.warnings.length > 0);
     const here: { address?: string } = {};
     const b = world.create(B, {
       peers: { a: formatAddress(a.address()) },
@@ -101,7 +102,7 @@ describe('a peer', () => {
     await b.open();
     here.address = formatAddress(b.address());
     await b.start(DEAF);
-    await eventually(() => isOpen(a, B, formatAddress(b.address())), 'the link to where b is');
+    await until('the link to where b is', () => isOpen(a, B, formatAddress(b.address())));
   });
 
   it('whose address nobody tells but itself is dialled there, unless it is none', async () => {
@@ -111,11 +112,11 @@ describe('a peer', () => {
     let peerAddress = 'http://b/';
     const b = world.create(B, { peers: { a: formatAddress(a.address()) }, facts: () => ({ peerAddress }) });
     await b.start(DEAF);
-    await eventually(() => a.peerFacts(B) !== undefined, 'the introduction');
+    await until('the introduction', () => a.peerFacts(B) !== undefined);
     expect([a.addressOf(B), a.links()]).toEqual([null, []]);
     peerAddress = formatAddress(b.address());
     b.removePeer(A);
     b.setPeer(A, formatAddress(a.address()));
-    await eventually(() => isOpen(a, B, peerAddress), 'the link');
+    await until('the link', () => isOpen(a, B, peerAddress));
   });
 });

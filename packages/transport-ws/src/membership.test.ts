@@ -8,10 +8,11 @@ import {
   type NodeId,
   type TransportHandler,
 } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { eventually, turnClock } from './turn-clock.test.support.ts';
+import { turnClock } from './turn-clock.test.support.ts';
 import { formatAddress } from './address.ts';
 import { DiallerHandshake } from './connection/handshake.ts';
 import type { TransportError } from './errors.ts';
@@ -98,22 +99,22 @@ describe('a newcomer', () => {
     const a = await start(A);
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });
-    await eventually(() => proxy.accepted >= 4, 'several attempts');
+    await until('several attempts', () => proxy.accepted >= 4);
     // The same thing is said once, however often it happens.
     expect([refusals(a).length, refusals(d).length]).toEqual([1, 1]);
     expect(refusals(d)[0]).toMatchObject({ code: 'unknown_node', peer: A, retryable: false });
     expect(d.transport.links()).toMatchObject([{ peer: A }]);
     a.transport.setPeers(new Map([[D, d.address]]));
-    await eventually(() => isOpen(a, D) && isOpen(d, A), 'links both ways');
+    await until('links both ways', () => isOpen(a, D) && isOpen(d, A));
     a.transport.send(D, heartbeat(1));
     d.transport.send(A, heartbeat(2));
-    await eventually(() => d.rounds.includes(1) && a.rounds.includes(2), 'messages both ways');
+    await until('messages both ways', () => d.rounds.includes(1) && a.rounds.includes(2));
   });
 
   it('is named to the program of whoever refuses it', async () => {
     const a = await start(A);
     await start(D, { peers: { a: a.address } });
-    await eventually(() => refusals(a).length > 0, 'the refusal');
+    await until('the refusal', () => refusals(a).length > 0);
     expect(refusals(a)).toMatchObject([{ code: 'unknown_node', peer: D }]);
   });
 
@@ -124,18 +125,18 @@ describe('a newcomer', () => {
       peers: { a: a.address },
       limits: { minBackoffMs: 600_000, maxBackoffMs: 600_000 },
     });
-    await eventually(() => refusals(d).length > 0, 'the refusal');
+    await until('the refusal', () => refusals(d).length > 0);
     a.transport.setPeers(new Map([[D, d.address]]));
-    await eventually(() => isOpen(d, A), 'the link of the newcomer');
+    await until('the link of the newcomer', () => isOpen(d, A));
   });
 
   it('without an address is heard, and says why it gets no snapshot', async () => {
     const a = await start(A);
     const d = await start(D, { peers: { a: a.address } });
     a.transport.setPeers(new Map([[D, null]]));
-    await eventually(() => isOpen(d, A), 'the link of the newcomer');
+    await until('the link of the newcomer', () => isOpen(d, A));
     d.transport.send(A, heartbeat(1));
-    await eventually(() => a.rounds.includes(1), 'the message');
+    await until('the message', () => a.rounds.includes(1));
     expect(a.transport.links()).toEqual([]);
     await expect(a.transport.sendSnapshot(D, OFFER, noChunks)).rejects.toMatchObject({
       code: 'unreachable',
@@ -151,14 +152,14 @@ describe('addresses', () => {
     const proxies = [await newProxy(b), await newProxy(b)] as const;
     const a = await start(A, { peers: { b: proxies[0].address } });
     b.transport.setPeer(A, a.address);
-    await eventually(() => isOpen(a, B), 'the link to where b was given');
+    await until('the link to where b was given', () => isOpen(a, B));
     a.transport.setPeers(new Map([[B, proxies[1].address]]));
-    await eventually(() => proxies[1].accepted > 0 && isOpen(a, B), 'the link to where b is told');
+    await until('the link to where b is told', () => proxies[1].accepted > 0 && isOpen(a, B));
     const accepted = proxies[1].accepted;
     a.transport.setPeers(new Map([[B, proxies[1].address]]));
     expect(isOpen(a, B)).toBe(true);
     a.transport.setPeers(new Map([[B, null]]));
-    await eventually(() => proxies[0].accepted > 1 && isOpen(a, B), 'the link to where b was given, again');
+    await until('the link to where b was given, again', () => proxies[0].accepted > 1 && isOpen(a, B));
     expect(proxies[1].accepted).toBe(accepted);
   });
 
@@ -166,7 +167,7 @@ describe('addresses', () => {
     const b = await start(B);
     const a = await start(A, { peers: { b: b.address } });
     b.transport.setPeer(A, a.address);
-    await eventually(() => isOpen(a, B), 'the link');
+    await until('the link', () => isOpen(a, B));
     for (let n = 0; n < 3; n++) a.transport.setPeers(new Map([[B, 'http://b/']]));
     expect(isOpen(a, B)).toBe(true);
     expect(a.warnings.filter(({ code }) => code === 'invalid_argument')).toMatchObject([{ peer: B }]);
@@ -185,11 +186,11 @@ describe('a member that is removed', () => {
     const a = await start(A, { peers: { b: b.address } });
     b.transport.setPeer(A, a.address);
     a.transport.setPeers(new Map([[B, b.address]]));
-    await eventually(() => isOpen(a, B) && isOpen(b, A), 'the links');
+    await until('the links', () => isOpen(a, B) && isOpen(b, A));
     a.transport.setPeers(new Map());
     a.transport.send(B, heartbeat(1));
     b.transport.send(A, heartbeat(2));
-    await eventually(() => b.rounds.includes(1) && a.rounds.includes(2), 'messages both ways');
+    await until('messages both ways', () => b.rounds.includes(1) && a.rounds.includes(2));
     expect(isOpen(a, B)).toBe(true);
   });
 
@@ -198,15 +199,15 @@ describe('a member that is removed', () => {
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });
     a.transport.setPeers(new Map([[D, d.address]]));
-    await eventually(() => isOpen(a, D) && isOpen(d, A), 'the links');
+    await until('the links', () => isOpen(a, D) && isOpen(d, A));
     a.transport.setPeers(new Map());
     expect(a.transport.links()).toEqual([]);
     const before = proxy.accepted;
-    await eventually(() => proxy.accepted >= before + 3, 'several attempts');
+    await until('several attempts', () => proxy.accepted >= before + 3);
     d.transport.send(A, heartbeat(1));
     a.transport.send(D, heartbeat(1));
     a.transport.setPeers(new Map([[D, d.address]]));
-    await eventually(() => isOpen(a, D) && isOpen(d, A), 'the links again');
+    await until('the links again', () => isOpen(a, D) && isOpen(d, A));
     expect([a.rounds, d.rounds]).toEqual([[], []]);
   });
 
@@ -215,14 +216,14 @@ describe('a member that is removed', () => {
     const d = await start(D, { peers: { a: a.address } });
     const proxy = await newProxy(d);
     a.transport.setPeers(new Map([[D, proxy.address]]));
-    await eventually(() => isOpen(a, D), 'the link');
+    await until('the link', () => isOpen(a, D));
     // A quarter of a second in all: more than a polite close may take, less than silence is tolerated.
     proxy.throttle(500_000, 10);
     for (let n = 0; n < 12; n++) a.transport.send(D, append(1_000_000));
     a.transport.send(D, heartbeat(1));
     a.transport.setPeers(new Map());
     a.transport.send(D, heartbeat(2));
-    await eventually(() => d.rounds.length > 0, 'the last message');
+    await until('the last message', () => d.rounds.length > 0);
     expect(d.rounds).toEqual([1]);
   });
 
@@ -231,7 +232,7 @@ describe('a member that is removed', () => {
     const d = await start(D, { peers: { a: a.address } });
     const proxy = await newProxy(d);
     a.transport.setPeers(new Map([[D, proxy.address]]));
-    await eventually(() => isOpen(a, D), 'the link');
+    await until('the link', () => isOpen(a, D));
     proxy.silence();
     for (let n = 0; n < 12; n++) a.transport.send(D, append(1_000_000));
     a.transport.setPeers(new Map());
@@ -274,10 +275,10 @@ describe('a member that is removed', () => {
     }
     const sending = a.transport.sendSnapshot(D, OFFER, stuck);
     sending.catch(() => undefined);
-    await eventually(() => begun, 'the snapshot to begin');
+    await until('the snapshot to begin', () => begun);
     a.transport.setPeers(new Map());
     await expect(sending).rejects.toMatchObject({ code: 'unknown_node', peer: D });
-    await eventually(() => failure !== null, 'the receiver to hear of it');
+    await until('the receiver to hear of it', () => failure !== null);
   });
 });
 

@@ -20,14 +20,3 @@ export const turnClock: Clock = {
   schedule: (delayMs, run) => running().schedule(delayMs, run),
   defer: (run) => void setImmediate(run),
 };
-
-const LIMIT_MS = 10_000;
-
-/** Resolves when `condition` holds. Fails after many turns, however long they take. */
-export async function eventually(condition: () => boolean, what: string): Promise<void> {
-  const end = turnClock.monotonicNow() + LIMIT_MS;
-  while (!condition()) {
-    if (turnClock.monotonicNow() > end) throw new Error(`waited ${LIMIT_MS} turns in vain for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  }
-}

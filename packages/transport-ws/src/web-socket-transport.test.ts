@@ -12,9 +12,10 @@ import {
   type NodeId,
   type TransportHandler,
 } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { eventually, turnClock } from './turn-clock.test.support.ts';
+import { turnClock } from './turn-clock.test.support.ts';
 import { TransportError } from './errors.ts';
 import { mutualTls } from './testing/certificate.test.support.ts';
 import { SilentProxy } from './testing/silent-proxy.test.support.ts';
@@ -99,15 +100,15 @@ describe('connections', () => {
     const proxy = await newProxy(() => b.address().port);
     await world.join(A, a, handler());
     a.setPeer(B, proxy.address);
-    await eventually(() => proxy.accepted === 1 && isOpen(a, B), 'the connection through the proxy');
+    await until('the connection through the proxy', () => proxy.accepted === 1 && isOpen(a, B));
     proxy.silence();
-    await eventually(() => !isOpen(a, B), 'the silence to be noticed');
+    await until('the silence to be noticed', () => !isOpen(a, B));
     const dials = proxy.accepted;
-    await eventually(() => proxy.accepted > dials, 'another attempt during the silence');
+    await until('another attempt during the silence', () => proxy.accepted > dials);
     proxy.heal();
-    await eventually(() => isOpen(a, B), 'a fresh connection');
+    await until('a fresh connection', () => isOpen(a, B));
     a.send(B, heartbeat(1));
-    await eventually(() => atB.messages.length > 0, 'a message after the heal');
+    await until('a message after the heal', () => atB.messages.length > 0);
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
   });
 
@@ -115,12 +116,12 @@ describe('connections', () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());
     const b = await world.start(B, handler());
-    await eventually(() => isOpen(a, B) && isOpen(b, A), 'the connections');
+    await until('the connections', () => isOpen(a, B) && isOpen(b, A));
     const proxy = await newProxy(() => b.address().port);
     a.setPeer(B, proxy.address);
-    await eventually(() => proxy.accepted === 1 && isOpen(a, B), 'the connection through the proxy');
-    const until = turnClock.monotonicNow() + 3 * QUICK.pingIntervalMs * QUICK.maxSilentPings;
-    await eventually(() => turnClock.monotonicNow() > until, 'several times the patience to pass');
+    await until('the connection through the proxy', () => proxy.accepted === 1 && isOpen(a, B));
+    const end = turnClock.monotonicNow() + 3 * QUICK.pingIntervalMs * QUICK.maxSilentPings;
+    await until('several times the patience to pass', () => turnClock.monotonicNow() > end);
     expect(isOpen(a, B)).toBe(true);
     expect(proxy.accepted).toBe(1);
   });
@@ -129,10 +130,10 @@ describe('connections', () => {
     const world = newWorld();
     const a = await world.start(A, handler());
     const b = await world.start(B, handler());
-    await eventually(() => isOpen(a, B), 'the first connection');
+    await until('the first connection', () => isOpen(a, B));
     const proxy = await newProxy(() => b.address().port);
     a.setPeer(B, proxy.address);
-    await eventually(() => proxy.accepted === 1 && isOpen(a, B), 'the connection through the proxy');
+    await until('the connection through the proxy', () => proxy.accepted === 1 && isOpen(a, B));
     expect(a.links().find(({ peer }) => peer === B)?.address).toBe(proxy.address);
   });
 
@@ -140,14 +141,12 @@ describe('connections', () => {
     const world = newWorld({ limits: { minBackoffMs: 5, maxBackoffMs: 20 } });
     const a = await world.start(A, handler());
     const b = await world.start(B, handler());
-    await eventually(() => isOpen(a, B) && isOpen(b, A), 'the connections');
+    await until('the connections', () => isOpen(a, B) && isOpen(b, A));
     a.removePeer(B);
     expect(a.links().map(({ peer }) => peer)).not.toContain(B);
     expect(a.peerFacts(B)).toBeUndefined();
-    await eventually(
-      () =>
-        world.warnings.some(({ code, message }) => code === 'unknown_node' && message.includes('not a peer')),
-      'b to be refused',
+    await until('b to be refused', () =>
+      world.warnings.some(({ code, message }) => code === 'unknown_node' && message.includes('not a peer')),
     );
     await expect(a.sendSnapshot(B, OFFER, () => noChunks())).rejects.toMatchObject({
       code: 'unknown_node',
@@ -160,12 +159,12 @@ describe('connections', () => {
     const atB = handler();
     const a = await world.start(A, handler());
     const b = await world.start(B, atB);
-    await eventually(() => isOpen(a, B), 'the connection');
+    await until('the connection', () => isOpen(a, B));
     let bytes = 0;
     let frames = 0;
     const proxy = await newProxy(() => b.address().port);
     a.setPeer(B, proxy.address);
-    await eventually(() => proxy.accepted === 1 && isOpen(a, B), 'the connection through the proxy');
+    await until('the connection through the proxy', () => proxy.accepted === 1 && isOpen(a, B));
     const { WebSocket } = await import('ws');
     const original = Reflect.get(WebSocket.prototype, 'send') as (...args: unknown[]) => void;
     cleanUps.push(() => void Reflect.set(WebSocket.prototype, 'send', original));
@@ -175,7 +174,7 @@ describe('connections', () => {
       original.apply(this, args);
     });
     for (let round = 0; round < 50; round++) a.send(B, heartbeat(round));
-    await eventually(() => atB.messages.length === 50, 'the messages');
+    await until('the messages', () => atB.messages.length === 50);
     expect(atB.messages).toEqual(Array.from({ length: 50 }, (_, round) => heartbeat(round)));
     expect([frames, bytes]).toEqual([1, 1 + 50 * (4 + 18) + 4]);
   });
@@ -192,15 +191,15 @@ describe('limits', () => {
     const proxy = await newProxy(() => b.address().port);
     await world.join(A, a, atA);
     a.setPeer(B, proxy.address);
-    await eventually(() => proxy.accepted === 1 && isOpen(a, B), 'the connection through the proxy');
+    await until('the connection through the proxy', () => proxy.accepted === 1 && isOpen(a, B));
     proxy.silence();
     let largestQueue = 0;
     const status = () => a.links().find(({ peer }) => peer === B);
-    await eventually(() => {
+    await until('three reports', () => {
       for (let n = 0; n < 10; n++) a.send(B, append(100_000));
       largestQueue = Math.max(largestQueue, status()?.queuedBytes ?? 0);
       return atA.unreachable.filter(({ peer }) => peer === B).length >= 3;
-    }, 'three reports');
+    });
     expect(largestQueue).toBeGreaterThan(500_000);
     expect(largestQueue).toBeLessThan(limits.maxQueueBytes + 1_000);
     expect(status()?.messagesDropped).toBeGreaterThan(10);
@@ -211,10 +210,10 @@ describe('limits', () => {
     const atB = handler();
     const a = await world.start(A, handler());
     await world.start(B, atB);
-    await eventually(() => isOpen(a, B), 'the connection');
+    await until('the connection', () => isOpen(a, B));
     a.send(B, append(10_000));
     for (let n = 0; n < 10; n++) a.send(B, append(4_000));
-    await eventually(() => atB.messages.length === 10, 'the messages that fit');
+    await until('the messages that fit', () => atB.messages.length === 10);
     expect(world.warnings.filter(({ code }) => code === 'too_large').map(({ peer }) => peer)).toEqual([B]);
   });
 });
@@ -230,7 +229,7 @@ describe('introductions over sockets', () => {
     const b = world.create(B, options);
     await world.join(B, b, atB);
     const refusals = () => world.warnings.filter((warning) => warning.code === code);
-    await eventually(() => refusals().length >= 4, 'refusals');
+    await until('refusals', () => refusals().length >= 4);
     a.send(B, heartbeat(1));
     b.send(A, heartbeat(1));
     expect([...atA.messages, ...atB.messages]).toEqual([]);
@@ -238,18 +237,18 @@ describe('introductions over sockets', () => {
     expect(a.peerFacts(B)).toBeUndefined();
     await expect(a.sendSnapshot(B, OFFER, () => noChunks())).rejects.toMatchObject({ code, peer: B });
     const c = await world.start(C, handler());
-    await eventually(() => isOpen(a, C) && isOpen(c, A), 'a connection with an honest node');
+    await until('a connection with an honest node', () => isOpen(a, C) && isOpen(c, A));
   });
 
   it('let a newer connection of the same peer take over', async () => {
     const world = newWorld();
     const b = await world.start(B, handler());
     const first = await world.start(A, handler());
-    await eventually(() => isOpen(first, B), 'the first connection');
+    await until('the first connection', () => isOpen(first, B));
     const impostor = world.create(A, { listen: { host: '127.0.0.1', port: 0 } });
     impostor.setPeer(B, world.addressOf(B));
     await impostor.start(handler());
-    await eventually(() => world.warnings.some(({ code }) => code === 'superseded'), 'the first to be told');
+    await until('the first to be told', () => world.warnings.some(({ code }) => code === 'superseded'));
     expect(b.peerFacts(A)).toEqual({});
   });
 });
@@ -296,9 +295,9 @@ describe('snapshots over sockets', () => {
       }),
     );
     const sending = a.sendSnapshot(B, OFFER, () => noChunks());
-    await eventually(() => begun, 'the receiver to begin');
-    const until = turnClock.monotonicNow() + 3 * QUICK.pingIntervalMs * QUICK.maxSilentPings;
-    await eventually(() => turnClock.monotonicNow() > until, 'several times the patience to pass');
+    await until('the receiver to begin', () => begun);
+    const end = turnClock.monotonicNow() + 3 * QUICK.pingIntervalMs * QUICK.maxSilentPings;
+    await until('several times the patience to pass', () => turnClock.monotonicNow() > end);
     store();
     await expect(sending).resolves.toBeUndefined();
   });
@@ -331,10 +330,10 @@ describe('snapshots over sockets', () => {
     }
     const sending = a.sendSnapshot(B, OFFER, () => stuck());
     sending.catch(() => undefined);
-    await eventually(() => begun, 'the receiver to begin');
+    await until('the receiver to begin', () => begun);
     proxy.silence();
     await expect(sending).rejects.toMatchObject({ code: 'unreachable', retryable: true, peer: B });
-    await eventually(() => failure instanceof TransportError, 'the receiver to notice');
+    await until('the receiver to notice', () => failure instanceof TransportError);
   });
 });
 
@@ -411,9 +410,9 @@ describe('createWebSocketTransport', () => {
     b.setPeer(A, 'localhost:1');
     const a = world.create(A, { peers: { b: `[::1]:${b.address().port}` } });
     await a.start(handler());
-    await eventually(() => isOpen(a, B), 'the connection');
+    await until('the connection', () => isOpen(a, B));
     a.send(B, heartbeat(1));
-    await eventually(() => atB.messages.length === 1, 'the message');
+    await until('the message', () => atB.messages.length === 1);
   });
 });
 
@@ -425,16 +424,15 @@ describe('TLS', () => {
     const atB = handler();
     const a = await world.start(A, handler());
     await world.start(B, atB);
-    await eventually(() => isOpen(a, B), 'the encrypted connection');
+    await until('the encrypted connection', () => isOpen(a, B));
     a.send(B, heartbeat(1));
-    await eventually(() => atB.messages.length === 1, 'the message');
+    await until('the message', () => atB.messages.length === 1);
     await expect(a.sendSnapshot(B, OFFER, () => noChunks())).resolves.toBeUndefined();
 
     const stranger = world.create(C, { tls: { server: tls.server, client: { ca: tls.client.ca } } });
     await world.join(C, stranger, handler());
-    await eventually(
-      () => world.warnings.some(({ peer }) => peer === A || peer === B),
-      'the stranger to be refused',
+    await until('the stranger to be refused', () =>
+      world.warnings.some(({ peer }) => peer === A || peer === B),
     );
     expect(isOpen(stranger, B)).toBe(false);
   });
@@ -448,14 +446,14 @@ describe('TLS', () => {
     const atB = handler();
     await world.join(B, optional, atB);
     const bothWays = (): boolean => isOpen(plain, B) && isOpen(optional, A);
-    await eventually(bothWays, 'connections between a node without TLS and one with either');
+    await until('connections between a node without TLS and one with either', bothWays);
     await plain.close();
     optional.renewTls({ ...tls, isOptional: true });
     const strict = world.create(A, { tls });
     await world.join(A, strict, handler());
-    await eventually(() => isOpen(strict, B) && isOpen(optional, A), 'encrypted connections');
+    await until('encrypted connections', () => isOpen(strict, B) && isOpen(optional, A));
     strict.send(B, heartbeat(1));
-    await eventually(() => atB.messages.length === 1, 'the message');
+    await until('the message', () => atB.messages.length === 1);
   });
 
   it('refuses as a peer whose certificate was not made for that', async (context) => {
@@ -464,7 +462,7 @@ describe('TLS', () => {
     const world = newWorld({ tls: { ...tls, admits: ({ subject }) => subject.CN !== 'localhost' } });
     await world.start(A, handler());
     const b = await world.start(B, handler());
-    await eventually(() => world.warnings.some(({ message }) => message.includes('403')), 'the refusal');
+    await until('the refusal', () => world.warnings.some(({ message }) => message.includes('403')));
     expect(isOpen(b, A)).toBe(false);
   });
 

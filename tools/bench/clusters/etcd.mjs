@@ -2,7 +2,9 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { eventually, freePorts, spawnProgram, stop } from '../processes.mjs';
+import { freePorts, until } from '@seaworthy/test-support';
+
+import { spawnProgram, stop } from '../processes.mjs';
 
 const run = promisify(execFile);
 
@@ -46,13 +48,17 @@ export async function startEtcd(directory, { nodes = 3 } = {}) {
 }
 
 function findLeader(members) {
-  return eventually('etcd elects a leader', async () => {
-    const asked = members.map(async ({ port }) => {
-      const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-      return /^etcd_server_is_leader 1$/m.test(metrics);
-    });
-    const leads = await Promise.allSettled(asked);
-    const position = leads.findIndex(({ value }) => value === true);
-    return position === -1 ? undefined : position;
-  });
+  return until(
+    'etcd to elect a leader',
+    async () => {
+      const asked = members.map(async ({ port }) => {
+        const metrics = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+        return /^etcd_server_is_leader 1$/m.test(metrics);
+      });
+      const leads = await Promise.allSettled(asked);
+      const position = leads.findIndex(({ value }) => value === true);
+      return position === -1 ? undefined : position;
+    },
+    { retryOnError: true },
+  );
 }

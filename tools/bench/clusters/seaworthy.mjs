@@ -1,7 +1,9 @@
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { eventually, freePorts, spawnProgram, stop } from '../processes.mjs';
+import { freePorts, until } from '@seaworthy/test-support';
+
+import { spawnProgram, stop } from '../processes.mjs';
 
 /** On a busy machine, programs take long to start. */
 const START_SECONDS = 60;
@@ -58,7 +60,7 @@ export async function startSeaworthy(
         const { members: found } = await (await fetch(`http://${endpoints[0]}/v1/members`)).json();
         return found?.some((member) => member.name === id && member.role === 'voter') ? true : undefined;
       };
-      await eventually(`${id} votes`, votes, seconds);
+      await until(`${id} to vote`, votes, { retryOnError: true, timeoutMs: seconds * 1000 });
     },
     stop: (signal) => stop(processes, signal),
   };
@@ -77,7 +79,7 @@ function findLeader(endpoints) {
     const position = (await Promise.all(asked)).findIndex((found) => found?.role === 'leader');
     return position === -1 ? undefined : position;
   };
-  return eventually('seaworthy elects a leader', find, START_SECONDS);
+  return until('seaworthy to elect a leader', find, { retryOnError: true, timeoutMs: START_SECONDS * 1000 });
 }
 
 /** What a node says of itself; see `GET /v1/status`. */

@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { until } from '@seaworthy/test-support';
+
 import { median, round } from '../../numbers.mjs';
 import { startSeaworthy, status } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { now } from '../load/timeline.mjs';
-import { eventually, residentBytes, stop } from '../processes.mjs';
+import { residentBytes, stop } from '../processes.mjs';
 import { longestStall, rateIn, silenceAfter } from './gaps.mjs';
 import { SnapshotWatch } from './snapshot-watch.mjs';
 
@@ -98,9 +100,10 @@ class Story {
       (_, node) => new SnapshotWatch(join(this.#directory, `n${node + 1}`, 'snapshots')),
     );
     const { timeline, span } = await this.#underLoad(() =>
-      eventually('a snapshot of the leader', async () => watches[leader].spans[0], seconds).catch(
-        () => undefined,
-      ),
+      until('a snapshot of the leader', async () => watches[leader].spans[0], {
+        retryOnError: true,
+        timeoutMs: seconds * 1000,
+      }).catch(() => undefined),
     );
     for (const watch of watches) watch.stop();
     const spans = watches.flatMap((watch) => watch.spans);
@@ -218,14 +221,14 @@ class Story {
   /** Waits until a node has applied what the leader had committed a little earlier. */
   async #caughtUp(node) {
     const { endpoints } = this.#cluster;
-    await eventually(
-      'a node catches up',
+    await until(
+      'a node to catch up',
       async () => {
         const { commit } = await status(endpoints[await this.#cluster.leader()]);
         await pause(POLL_MS);
         return (await status(endpoints[node])).applied >= commit ? true : undefined;
       },
-      this.#patience,
+      { retryOnError: true, timeoutMs: this.#patience * 1000 },
     );
   }
 }

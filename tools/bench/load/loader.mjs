@@ -1,10 +1,14 @@
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 
+import { withDeadline } from '@seaworthy/test-support';
+
 import { cpuSeconds, forkProgram, machineSeconds, residentBytes, stop } from '../processes.mjs';
 import { sum } from '../../numbers.mjs';
 
 const PROGRAM = fileURLToPath(new URL('program.mjs', import.meta.url));
+/** The longest load fills a store with ten million keys. */
+const LOAD_MS = 3_600_000;
 
 /** The load program of one cluster, from its parent's side. */
 export class Loader {
@@ -69,13 +73,17 @@ export class Loader {
   async leave() {
     const gone = once(this.#child, 'exit');
     this.#child.disconnect();
-    await gone;
+    await withDeadline(`the load on ${this.#cluster.name} to exit`, gone);
   }
 
   async #ask(message) {
     this.#child.send(message);
     const said = new Promise((resolve) => this.#child.once('message', resolve));
-    const answer = await Promise.race([said, this.#ended]);
+    const answer = await withDeadline(
+      `the result of the load on ${this.#cluster.name}`,
+      Promise.race([said, this.#ended]),
+      { timeoutMs: LOAD_MS },
+    );
     if (answer.error !== undefined) throw new Error(`${this.#cluster.name}: ${answer.error}`);
     return answer;
   }

@@ -1,5 +1,7 @@
 import { connect } from 'node:net';
 
+import { until } from '@seaworthy/test-support';
+
 import {
   FLAG,
   FRAME,
@@ -11,7 +13,6 @@ import {
 } from '../etcd/grpc-connection.mjs';
 import { watchRequest } from '../etcd/protobuf.mjs';
 import { sum } from '../../numbers.mjs';
-import { eventually } from '../processes.mjs';
 import { EventCounter } from './event-counter.mjs';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
@@ -55,10 +56,8 @@ export class EtcdWatchers {
       for (let watch = 0; watch < watches; watch++) watchers.#socket.write(frame(FRAME.data, 0, id, framed));
     }
     // Each is told that it has begun.
-    await eventually('all watches begin', async () => {
-      const begun = sum([...watchers.#streams.values()].map(({ counter }) => counter.messages));
-      return begun >= count ? true : undefined;
-    });
+    const begun = () => sum([...watchers.#streams.values()].map(({ counter }) => counter.messages));
+    await until(`${count} watches to begin`, begun, { accept: (found) => found >= count });
     return watchers;
   }
 

@@ -2,7 +2,8 @@ import { inspect } from 'node:util';
 
 import { withDeadline, type DeadlineOptions } from './with-deadline.ts';
 
-const MAX_INTERVAL_MS = 20;
+/** A synchronous probe is cheap and may look for a state that passes quickly; an asynchronous one is usually a request. */
+const MAX_INTERVAL_MS = { sync: 1, async: 20 };
 
 // Taken at load time, so that polling goes on in a test with fake timers.
 const { setImmediate, setTimeout } = globalThis;
@@ -13,7 +14,7 @@ export interface UntilOptions<Value> extends DeadlineOptions {
   readonly accept?: (value: Value) => boolean;
   /** Whether an error of `probe` means "not yet", as with a server that is starting. By default it ends the wait. */
   readonly retryOnError?: boolean;
-  /** The pause between probes; 0 is one turn of the event loop. By default it grows from 0 to 20 ms. */
+  /** The pause between probes; 0 is one turn of the event loop. By default it grows with the wait. */
   readonly intervalMs?: number;
 }
 
@@ -41,19 +42,22 @@ export async function until<Value>(
   const { accept = isPresent, retryOnError = false, intervalMs } = options;
   const start = now();
   let describeLast = (): string => 'the first probe has not returned';
+  let maxIntervalMs = MAX_INTERVAL_MS.sync;
   let isOver = false;
 
   const poll = async (): Promise<Value | undefined> => {
     while (!isOver) {
       try {
-        const value = await probe();
+        const result = probe();
+        if (result instanceof Promise) maxIntervalMs = MAX_INTERVAL_MS.async;
+        const value = await result;
         if (accept(value)) return value;
         describeLast = () => `last value: ${inspect(value, { depth: 4 })}`;
       } catch (error) {
         if (!retryOnError) throw error;
         describeLast = () => `last error: ${inspect(error)}`;
       }
-      await pause(intervalMs ?? Math.min((now() - start) / 10, MAX_INTERVAL_MS));
+      await pause(intervalMs ?? Math.min((now() - start) / 10, maxIntervalMs));
     }
     return undefined;
   };

@@ -61,6 +61,9 @@ describe('a snapshot on its way to a follower', () => {
     cluster.hub.heal();
     let during = 0;
     while (sent(leader).length === 0) {
+      expect(cluster.clock.monotonicNow() - begin, 'virtual ms until the snapshot is sent').toBeLessThan(
+        600_000,
+      );
       await one(cluster, `meanwhile ${during++}`, 2);
       await cluster.run(100);
     }

@@ -1,4 +1,5 @@
 import { SeededRandom } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import {
@@ -101,7 +102,7 @@ describe('FileLogStore', () => {
       calls.push(logStore.append(write(entry(index, 1, 'x'))).then(() => void settled.push(index)));
     };
     call(1);
-    while (syncs.length === before) await new Promise((resolve) => setImmediate(resolve));
+    await until('a sync', () => syncs.length > before);
     for (let index = 2; index <= 500; index++) call(index);
     expect(settled).toEqual([]);
     open();

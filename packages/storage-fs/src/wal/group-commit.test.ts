@@ -1,3 +1,4 @@
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { entry, hardState, write } from '../testing/log-model.test.support.ts';
@@ -20,7 +21,7 @@ class HeldDisk {
 
   /** Resolves when a sync is being held. */
   async isHolding(): Promise<void> {
-    while (this.#held.length === 0) await new Promise((resolve) => setImmediate(resolve));
+    await until('a sync to be held', () => this.#held.length > 0);
   }
 
   async letOneGo(): Promise<void> {

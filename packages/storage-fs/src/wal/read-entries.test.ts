@@ -5,6 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 import { logIndex, type Entry, type LogStore } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { openStorage } from '../storage.ts';
@@ -182,7 +183,7 @@ describe('reading entries', () => {
     const lift = shut();
     const reading = read(storage.logStore, 1, ENTRIES);
     await storage.logStore.compact(position(ENTRIES - 1, 1));
-    while (segments(fileSystem).length > 2) await new Promise((resolve) => setImmediate(resolve));
+    await until('old segments to be removed', () => segments(fileSystem).length <= 2);
     lift();
     expect(await reading).toBeNull();
     expect(before).toBeGreaterThan(4);

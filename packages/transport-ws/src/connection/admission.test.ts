@@ -8,10 +8,11 @@ import {
   type PeerFacts,
   type TransportHandler,
 } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { eventually, turnClock } from '../turn-clock.test.support.ts';
+import { turnClock } from '../turn-clock.test.support.ts';
 import { formatAddress } from '../address.ts';
 import type { TransportError } from '../errors.ts';
 import type { Objection } from '../hooks.ts';
@@ -103,10 +104,10 @@ describe.each([
   it('shows both sides the facts of the other before anything else passes', async () => {
     const [a, b] = [create(A), create(B)];
     await meet(a, b, false);
-    await eventually(() => {
+    await until('a message', () => {
       a.transport.send(B, HEARTBEAT);
       return b.heard.length > 0;
-    }, 'a message');
+    });
     expect([a.judged, b.judged]).toEqual([[[B, { id: 'b' }]], [[A, { id: 'a' }]]]);
     await a.transport.sendSnapshot(B, OFFER, noChunks);
     expect([a.judged.length, b.judged.length]).toEqual([2, 2]);
@@ -125,10 +126,10 @@ describe.each([
     judge.verdict = objection;
     await meet(a, b, false);
     const talk = chatter(a, b);
-    await eventually(() => {
+    await until('several attempts', () => {
       talk();
       return judged.objections.length >= 4;
-    }, 'several attempts');
+    });
     const judgeId = judge === a ? A : B;
     expect(new Set(judged.objections.map((each) => JSON.stringify(each)))).toEqual(
       new Set([JSON.stringify([judgeId, objection])]),
@@ -143,17 +144,17 @@ describe.each([
     expect(b.heard).toEqual([]);
     // It is no verdict for ever.
     judge.verdict = null;
-    await eventually(() => {
+    await until('a message', () => {
       talk();
       return b.heard.includes('a');
-    }, 'a message');
+    });
   });
 
   it('lets both hear when both object', async () => {
     const [a, b] = [create(A), create(B)];
     [a.verdict, b.verdict] = [APART, OLD];
     await meet(a, b);
-    await eventually(() => a.objections.length > 1 && b.objections.length > 1, 'the objections');
+    await until('the objections', () => a.objections.length > 1 && b.objections.length > 1);
     expect([a.objections[0], b.objections[0]]).toEqual([
       [B, OLD],
       [A, APART],
@@ -166,7 +167,7 @@ describe.each([
     await meet(a, b);
     const refused = ({ warnings }: TestNode): boolean =>
       warnings.some(({ code }) => code === 'wrong_cluster');
-    await eventually(() => refused(a) && refused(b), 'the refusals');
+    await until('the refusals', () => refused(a) && refused(b));
     expect([a.judged, a.objections, b.judged, b.objections]).toEqual([[], [], [], []]);
   });
 
@@ -174,7 +175,7 @@ describe.each([
     let facts: () => PeerFacts = () => ({ n: '1' });
     const [a, b] = [create(A, { facts: () => facts() }), create(B)];
     await meet(a, b, false);
-    await eventually(() => b.judged.length === 1, 'the introduction');
+    await until('the introduction', () => b.judged.length === 1);
     facts = () => ({ n: '2' });
     await a.transport.sendSnapshot(B, OFFER, noChunks);
     expect(b.judged).toEqual([
@@ -202,17 +203,17 @@ describe.each([
     await b.transport.open();
     a.transport.setPeer(B, formatAddress(b.transport.address()));
     await a.transport.start(handler(a));
-    await eventually(() => a.warnings.length > 0, 'the refusal');
+    await until('the refusal', () => a.warnings.length > 0);
     expect(a.warnings).toMatchObject([{ code: 'busy', retryable: true, peer: B }]);
     expect(b.judged).toEqual([]);
     expect(b.warnings, 'who misses this node').toMatchObject([{ code: 'busy', peer: A }]);
     b.transport.setPeer(A, formatAddress(a.transport.address()));
     await b.transport.start(handler(b));
     const talk = chatter(a, b);
-    await eventually(() => {
+    await until('messages both ways', () => {
       talk();
       return a.heard.length > 0 && b.heard.length > 0;
-    }, 'messages both ways');
+    });
   });
 
   it('goes by the id that a node has when it starts', async () => {
@@ -227,10 +228,10 @@ describe.each([
     a.transport.setPeer(B, formatAddress(b.transport.address()));
     await a.transport.start(handler(a));
     expect(() => a.transport.rename(A)).toThrow('keeps its id');
-    await eventually(() => {
+    await until('the message', () => {
       a.transport.send(B, HEARTBEAT);
       return b.heard.length > 0;
-    }, 'the message');
+    });
     expect(b.heard[0]).toBe(C);
     expect(a.transport.links().map(({ peer }) => peer)).toEqual([B]);
   });

@@ -1,9 +1,10 @@
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 
 import { configuration, logIndex, term, type Message, type TransportHandler } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { eventually, turnClock } from '../turn-clock.test.support.ts';
+import { turnClock } from '../turn-clock.test.support.ts';
 import { A, B, SocketWorld } from '../testing/socket-world.test.support.ts';
 import type { WebSocketTransport } from '../web-socket-transport.ts';
 
@@ -58,7 +59,7 @@ beforeEach(async () => {
   a.setPeer(B, `127.0.0.1:${(proxy.address() as AddressInfo).port}`);
   const isThere = (): boolean =>
     a.links().some(({ state, address }) => state === 'open' && address === a.addressOf(B));
-  await eventually(isThere, 'the connection through the proxy');
+  await until('the connection through the proxy', isThere);
 });
 
 afterEach(async () => {
@@ -72,10 +73,10 @@ describe('what a network alters', () => {
     const entries = [{ index: logIndex(1), term: term(1), kind: 'command' as const, data }];
     const previous = { index: logIndex(0), term: term(0) };
     const commit = logIndex(0);
-    await eventually(() => {
+    await until('the message as it was sent', () => {
       a.send(B, { type: 'append-request', term: term(1), previous, entries, commit, round: 0 });
       return heard.length > 0;
-    }, 'the message as it was sent');
+    });
     expect(altered).toBe(3);
     for (const message of heard)
       expect('entries' in message && Buffer.from(message.entries[0]?.data ?? []).toString()).toBe('here:abc');

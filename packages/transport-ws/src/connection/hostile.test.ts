@@ -11,10 +11,11 @@ import {
   type NodeId,
   type TransportHandler,
 } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { eventually, turnClock } from '../turn-clock.test.support.ts';
+import { turnClock } from '../turn-clock.test.support.ts';
 import { CHECKSUM_BYTES } from '../codec/checksum.ts';
 import { buildFrame, buildNumberFrame, encodeMessages } from '../codec/frame.ts';
 import { buildJsonFrame } from '../codec/json.ts';
@@ -131,10 +132,10 @@ function warned(code: TransportErrorCode): boolean {
 async function expectAlive(): Promise<void> {
   heard.length = 0;
   const honest = await world.start(C, DEAF);
-  await eventually(() => {
+  await until('a message from an honest peer', () => {
     honest.send(B, HEARTBEAT);
     return heard.length > 0;
-  }, 'a message from an honest peer');
+  });
 }
 
 /** As many empty things of `bytes` zeros each as fit in a frame, behind the beginning of a message. */
@@ -185,7 +186,7 @@ describe('before the introduction', () => {
     const { code: actual, reason } = await closed;
     expect(actual).toBe(code);
     expect(reason).not.toBe('');
-    await eventually(() => warned(code === 4426 ? 'wrong_version' : 'bad_frame'), 'the warning');
+    await until('the warning', () => warned(code === 4426 ? 'wrong_version' : 'bad_frame'));
     expect(heard).toEqual([]);
     await expectAlive();
   });
@@ -201,7 +202,7 @@ describe('before the introduction', () => {
     const closed = closing(socket);
     socket.send(greeting);
     expect((await closed).code).toBe(code);
-    await eventually(() => warned(warning), 'the warning');
+    await until('the warning', () => warned(warning));
     await expectAlive();
   });
 
@@ -223,10 +224,10 @@ describe('before the introduction', () => {
     const a = secretive.create(A, { peers: { b: recorder.address } });
     b.setPeer(A, 'localhost:1');
     await a.start(DEAF);
-    await eventually(() => {
+    await until('the honest message', () => {
       a.send(B, HEARTBEAT);
       return atB.length > 0;
-    }, 'the honest message');
+    });
     await a.close();
     await recorder.close();
     atB.length = 0;
@@ -236,9 +237,8 @@ describe('before the introduction', () => {
     const ended = new Promise((resolve) => replay.on('close', resolve));
     replay.write(recorder.recorded());
     await ended;
-    await eventually(
-      () => secretive.warnings.some(({ code }) => code === 'unauthenticated'),
-      'the warning of the replay',
+    await until('the warning of the replay', () =>
+      secretive.warnings.some(({ code }) => code === 'unauthenticated'),
     );
     expect(atB).toEqual([]);
     await secretive.close();
@@ -256,7 +256,7 @@ describe('before the introduction', () => {
     // A frame header that announces 99,999 masked bytes, and half of them.
     socket.write(Buffer.from([0x82, 0xff, 0, 0, 0, 0, 0, 1, 0x86, 0x9f, 0, 0, 0, 0]));
     socket.write(Buffer.alloc(50_000));
-    await eventually(() => warned('bad_frame'), 'the warning');
+    await until('the warning', () => warned('bad_frame'));
     await ended;
     expect(world.warnings.some(({ message }) => message.includes('too much data during the handshake'))).toBe(
       true,
@@ -266,7 +266,7 @@ describe('before the introduction', () => {
   it('closes on silence', async () => {
     const { code } = await closing(await dial());
     expect(code).toBe(4408);
-    await eventually(() => warned('timeout'), 'the warning');
+    await until('the warning', () => warned('timeout'));
   });
 
   it('lets only so many wait, and serves peers again when they have gone', async () => {
@@ -294,7 +294,7 @@ describe('after the introduction, on the message channel', () => {
     const closed = closing(socket);
     socket.send(frame);
     expect((await closed).code).toBe(code);
-    await eventually(() => world.warnings.some((w) => w.code === 'bad_frame' && w.peer === A), 'the warning');
+    await until('the warning', () => world.warnings.some((w) => w.code === 'bad_frame' && w.peer === A));
     expect(heard).toEqual([]);
     await expectAlive();
   });
@@ -325,7 +325,7 @@ describe('after the introduction, on the message channel', () => {
     const closed = closing(socket);
     socket.send(frame);
     expect((await closed).code).toBe(4400);
-    await eventually(() => world.warnings.some((w) => w.code === 'bad_frame' && w.peer === A), 'the warning');
+    await until('the warning', () => world.warnings.some((w) => w.code === 'bad_frame' && w.peer === A));
     expect(heard).toEqual([]);
     await expectAlive();
   });
@@ -335,7 +335,7 @@ describe('after the introduction, on the message channel', () => {
     const frame = encodeMessages([HEARTBEAT, HEARTBEAT]);
     socket.send(frame);
     socket.send(frame);
-    await eventually(() => heard.length === 4, 'all messages');
+    await until('all messages', () => heard.length === 4);
     expect(socket.readyState).toBe(WebSocket.OPEN);
   });
 
@@ -426,7 +426,7 @@ describe('after the introduction, on the snapshot channel', () => {
     const closed = closing(socket);
     for (const frame of frames) socket.send(frame);
     expect((await closed).code).toBe(4400);
-    await eventually(() => world.warnings.some((w) => w.code === 'bad_frame' && w.peer === A), 'the warning');
+    await until('the warning', () => world.warnings.some((w) => w.code === 'bad_frame' && w.peer === A));
     await expectAlive();
   });
 
@@ -460,7 +460,7 @@ describe('after the introduction, on the snapshot channel', () => {
     expect((await closed).code).toBe(4400);
     expect(begun).toBe(true);
     const isWhole = frames.length > 0 && frames[0]?.[0] === 0x22;
-    if (!isWhole) await eventually(() => failure !== null, 'the reader to hear of it');
+    if (!isWhole) await until('the reader to hear of it', () => failure !== null);
     await expectAlive();
   });
 

@@ -1,8 +1,9 @@
 import { systemRandom, type NodeId, type TransportHandler } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { eventually, turnClock } from '../turn-clock.test.support.ts';
+import { turnClock } from '../turn-clock.test.support.ts';
 import { formatAddress } from '../address.ts';
 import { buildFrame } from '../codec/frame.ts';
 import { buildValueFrame } from '../codec/json.ts';
@@ -188,7 +189,7 @@ describe('asking', () => {
     await expect(a.transport.ask(b.address, 0)).rejects.toMatchObject({ code: 'timeout' });
     const another = a.transport.ask(b.address, 0, 60_000);
     const last = answer;
-    await eventually(() => answer !== last, 'the question');
+    await until('the question', () => answer !== last);
     answer('at last');
     expect(await another).toBe('at last');
     await a.transport.close();
@@ -203,12 +204,12 @@ describe('asking', () => {
     const proxy = await opened(new SilentProxy(() => b.transport.address().port));
     const lost = a.transport.ask(proxy.address, 0, 60_000);
     lost.catch(() => undefined);
-    await eventually(() => asked === 1, 'the question');
+    await until('the question', () => asked === 1);
     proxy.silence();
     await expect(lost).rejects.toMatchObject({ code: 'unreachable', peer: B });
     const broken = a.transport.ask(b.address, 0, 60_000);
     broken.catch(() => undefined);
-    await eventually(() => asked === 2, 'the question');
+    await until('the question', () => asked === 2);
     await b.transport.close();
     await expect(broken).rejects.toMatchObject({ code: 'closed', peer: B });
   });
@@ -289,22 +290,21 @@ describe('whoever is asked', () => {
     const a = await open(world, A);
     const asking = [1, 2, 3].map((n) => a.transport.ask(b.address, n, 60_000));
     for (const each of asking) each.catch(() => undefined);
-    await eventually(() => waiting === 3, 'the places to be taken');
+    await until('the places to be taken', () => waiting === 3);
     await expect(a.transport.ask(b.address, 4)).rejects.toMatchObject({ code: 'busy', retryable: true });
     b.transport.setPeers(new Map([[A, null]]));
     await b.transport.start(DEAF);
     a.transport.setPeer(B, b.address);
     await a.transport.start(DEAF);
-    await eventually(() => a.transport.links()[0]?.state === 'open', 'the link');
+    await until('the link', () => a.transport.links()[0]?.state === 'open');
     await a.transport.close();
     answer = echo;
     const c = await open(world, C);
-    const untilFree = (): Promise<unknown> =>
+    const askUnlessBusy = (): Promise<unknown> =>
       c.transport.ask(b.address, 5).catch((error: TransportError) => {
         if (error.code !== 'busy') throw error;
-        return untilFree();
       });
-    expect(await untilFree()).toEqual({ question: 5, from: C });
+    expect(await until('an answer other than "busy"', askUnlessBusy)).toEqual({ question: 5, from: C });
   });
 
   it('answers nobody who merely looks like a node', async () => {

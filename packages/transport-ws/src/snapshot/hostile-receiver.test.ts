@@ -1,10 +1,11 @@
 import type { AddressInfo } from 'node:net';
 
 import { configuration, logIndex, systemRandom, term, type ReadSnapshot } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocketServer, type WebSocket } from 'ws';
 
-import { eventually, turnClock } from '../turn-clock.test.support.ts';
+import { turnClock } from '../turn-clock.test.support.ts';
 import { buildFrame, buildNumberFrame } from '../codec/frame.ts';
 import { buildJsonFrame } from '../codec/json.ts';
 import { AcceptorHandshake, type Channel } from '../connection/handshake.ts';
@@ -117,7 +118,7 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
       };
       const sending = node.sendSnapshot(B, OFFER, read);
       sending.catch(() => undefined);
-      await eventually(() => told, 'the answer');
+      await until('the answer', () => told);
       await expect(sending).rejects.toMatchObject({ code: 'unreachable' });
       expect(asked).toEqual([]);
     }
@@ -128,7 +129,7 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
       if (channel === 'messages') socket.send(new Uint8Array([0x10, 0, 0, 0, 0]));
     };
     for (const socket of server.clients) socket.terminate();
-    await eventually(() => world.warnings.some(({ code }) => code === 'bad_frame'), 'the warning');
+    await until('the warning', () => world.warnings.some(({ code }) => code === 'bad_frame'));
   });
 });
 

@@ -1,10 +1,10 @@
 import { nodeId, systemClock, systemRandom, type NodeId, type Transport } from '@seaworthy/core';
 import type { TransportFaultHarness, TransportSetup } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 
 import type { WebSocketTransportOptions } from '../options.ts';
 import { createWebSocketTransport, type WebSocketTransport } from '../web-socket-transport.ts';
 import { SilentProxy } from './silent-proxy.test.support.ts';
-import { eventually } from './socket-world.test.support.ts';
 
 const NODES = ['a', 'b', 'c', 'd'].map(nodeId);
 const DEFAULT_PEERS = NODES.slice(0, 3);
@@ -61,8 +61,8 @@ export class ProxiedWorld implements TransportFaultHarness {
     for (const { from, to, proxy } of this.#ways) if (from === id || to === id) proxy.heal();
   }
 
-  eventually(condition: () => boolean, what: string): Promise<void> {
-    return eventually(condition, what);
+  async eventually(condition: () => boolean, what: string): Promise<void> {
+    await until(what, condition, { intervalMs: 1 });
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,3 @@
-import { createServer, type AddressInfo } from 'node:net';
-
 import {
   nodeId,
   startNode,
@@ -15,10 +13,11 @@ import {
   type Transport,
 } from '@seaworthy/core';
 import { MemoryLogStore, MemorySnapshotStore, SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { freePorts, until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { createWebSocketTransport, type WebSocketTransport } from '../web-socket-transport.ts';
-import { A, B, C, eventually, SocketWorld } from './socket-world.test.support.ts';
+import { A, B, C, SocketWorld } from './socket-world.test.support.ts';
 import { MemoryNetwork } from './memory-network.ts';
 
 const VOTERS = [A, B, C];
@@ -102,18 +101,6 @@ function propose(leader: RaftNode<number>, text: string): Promise<ProposalOutcom
   return new Promise((resolve) => leader.propose(encoder.encode(text), resolve));
 }
 
-/** Ports where nobody listens: a node that restarts, or moves, must know its port beforehand. */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  const listening = servers.map(
-    (server) => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve)),
-  );
-  await Promise.all(listening);
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
-}
-
 describe('Raft over sockets', () => {
   const world = new SocketWorld({ secret: 'shared' });
   const cluster = new Cluster(systemClock, systemRandom);
@@ -128,13 +115,13 @@ describe('Raft over sockets', () => {
       const transport = world.create(id);
       await cluster.start(id, world.joining(id, transport));
     }
-    await eventually(() => cluster.leader() !== undefined, 'a leader');
+    await until('a leader', () => cluster.leader() !== undefined);
     for (let n = 0; n < 100; n++) {
       const outcome = await propose(cluster.leader() as RaftNode<number>, `item ${n}`);
       expect(outcome).toMatchObject({ ok: true, result: n + 1 });
     }
     await cluster.start(C, world.joining(C, world.create(C)));
-    await eventually(() => cluster.hasAll(100), 'all nodes to have everything');
+    await until('all nodes to have everything', () => cluster.hasAll(100));
     expect(cluster.nodes.get(C)?.status().snapshot).toBeGreaterThan(0);
   });
 });
@@ -186,20 +173,17 @@ describe('A cluster over sockets whose members change', () => {
     await start(A, portA, addresses);
     await start(B, portB, addresses);
     await start(C, portC, addresses);
-    await eventually(() => cluster.leader() !== undefined, 'a leader');
+    await until('a leader', () => cluster.leader() !== undefined);
     const leader = (): RaftNode<number> => cluster.leader() as RaftNode<number>;
     for (let n = 0; n < 50; n++) await propose(leader(), `item ${n}`);
 
     // The newcomer knocks, and is refused, before anybody adds it.
     await start(D, portD, addresses, []);
-    await eventually(() => warnings.some((warning) => warning.startsWith('d: unknown_node')), 'a refusal');
+    await until('a refusal', () => warnings.some((warning) => warning.startsWith('d: unknown_node')));
     await leader().changeMembership([{ type: 'add-voter', id: D, address: at(portD) }]);
-    await eventually(() => cluster.hasAll(50, [...VOTERS, D]), 'the newcomer to have everything');
-    await eventually(
-      () => linksOf(D).length === 3 && linksOf(D).every((link) => link.endsWith(' open')),
-      'links',
-    );
-    await eventually(() => VOTERS.every((id) => linksOf(id).includes('d open')), 'links to the newcomer');
+    await until('the newcomer to have everything', () => cluster.hasAll(50, [...VOTERS, D]));
+    await until('links', () => linksOf(D).length === 3 && linksOf(D).every((link) => link.endsWith(' open')));
+    await until('links to the newcomer', () => VOTERS.every((id) => linksOf(id).includes('d open')));
 
     // It comes back elsewhere.
     const moved = cluster.nodes.get(D) as RaftNode<number>;
@@ -207,19 +191,13 @@ describe('A cluster over sockets whose members change', () => {
     await start(D, portE, addresses, []);
     await leader().changeMembership([{ type: 'add-voter', id: D, address: at(portE) }]);
     await propose(leader(), 'item 50');
-    await eventually(() => cluster.hasAll(51, [...VOTERS, D]), 'the moved node to have everything');
+    await until('the moved node to have everything', () => cluster.hasAll(51, [...VOTERS, D]));
 
     await leader().changeMembership([{ type: 'remove', id: D }]);
-    await eventually(
-      () => VOTERS.every((id) => !linksOf(id).some((link) => link.startsWith('d '))),
-      'no links',
-    );
+    await until('no links', () => VOTERS.every((id) => !linksOf(id).some((link) => link.startsWith('d '))));
     await propose(leader(), 'item 51');
-    await eventually(() => cluster.hasAll(52), 'the others to go on');
-    await eventually(
-      () => linksOf(D).every((link) => !link.endsWith(' open')),
-      'the removed node to be refused',
-    );
+    await until('the others to go on', () => cluster.hasAll(52));
+    await until('the removed node to be refused', () => linksOf(D).every((link) => !link.endsWith(' open')));
   });
 });
 

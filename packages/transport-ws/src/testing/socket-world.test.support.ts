@@ -1,5 +1,3 @@
-import { setTimeout as pause } from 'node:timers/promises';
-
 import {
   nodeId,
   systemClock,
@@ -16,17 +14,6 @@ import { createWebSocketTransport, type WebSocketTransport } from '../web-socket
 import type { WebSocketTransportOptions } from '../options.ts';
 
 export const [A, B, C] = ['a', 'b', 'c'].map(nodeId) as [NodeId, NodeId, NodeId];
-
-const LIMIT_MS = 10_000;
-
-/** Resolves when `condition` holds. */
-export async function eventually(condition: () => boolean, what: string): Promise<void> {
-  const end = systemClock.monotonicNow() + LIMIT_MS;
-  while (!condition()) {
-    if (systemClock.monotonicNow() > end) throw new Error(`waited ${LIMIT_MS} ms in vain for ${what}`);
-    await pause(1);
-  }
-}
 
 /** Transports of one cluster over real sockets on this machine. */
 export class SocketWorld {
