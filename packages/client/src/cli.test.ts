@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { TestProcess } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { FakeServer } from './testing/fake-server.test.support.ts';
 import { listen } from './testing/web-socket-server.test.support.ts';
@@ -8,21 +8,14 @@ const CLI = fileURLToPath(new URL('./cli.ts', import.meta.url));
 
 /** Starts `seaworthy` as a process of its own; `feed` is written to it, and its input is ended unless `keepOpen`. */
 function start(endpoint: string, args: readonly string[], feed = '', keepOpen = false) {
-  const child = spawn(process.execPath, ['--import', 'tsx', CLI, ...args], {
+  const command = new TestProcess(process.execPath, ['--import', 'tsx', CLI, ...args], {
     env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint, NODE_OPTIONS: '' },
+    stdio: 'pipe',
   });
-  let stdout = '';
-  let stderr = '';
-  child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
-  child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
-  child.stdin.write(feed);
-  if (!keepOpen) child.stdin.end();
-  const ended = new Promise<{ code: number | null; stdout: string; stderr: string }>((resolve, reject) => {
-    child.on('error', reject);
-    child.on('close', (code) => {
-      resolve({ code, stdout, stderr });
-    });
-  });
+  const { child } = command;
+  child.stdin?.write(feed);
+  if (!keepOpen) child.stdin?.end();
+  const ended = command.exited().then((code) => ({ code, stdout: command.stdout, stderr: command.stderr }));
   return { child, ended };
 }
 
@@ -54,7 +47,7 @@ describe('seaworthy, as a process', () => {
     const server = new FakeServer('n1');
     await using listening = await listen(server);
     const { child, ended } = start(listening.endpoint, [], 'help\n'.repeat(2000));
-    child.stdout.destroy();
+    child.stdout?.destroy();
     expect(await ended).toMatchObject({ code: 0, stderr: '' });
   });
 });

@@ -1,7 +1,9 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
 import { refusal } from '../testing/model-store.test.support.ts';
 import { listen, type Listening } from '../testing/web-socket-server.test.support.ts';
+import { untilShown } from '../testing/until-shown.test.support.ts';
 import { runProgram, type Run } from './run-program.test.support.ts';
 
 let server: FakeServer;
@@ -305,13 +307,13 @@ describe('the prompt on a terminal', () => {
       args: [],
       tty: true,
       type: async (keys, screen) => {
-        await vi.waitUntil(() => screen().includes('seaworthy> '));
+        await untilShown(screen, 'seaworthy> ');
         keys.write('app\t');
-        await vi.waitUntil(() => screen().includes('append '));
+        await untilShown(screen, 'append ');
         keys.write('k x\r');
-        await vi.waitUntil(() => screen().includes('revision 1'));
+        await untilShown(screen, 'revision 1');
         keys.write('\u001b[A\r');
-        await vi.waitUntil(() => screen().includes('revision 2'));
+        await untilShown(screen, 'revision 2');
         keys.write('exit\r');
       },
     });
@@ -327,11 +329,11 @@ describe('the prompt on a terminal', () => {
       tty: true,
       type: async (keys, screen) => {
         keys.write('get k\r');
-        await vi.waitUntil(() => server.received.length > 0);
+        await until('a request', () => server.received.length > 0);
         keys.write('\u0003');
-        await vi.waitUntil(() => screen().split('seaworthy> ').length > 2);
+        await until('the next prompt', () => screen().split('seaworthy> ').length > 2);
         keys.write('\u0003');
-        await vi.waitUntil(() => screen().includes('Ctrl-D'));
+        await untilShown(screen, 'Ctrl-D');
         keys.write('\u0004');
       },
     });

@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createClient, type Client } from '../client.ts';
 import { isSeaworthyError } from '../errors.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
@@ -47,7 +48,10 @@ describe('a lock', () => {
   ])('is lost when its key is %s, and its lease is given back', async (_, take) => {
     const lock = await kv.lock('jobs');
     await take(lock.key);
-    await vi.waitUntil(() => lock.signal.aborted && model.leases.size === 0, 60_000);
+    await until(
+      'the lock to be lost and its lease revoked',
+      () => lock.signal.aborted && model.leases.size === 0,
+    );
     expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
   });
 

@@ -5,10 +5,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { openBackup } from '../../backup/index.ts';
 import { runProgram } from '../run-program.test.support.ts';
+import { untilShown } from '../../testing/until-shown.test.support.ts';
 
 async function serve(listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1');
@@ -30,7 +31,7 @@ it('keeps the newest backup of a series, and those that somebody named', async (
     endpoints,
     onInterruptible: (given) => (interrupt = given),
     type: async (_, screen) => {
-      await vi.waitUntil(() => screen().includes('revision 1'), 20_000);
+      await untilShown(screen, 'revision 1');
       interrupt();
     },
   });

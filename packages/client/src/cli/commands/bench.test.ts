@@ -1,4 +1,5 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { LoadResult } from '../../bench/index.ts';
 import { FakeServer } from '../../testing/fake-server.test.support.ts';
 import { refusal } from '../../testing/model-store.test.support.ts';
@@ -67,7 +68,7 @@ describe('bench', () => {
   it('ends at Ctrl-C with what was measured until then', async () => {
     const { code, stdout } = await bench(['--warmup', '0s', '--duration', '1000s'], {
       onInterruptible: (interrupt) => {
-        void vi.waitUntil(() => server.calls.length > 1000).then(interrupt);
+        void until('1,000 calls', () => server.calls.length > 1000).then(interrupt);
       },
     });
     expect(code).toBe(130);
@@ -77,7 +78,7 @@ describe('bench', () => {
   it('says so when Ctrl-C left nothing to print', async () => {
     const { code, stdout } = await bench(['--warmup', '1000s'], {
       onInterruptible: (interrupt) => {
-        void vi.waitUntil(() => server.calls.length > 100).then(interrupt);
+        void until('100 calls', () => server.calls.length > 100).then(interrupt);
       },
     });
     expect(code).toBe(130);
@@ -88,7 +89,7 @@ describe('bench', () => {
     server.greet = () => null;
     const { code, stdout, stderr } = await bench(['--timeout', '1000s'], {
       onInterruptible: (interrupt) => {
-        void vi.waitUntil(() => server.connections > 0).then(interrupt);
+        void until('a connection', () => server.connections > 0).then(interrupt);
       },
     });
     expect([code, stdout, stderr]).toEqual([130, '', '']);

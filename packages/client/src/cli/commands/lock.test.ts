@@ -1,9 +1,11 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { startKeysCli, type KeysCli } from '../keys-cli.test.support.ts';
 import { runHeldCommand } from '../subprocess/supervise.ts';
+import { untilShown } from '../../testing/until-shown.test.support.ts';
 
 let kv: KeysCli;
 let folder: string;
@@ -22,7 +24,7 @@ afterEach(async () => {
 const script = (before: string, after = ''): readonly string[] => [
   ...['sh', '-c', `${before}\n: > ${join(folder, 'begun')}\n${after}`],
 ];
-const begun = () => vi.waitUntil(() => existsSync(join(folder, 'begun')));
+const begun = () => until('the command to start', () => existsSync(join(folder, 'begun')));
 const WAIT = 'while :; do sleep 0.01; done';
 
 describe('lease', () => {
@@ -48,7 +50,7 @@ describe('lease', () => {
         onInterruptible: (run) => (interrupt = run),
         type: async (keys) => {
           const before = renewals();
-          await vi.waitUntil(() => renewals() > before + 2);
+          await until('three more renewals', () => renewals() > before + 2);
           await type();
           keys.end();
         },
@@ -129,17 +131,15 @@ describe('lock', () => {
       args: ['lock', 'jobs'],
       onSignalable: (given) => (send = given),
       type: async (keys, screen) => {
-        await vi.waitUntil(() => screen().includes('token 1'));
+        await untilShown(screen, 'token 1');
         const late = await kv.cli('lock', 'jobs', '--timeout', '1s', '--', 'true');
         expect([late.code, late.stderr]).toEqual([1, expect.stringMatching(/not free.*\(timeout\)/)]);
         const waiting = kv.run({
           args: ['lock', 'jobs'],
           onSignalable: (interrupt) => {
-            void vi
-              .waitUntil(() => kv.model.leases.size === 2)
-              .then(() => {
-                interrupt('SIGINT');
-              });
+            void until('the second lease', () => kv.model.leases.size === 2).then(() => {
+              interrupt('SIGINT');
+            });
           },
         });
         expect(await waiting).toMatchObject({ code: 130, stdout: '', stderr: '' });
@@ -201,7 +201,7 @@ describe('elect', () => {
         args: ['elect', 'web', value],
         onSignalable: (send) => (resign = () => send('SIGINT')),
         type: async (keys) => {
-          await vi.waitUntil(() => screen().includes(`${value} leads`));
+          await untilShown(screen, `${value} leads`);
           resign();
           keys.end();
         },
@@ -210,7 +210,7 @@ describe('elect', () => {
       args: ['elect', 'web', '--observe'],
       onInterruptible: (interrupt) => (stop = interrupt),
       type: async (keys, screen) => {
-        await vi.waitUntil(() => screen().includes('(no leader)'));
+        await untilShown(screen, '(no leader)');
         expect(await leader('one', screen)).toMatchObject({
           code: 130,
           stdout: expect.stringMatching(/^leading web, token \d+; Ctrl-C resigns\n$/) as string,

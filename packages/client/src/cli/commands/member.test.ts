@@ -1,8 +1,9 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
 import { FakeServer } from '../../testing/fake-server.test.support.ts';
 import { httpRefusal, MemberModel } from '../../testing/member-model.test.support.ts';
 import { listen, type Listening } from '../../testing/web-socket-server.test.support.ts';
+import { untilShown } from '../../testing/until-shown.test.support.ts';
 import { runProgram, type Run } from '../run-program.test.support.ts';
 
 const NEW = 'n4..00000001';
@@ -165,13 +166,13 @@ describe('member', () => {
       args: [],
       tty: true,
       type: async (keys, screen) => {
-        await vi.waitUntil(() => screen().includes('seaworthy> '));
+        await untilShown(screen, 'seaworthy> ');
         keys.write('mem\t');
-        await vi.waitUntil(() => screen().includes('member '));
+        await untilShown(screen, 'member ');
         keys.write('mo\t');
-        await vi.waitUntil(() => screen().includes('move-leader '));
+        await untilShown(screen, 'move-leader ');
         keys.write('n3\r');
-        await vi.waitUntil(() => screen().includes('n3 leads now'));
+        await untilShown(screen, 'n3 leads now');
         keys.write('exit\r');
       },
     });

@@ -1,8 +1,10 @@
 import { PassThrough } from 'node:stream';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../wire/index.ts';
 import { startKeysCli, type KeysCli } from '../keys-cli.test.support.ts';
 import { runCli } from '../program.ts';
+import { untilShown } from '../../testing/until-shown.test.support.ts';
 
 let kv: KeysCli;
 
@@ -75,9 +77,11 @@ describe('watch', () => {
       args: ['watch', ...args],
       onInterruptible: (run) => (interrupt = run),
       type: async (keys, screen) => {
-        await vi.waitUntil(() => kv.server.received.some(({ command }) => command.request.op === 'watch'));
+        await until('the watch to start', () =>
+          kv.server.received.some(({ command }) => command.request.op === 'watch'),
+        );
         await changes();
-        await vi.waitUntil(() => screen().includes(last));
+        await untilShown(screen, last);
         interrupt();
         keys.end();
       },

@@ -1,3 +1,4 @@
+import { until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { startKeysCli } from '../keys-cli.test.support.ts';
@@ -19,7 +20,7 @@ it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}'])(
       args: ['import'],
       type: async (input) => {
         input.write(`{"key":"a","value":"1"}\n${line}\n`);
-        while ((await kv.cli('get', 'a')).code !== 0);
+        await until('the key a', () => kv.cli('get', 'a'), { accept: ({ code }) => code === 0 });
         input.end('{"key":"c","value":"1"}\n');
       },
     });

@@ -1,9 +1,10 @@
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { startKeysCli } from '../keys-cli.test.support.ts';
 import { History } from './history.ts';
+import { untilShown } from '../../testing/until-shown.test.support.ts';
 
 let folder: string;
 
@@ -61,15 +62,15 @@ it('is no error where there can be none', () => {
 
 it('the prompt remembers earlier sessions, and lives on after a watch and a lock', async () => {
   await using kv = await startKeysCli();
-  const session = (type: (write: (keys: string, until: string) => Promise<void>) => Promise<void>) =>
+  const session = (type: (write: (keys: string, expected: string) => Promise<void>) => Promise<void>) =>
     kv.run({
       ...{ args: [], tty: true, env: { XDG_STATE_HOME: folder } },
       type: async (keys, screen) => {
-        await vi.waitUntil(() => screen().includes('seaworthy> '));
-        await type(async (text, until) => {
+        await untilShown(screen, 'seaworthy> ');
+        await type(async (text, expected) => {
           const { length } = screen();
           keys.write(text);
-          await vi.waitUntil(() => screen().slice(length).includes(until));
+          await untilShown(() => screen().slice(length), expected);
         });
         keys.write('exit\r');
       },
