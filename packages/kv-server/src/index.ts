@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export type { Address } from './address.ts';
+export type { Address } from './util/address.ts';
 export { createHttpDoor, type HttpDoorOptions } from './http/http-door.ts';
 export { HttpError, type HttpErrorCode } from './http/http-error.ts';
 export type { Check, Operations } from './http/operations-routes.ts';

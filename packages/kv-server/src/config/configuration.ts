@@ -1,15 +1,15 @@
 import type { NodeId } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
+import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { given, type EngineOptions } from '../server/engine-options.ts';
-import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../server/memory-budget.ts';
+import type { RateLimits } from '../service/rate-limiter.ts';
+import type { ClientTls, PeerTls } from '../tls/certificates.ts';
+import { readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
-import type { RateLimits } from '../service/rate-limiter.ts';
-import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
-import { formatAddress, isLoopback, isWildcard, type Address } from '../address.ts';
-import { readCertificates, type CertificateFiles } from '../tls/files.ts';
+import { formatAddress, isLoopback, isWildcard, type Address } from '../util/address.ts';
 import { engineOptions } from './engine-flags.ts';
 import {
   check,

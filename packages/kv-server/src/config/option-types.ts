@@ -1,8 +1,8 @@
 import { isNodeId, type NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
-import { formatAddress, parseAddress, type Address } from '../address.ts';
-import { CIPHER_SUITES } from '../server/cipher-suites.ts';
+import { CIPHER_SUITES } from '../tls/cipher-suites.ts';
+import { formatAddress, parseAddress, type Address } from '../util/address.ts';
 
 /*
  * Types of options. Each reads what a flag or the environment says, which is text, and what a file says, which may be

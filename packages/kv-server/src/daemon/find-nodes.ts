@@ -1,6 +1,6 @@
 import { lookup, resolveSrv } from 'node:dns/promises';
 
-import { formatAddress, type Address } from '../address.ts';
+import { formatAddress, type Address } from '../util/address.ts';
 
 /**
  * Where the nodes are that a DNS name leads to: each host and port of its SRV records if it is a name of a service, such as

@@ -3,8 +3,8 @@ import { runInNewContext } from 'node:vm';
 
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import { every } from '../every.ts';
-import { usedBytes } from '../used-bytes.ts';
+import { every } from '../util/every.ts';
+import { usedBytes } from '../util/used-bytes.ts';
 
 /**
  * How much V8 may allocate between two full collections, in percent of what the last one left: memory of buffers counts in

@@ -4,17 +4,17 @@ import { hostname } from 'node:os';
 import { systemClock } from '@seaworthy/core';
 import type { Logger } from 'pino';
 
-import { formatAddress } from '../address.ts';
 import { configurationHelp, readConfiguration, type Configuration } from '../config/configuration.ts';
 import { MembershipError } from '../members/errors.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { Warning } from '../server/server-options.ts';
+import { formatAddress } from '../util/address.ts';
 import { VERSION } from '../version.ts';
 import { AuditFile } from './audit-file.ts';
 import { availableMemory } from './available-memory.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';
-import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { findNodes } from './find-nodes.ts';
+import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
 
 /** Docker kills a container 10 s after it asked it to stop. */

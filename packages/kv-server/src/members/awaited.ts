@@ -1,6 +1,6 @@
 import type { Cancel, Clock, Configuration, NodeId, RaftNode } from '@seaworthy/core';
 
-import { every } from '../every.ts';
+import { every } from '../util/every.ts';
 import { roleOfUnstarted } from './member-id.ts';
 import { parseWho, unlessRefused, type Change, type Question } from './questions.ts';
 

@@ -8,7 +8,7 @@ import type {
   RaftView,
 } from '@seaworthy/core';
 
-import { every } from '../every.ts';
+import { every } from '../util/every.ts';
 import { nameOf } from './member-id.ts';
 import type { MemberList } from './member-list.ts';
 import { tellAddress, type MemberFacts, type PeerNetwork } from './peers.ts';

@@ -1,6 +1,6 @@
 import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
 
-import { every } from '../every.ts';
+import { every } from '../util/every.ts';
 import { MembershipError } from './errors.ts';
 import { nameOf } from './member-id.ts';
 import type { Question } from './questions.ts';

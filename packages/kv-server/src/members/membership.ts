@@ -1,7 +1,7 @@
 import type { Clock, Configuration, NodeId, PeerFacts, Random, RaftNode } from '@seaworthy/core';
 
-import type { Address } from '../address.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import type { Address } from '../util/address.ts';
 import {
   acknowledgedBy,
   committedOn,

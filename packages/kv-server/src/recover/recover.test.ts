@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { systemClock } from '@seaworthy/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import type { Address } from '../address.ts';
 import { EXIT } from '../daemon/exit-codes.ts';
 import { AHEAD_OF_CLOCK } from '../machine/entries/succession.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
+import type { Address } from '../util/address.ts';
 import { recover } from './recover.ts';
 
 let directory: string;

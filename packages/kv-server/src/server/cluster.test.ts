@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { NodeEvent } from '@seaworthy/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import type { Address } from '../address.ts';
+import type { Address } from '../util/address.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';
 import type { KvServerOptions } from './server-options.ts';

@@ -3,10 +3,10 @@ import { getHeapStatistics } from 'node:v8';
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
-import { every } from '../every.ts';
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Certificates } from '../tls/certificates.ts';
+import { every } from '../util/every.ts';
 import type { Disk } from './disk-watch.ts';
 import type { Warning } from './server-options.ts';
 

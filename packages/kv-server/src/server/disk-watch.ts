@@ -1,9 +1,9 @@
 import type { Cancel, Clock, NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
-import { every } from '../every.ts';
 import type { PeerHooks, PeerNetwork } from '../members/peers.ts';
 import type { KvNode } from '../service/kv-node.ts';
+import { every } from '../util/every.ts';
 import type { OpenStorage, Warning } from './server-options.ts';
 
 /** What a node tells of its disk. */

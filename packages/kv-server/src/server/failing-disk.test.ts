@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/record-keeper.ts';
-import { within } from './deadline.ts';
+import { within } from '../util/deadline.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';
 import { Observer } from './observer.ts';

@@ -8,45 +8,45 @@ import {
   type Transport,
 } from '@seaworthy/core';
 
-import { formatAddress, isWildcard, type Address } from '../address.ts';
 import type { ServerStatus } from '../http/schemas.ts';
-import { MembershipError } from '../members/errors.ts';
 import { lookAround } from '../live/look.ts';
 import { overheard } from '../live/message-ring.ts';
-import { Membership } from '../members/membership.ts';
+import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { commonLevel } from '../members/common-level.ts';
+import { MembershipError } from '../members/errors.ts';
+import { Membership } from '../members/membership.ts';
 import { isPeerNetwork, type PeerNetwork } from '../members/peers.ts';
 import type { Change } from '../members/questions.ts';
 import { RecordKeeper } from '../members/record-keeper.ts';
 import type { Place } from '../members/record.ts';
 import { lookAtStored } from '../members/stored.ts';
 import { NativeDoor } from '../native/native-door.ts';
-import { Tracer } from '../tracing/tracer.ts';
-import { Backups } from '../service/backups.ts';
 import { Accounts } from '../service/accounts.ts';
+import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
-import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import type { Certificates } from '../tls/certificates.ts';
-import { advertisedUrl, openClientCertificates, openPeerCertificates } from '../tls/open-certificates.ts';
+import { Tracer } from '../tracing/tracer.ts';
+import { formatAddress, isWildcard, type Address } from '../util/address.ts';
+import { within } from '../util/deadline.ts';
 import type { ClientDoors } from './client-listener.ts';
 import { Conditions } from './conditions.ts';
-import { within } from './deadline.ts';
 import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from './disk-watch.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
 import { factsOfOthers, fitToMembers, tellingOfMemory } from './member-memory.ts';
 import { membershipOptions, membersIn } from './membership-options.ts';
 import { Metrics } from './metrics.ts';
 import { Observer } from './observer.ts';
+import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
 import { openDirectory } from './open-directory.ts';
 import { openDoors } from './open-doors.ts';
+import { createPeerTransport } from './peer-transport.ts';
+import { startScrubber } from './scrubber.ts';
 import {
   completeOptions,
   type CompleteOptions,
   type KvServerOptions,
   type OpenStorage,
 } from './server-options.ts';
-import { createPeerTransport } from './peer-transport.ts';
-import { startScrubber } from './scrubber.ts';
 import { WatchedLogStore } from './watched-log-store.ts';
 import { welcomeOf } from './welcome.ts';
 

@@ -1,8 +1,8 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 
-import { formatAddress, isWildcard, type Address } from '../address.ts';
 import type { MembershipOptions } from '../members/membership.ts';
 import type { Party } from '../members/search.ts';
+import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** The members that the options name; without any, this node alone. */

@@ -4,11 +4,11 @@ import type { NodeStatus } from '@seaworthy/core';
 import { Registry, type Metric, type RegistryContentType } from 'prom-client';
 
 import { ETCD_VERSION } from '../etcd/maintenance.ts';
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { KvService } from '../service/kv-service.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { usedBytes } from '../used-bytes.ts';
 import type { Certificates } from '../tls/certificates.ts';
+import { usedBytes } from '../util/used-bytes.ts';
 import type { ClientDoors } from './client-listener.ts';
 import type { Observer } from './observer.ts';
 import type { Scrubber } from './scrubber.ts';

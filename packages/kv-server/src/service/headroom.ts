@@ -1,4 +1,4 @@
-import { usedBytes } from '../used-bytes.ts';
+import { usedBytes } from '../util/used-bytes.ts';
 
 /** What a process takes besides its objects and buffers: code, stacks and the young generation. */
 const UNCOUNTED_BYTES = 64 * 1_048_576;

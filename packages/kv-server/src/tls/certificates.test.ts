@@ -14,7 +14,7 @@ import { followCertificates, serverTls } from './client-port.ts';
 import { transportTls } from './credentials.ts';
 import { readCertificates, type CertificateFiles } from './files.ts';
 import { AUTHORITY, CLIENT, hasOpenssl, issue, NODE, revoke } from './openssl.test.support.ts';
-import { tryForClients, tryForPeers } from './trial.ts';
+import { tryForClients, tryForPeers } from './test-handshake.ts';
 
 const DAY_MS = 86_400_000;
 const pem = (...chain: readonly Issued[]): string => chain.map(({ certificate }) => certificate).join('');

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import { every } from '../every.ts';
+import { every } from '../util/every.ts';
 import type { Expiry } from './chain.ts';
 import { loadCredentials, type Credentials } from './credentials.ts';
 import { isBlank, type CertificateFiles } from './files.ts';

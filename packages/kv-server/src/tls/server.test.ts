@@ -10,7 +10,7 @@ import { connect } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Address } from '../address.ts';
+import type { Address } from '../util/address.ts';
 
 import { createAuthority, createCertificate, type Issued } from '../certs/certificate.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';

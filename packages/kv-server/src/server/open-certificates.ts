@@ -1,7 +1,7 @@
-import { isWildcard } from '../address.ts';
-import type { CompleteOptions } from '../server/server-options.ts';
-import { Certificates, type CertificatesOptions } from './certificates.ts';
-import { tryForClients, tryForPeers } from './trial.ts';
+import { Certificates, type CertificatesOptions } from '../tls/certificates.ts';
+import { tryForClients, tryForPeers } from '../tls/test-handshake.ts';
+import { isWildcard } from '../util/address.ts';
+import type { CompleteOptions } from './server-options.ts';
 
 /** The certificates for clients; null without TLS. Warns of options that do not go with them. */
 export async function openClientCertificates(options: CompleteOptions): Promise<Certificates | null> {
