@@ -30,7 +30,7 @@ export type { KvServerOptions, OpenStorage, Warning } from './server/server-opti
 export type { KvNode } from './service/kv-node.ts';
 export { KvService } from './service/kv-service.ts';
 export { type Authorise, type KvServiceOptions, type Settle } from './service/service-options.ts';
-export type { RateLimits } from './service/rate-limiter.ts';
+export type { RateLimits } from './admission/rate-limiter.ts';
 export type { FindUrl } from './service/refusals.ts';
 export { KvStateMachine, type StateLayout } from './machine/kv-state-machine.ts';
 export { INITIAL_SETTINGS, type Settings } from './machine/entries/settings.ts';

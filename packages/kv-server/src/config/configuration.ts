@@ -1,10 +1,10 @@
 import type { NodeId } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
+import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admission/memory-budget.ts';
+import type { RateLimits } from '../admission/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { given, type EngineOptions } from '../server/engine-options.ts';
-import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../server/memory-budget.ts';
-import type { RateLimits } from '../service/rate-limiter.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import { readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { sendTo } from '../tracing/otlp.ts';

@@ -1,11 +1,11 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
-import { DEFAULT_LOG_MEMORY_BYTES } from '../server/memory-budget.ts';
-import { DEFAULT_SCRUB_EVERY_MS } from '../server/server-options.ts';
-import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
-import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
+import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
+import { DEFAULT_LOG_MEMORY_BYTES } from '../admission/memory-budget.ts';
 import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { DEFAULT_SCRUB_EVERY_MS } from '../server/server-options.ts';
+import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
 import { described } from './option-reader.ts';
 import {
   address,

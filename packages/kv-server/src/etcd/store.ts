@@ -18,19 +18,19 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
+import { Headroom } from '../admission/headroom.ts';
+import { WriteLine } from '../admission/write-retry-queue.ts';
 import type { Caller } from '../grpc/method.ts';
-import { deadlineExceeded } from '../grpc/status.ts';
 import type { Int } from '../grpc/proto-writer.ts';
+import { deadlineExceeded } from '../grpc/status.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { Headroom } from '../service/headroom.ts';
 import type { KvService } from '../service/kv-service.ts';
+import { TOO_MANY_WRITES } from '../service/refusals.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { HeldHistory } from './held-history.ts';
 import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 import type { Header, KeyValue } from './messages.ts';
-import { TOO_MANY_WRITES } from '../service/refusals.ts';
-import { WriteLine } from './write-line.ts';
 import { WriteMarks, type MarkedWrite } from './write-marks.ts';
 
 export interface EtcdStoreOptions {

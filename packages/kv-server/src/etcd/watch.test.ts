@@ -3,13 +3,13 @@ import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
+import { atOnce } from '../admission/when-writable.ts';
 import type { Caller, Outgoing } from '../grpc/method.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/accounts.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { hashOfSecret } from '../service/identities.ts';
-import { atOnce } from '../service/in-turn.ts';
 import { KvService } from '../service/kv-service.ts';
 import { refusal } from '../service/refusals.ts';
 import { authMethods } from './auth.ts';

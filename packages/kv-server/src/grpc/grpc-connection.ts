@@ -2,12 +2,12 @@ import type { Socket } from 'node:net';
 
 import type { Cancel } from '@seaworthy/core';
 
+import type { Guest } from '../admission/connection-limiter.ts';
+import { QueryTurns, type RunQuery } from '../admission/reply-backpressure.ts';
 import type { Header } from '../http2/hpack.ts';
 import { encodeHeaders } from '../http2/hpack.ts';
 import type { Http2Session } from '../http2/session.ts';
 import type { Http2Stream, StreamListener } from '../http2/stream.ts';
-import { QueryTurns, type RunQuery } from '../native/query-turns.ts';
-import type { Guest } from '../server/places.ts';
 import { visitorAt, withScheme, type Visitor } from '../service/visitor.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import { DEAF, GrpcCall, refuse } from './grpc-call.ts';

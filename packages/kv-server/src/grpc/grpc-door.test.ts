@@ -5,6 +5,8 @@ import { gzipSync } from 'node:zlib';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
+import { RateLimiter } from '../admission/rate-limiter.ts';
+import { HTTP2_CODES, type Http2Code } from '../http2/errors.ts';
 import {
   encodeFrame,
   encodeSettings,
@@ -16,14 +18,12 @@ import {
   type Frame,
 } from '../http2/frames.ts';
 import { encodeHeaders } from '../http2/hpack.ts';
-import { HTTP2_CODES, type Http2Code } from '../http2/errors.ts';
-import { bytes, MessageType } from './message-type.ts';
-import { MAX_MESSAGE_BYTES } from './message-reader.ts';
-import { stream, unary, type Caller, type Method } from './method.ts';
-import { GrpcDoor } from './grpc-door.ts';
-import { GrpcError } from './status.ts';
 import { closeDoors, openDoors, until, type OpenDoors } from '../server/doors.test.support.ts';
-import { RateLimiter } from '../service/rate-limiter.ts';
+import { GrpcDoor } from './grpc-door.ts';
+import { MAX_MESSAGE_BYTES } from './message-reader.ts';
+import { bytes, MessageType } from './message-type.ts';
+import { stream, unary, type Caller, type Method } from './method.ts';
+import { GrpcError } from './status.ts';
 import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 

@@ -1,4 +1,4 @@
-import type { InTurn } from '../service/in-turn.ts';
+import type { InTurn } from '../admission/when-writable.ts';
 import type { Visitor } from '../service/visitor.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
 

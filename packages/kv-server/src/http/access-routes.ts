@@ -3,9 +3,9 @@ import { endOf, type KeyRange } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
+import type { RequestMemory } from '../admission/request-memory.ts';
 import type { PermissionText } from '../machine/access/changes.ts';
 import type { Accounts } from '../service/accounts.ts';
-import type { RequestMemory } from '../service/request-memory.ts';
 import type { Visitor } from '../service/visitor.ts';
 import * as schemas from './access-schemas.ts';
 import type { Api } from './api.ts';

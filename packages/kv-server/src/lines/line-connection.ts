@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { commandBytes, encodeCommand, NO_SESSION, type Answer } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 
+import type { Pace } from '../admission/tick-budget.ts';
 import { LARGE_BYTES, refusalError } from '../http/asking.ts';
 import { encodeCommandInTurns } from '../http/encode-in-turns.ts';
 import { HttpError } from '../http/http-error.ts';
@@ -12,7 +13,6 @@ import { byRevision, changesText, type Form, type Members } from '../http/outcom
 import type { Ask } from '../http/store-calls.ts';
 import type { FeedPage, Watchers, WatchFeed } from '../http/watch-feed.ts';
 import type { KvService } from '../service/kv-service.ts';
-import type { Pace } from '../service/pace.ts';
 import { tooFast } from '../service/refusals.ts';
 import { visitorAt, type Visitor } from '../service/visitor.ts';
 import { LineCutter } from './line-cutter.ts';

@@ -4,11 +4,11 @@ import { nodeId, systemClock, term, type Clock } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
+import { Places } from '../admission/connection-limiter.ts';
 import { Watchers } from '../http/watch-feed.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { Places } from '../server/places.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { KvServiceOptions } from '../service/service-options.ts';

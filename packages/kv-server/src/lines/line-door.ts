@@ -4,11 +4,11 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { Clock } from '@seaworthy/core';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
+import type { Places } from '../admission/connection-limiter.ts';
+import { Pace } from '../admission/tick-budget.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Watchers } from '../http/watch-feed.ts';
-import type { Places } from '../server/places.ts';
 import type { KvService } from '../service/kv-service.ts';
-import { Pace } from '../service/pace.ts';
 import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../tls/client-port.ts';
 import type { Address } from '../util/address.ts';
 import { LineConnection } from './line-connection.ts';

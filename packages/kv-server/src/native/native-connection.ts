@@ -20,16 +20,16 @@ import {
   type Welcome,
 } from '@seaworthy/client/wire';
 
+import { QueryTurns } from '../admission/reply-backpressure.ts';
+import type { Pace } from '../admission/tick-budget.ts';
 import type { KvService } from '../service/kv-service.ts';
+import { refusal, tooFast } from '../service/refusals.ts';
 import type { Settle } from '../service/service-options.ts';
 import type { Visitor } from '../service/visitor.ts';
-import type { Pace } from '../service/pace.ts';
-import { refusal, tooFast } from '../service/refusals.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
-import { QueryTurns } from './query-turns.ts';
 
 /** Close codes of RFC 6455 §7.4.1, as far as a door uses them. */
 export const CLOSE = {

@@ -5,12 +5,12 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { NATIVE_PATH, NATIVE_PROTOCOL, type Welcome } from '@seaworthy/client/wire';
 import { WebSocketServer } from 'ws';
 
-import { HttpError } from '../http/http-error.ts';
+import { usageOf } from '../admission/client-credit.ts';
+import { Pace } from '../admission/tick-budget.ts';
 import { isForeign } from '../http/browsers.ts';
+import { HttpError } from '../http/http-error.ts';
 import { rawAnswer } from '../http/raw-answer.ts';
 import type { KvService } from '../service/kv-service.ts';
-import { Pace } from '../service/pace.ts';
-import { usageOf } from '../service/usage.ts';
 import { visitorOf, type Visitor } from '../service/visitor.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { CLOSE, NativeConnection, REQUESTS_PER_TURN } from './native-connection.ts';

@@ -3,10 +3,10 @@ import type { Duplex } from 'node:stream';
 import { encodeReplies } from '@seaworthy/client/wire';
 import type { WebSocket } from 'ws';
 
-import type { RequestMemory } from '../service/request-memory.ts';
-import type { Backlog } from '../service/right-of-way.ts';
+import type { Backlog } from '../admission/bulk-throttle.ts';
+import { FrameMemory } from '../admission/frame-memory.ts';
+import type { RequestMemory } from '../admission/request-memory.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
-import { FrameMemory } from './frame-memory.ts';
 import { FramePool } from './frame-pool.ts';
 
 const MAX_REASON_BYTES = 123;

@@ -14,24 +14,24 @@ import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
+import type { Backlog } from '../admission/bulk-throttle.ts';
+import { usageOf } from '../admission/client-credit.ts';
+import type { Places } from '../admission/connection-limiter.ts';
+import { Pipelines } from '../admission/pipelines.ts';
+import { ReadingTurns } from '../admission/read-throttle.ts';
+import { Turns } from '../admission/tick-queue.ts';
+import { continueOnceRead, UnreadBodies } from '../admission/unread-bodies.ts';
 import type { GrpcDoor } from '../grpc/grpc-door.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawAnswer } from '../http/raw-answer.ts';
 import type { LiveSockets } from '../live/live-sockets.ts';
 import type { NativeDoor } from '../native/native-door.ts';
-import type { Backlog } from '../service/right-of-way.ts';
-import { usageOf } from '../service/usage.ts';
 import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../tls/client-port.ts';
 import type { Address } from '../util/address.ts';
 import { ClientRequest } from './client-request.ts';
 import { handToHttp, hearFirstBytes } from './first-bytes.ts';
 import { createHealthServer } from './health-server.ts';
-import { Pipelines } from './pipelines.ts';
-import type { Places } from './places.ts';
-import { ReadingTurns } from './reading-turns.ts';
 import { MAX_GOODBYES, Reception } from './reception.ts';
-import { Turns } from './turns.ts';
-import { continueOnceRead, UnreadBodies } from './unread-bodies.ts';
 
 export interface ClientListenerOptions {
   readonly host: string;

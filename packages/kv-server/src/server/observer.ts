@@ -1,15 +1,15 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
 
+import type { Backlog } from '../admission/bulk-throttle.ts';
 import type { Whereabouts } from '../etcd/store.ts';
-import { EventRing } from '../live/event-ring.ts';
-import { MessageRing } from '../live/message-ring.ts';
 import type { Check } from '../http/operations-routes.ts';
 import type { ServerStatus } from '../http/schemas.ts';
+import { EventRing } from '../live/event-ring.ts';
+import { MessageRing } from '../live/message-ring.ts';
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
-import type { Backlog } from '../service/right-of-way.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { VERSION } from '../version.ts';
 import type { Conditions } from './conditions.ts';
 import type { Disk } from './disk-watch.ts';

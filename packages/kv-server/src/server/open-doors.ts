@@ -1,5 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 
+import { Places } from '../admission/connection-limiter.ts';
+import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
 import { etcdMethods } from '../etcd/etcd-door.ts';
 import { GrpcDoor } from '../grpc/grpc-door.ts';
 import { refusalOfPage } from '../http/browsers.ts';
@@ -22,9 +24,7 @@ import { refusal, tooFast } from '../service/refusals.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
 import { listenForClients, type ClientDoors, type ClientListener } from './client-listener.ts';
-import { connectionsWithin, descriptorLimit } from './descriptors.ts';
 import type { Observer } from './observer.ts';
-import { Places } from './places.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** What clients find behind the doors. */

@@ -13,22 +13,22 @@ import {
 import { DEFAULT_LIMITS, type Limits } from '@seaworthy/client/wire';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
+import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
+import { Headroom } from '../admission/headroom.ts';
+import { buffersFor, stateMemoryOf } from '../admission/memory-budget.ts';
+import type { RateLimits } from '../admission/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { PeerHooks } from '../members/peers.ts';
 import type { Note } from '../members/record-keeper.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { AuditOptions } from '../service/audit.ts';
-import { Headroom } from '../service/headroom.ts';
-import type { RateLimits } from '../service/rate-limiter.ts';
-import { DEFAULT_QUEUE_DELAY_MS } from '../service/right-of-way.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { Address } from '../util/address.ts';
 import type { ClientDoors } from './client-listener.ts';
 import type { EngineOptions } from './engine-options.ts';
-import { buffersFor, stateMemoryOf } from './memory-budget.ts';
 
 /** An open data directory, as `openStorage` of `@seaworthy/storage-fs` gives it. */
 export interface OpenStorage {

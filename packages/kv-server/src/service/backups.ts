@@ -1,9 +1,9 @@
 import { encodeCommand } from '@seaworthy/client/wire';
 import type { Cancel, Clock, Random } from '@seaworthy/core';
 
+import { Headroom } from '../admission/headroom.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { every } from '../util/every.ts';
-import { Headroom } from './headroom.ts';
 import type { KvService } from './kv-service.ts';
 import type { Visitor } from './visitor.ts';
 

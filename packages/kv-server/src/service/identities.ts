@@ -3,10 +3,10 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 
 import type { Refusal } from '@seaworthy/client/wire';
 
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { Party } from '../admission/fair-queue.ts';
 import { WRONG_PASSWORD, WRONG_TOKEN } from '../machine/access/judge.ts';
 import type { Sender } from '../machine/access/sender.ts';
-import type { Party } from './fair-queue.ts';
+import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { TooManyPasswords, type Passwords } from './passwords.ts';
 import { refusal } from './refusals.ts';
 import { addressOf, type Visitor } from './visitor.ts';

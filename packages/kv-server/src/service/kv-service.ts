@@ -14,36 +14,36 @@ import {
   type WatchRequest,
 } from '@seaworthy/client/wire';
 
+import { RightOfWay } from '../admission/bulk-throttle.ts';
+import { RateLimiter } from '../admission/rate-limiter.ts';
+import { RequestMemory } from '../admission/request-memory.ts';
+import { Scans } from '../admission/scan-scheduler.ts';
+import { atOnce, type InTurn } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { breadthOf } from '../machine/transactions/breadth.ts';
-import { isAdvertised } from './address.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import { AccessGuard } from './access-guard.ts';
-import { Audit } from './audit.ts';
+import { isAdvertised } from './address.ts';
 import { Agreement } from './agreement.ts';
+import { Audit } from './audit.ts';
 import { whyTooLong } from './command-length.ts';
 import { guardWatch } from './guard-watch.ts';
-import { atOnce, type InTurn } from './in-turn.ts';
 import type { KvNode } from './kv-node.ts';
 import { LogTime } from './log-time.ts';
-import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
-import { RateLimiter } from './rate-limiter.ts';
-import { RequestMemory } from './request-memory.ts';
-import { RightOfWay } from './right-of-way.ts';
-import { Scans } from './scans.ts';
-import { Tally } from './tally.ts';
-import { TimeKeeper } from './time-keeper.ts';
 import { OrderKeeper } from './order-keeper.ts';
-import { readBody, type BodyRequest } from './request-body.ts';
-import { Watches, type OnChanges, type OpenWatch } from './watches.ts';
 import { Passwords } from './passwords.ts';
 import { Privileges } from './privileges.ts';
 import { answerRead, type Read } from './read.ts';
+import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
+import { readBody, type BodyRequest } from './request-body.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type KvServiceOptions, type Settle } from './service-options.ts';
 import { StallDetector } from './stall-detector.ts';
 import { Submission, type WritesDone } from './submission.ts';
+import { Tally } from './tally.ts';
+import { TimeKeeper } from './time-keeper.ts';
 import type { Visitor } from './visitor.ts';
+import { Watches, type OnChanges, type OpenWatch } from './watches.ts';
 
 const DEFAULT_MAX_IN_FLIGHT = 131_072;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });

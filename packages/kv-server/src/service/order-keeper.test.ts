@@ -9,12 +9,12 @@ import {
 } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
+import { Usage } from '../admission/client-credit.ts';
+import type { InTurn } from '../admission/when-writable.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from './fake-node.test.support.ts';
-import type { InTurn } from './in-turn.ts';
 import { KvService } from './kv-service.ts';
-import { Usage } from './usage.ts';
 
 const KEYS = 20_000;
 const EVERYTHING: KeyRange = { key: new Uint8Array(0), end: new Uint8Array(0) };

@@ -1,7 +1,7 @@
 import type { Refusal, Reply } from '@seaworthy/client/wire';
 
+import { atOnce, type InTurn } from '../admission/when-writable.ts';
 import type { AccessGuard } from './access-guard.ts';
-import { atOnce, type InTurn } from './in-turn.ts';
 import { INTERNAL, refusal } from './refusals.ts';
 import type { KvServiceOptions, Settle } from './service-options.ts';
 import type { Tally } from './tally.ts';

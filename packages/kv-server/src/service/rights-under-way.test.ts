@@ -10,6 +10,7 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
+import { atOnce, type InTurn } from '../admission/when-writable.ts';
 import type { AccessChange } from '../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
@@ -19,7 +20,6 @@ import type { AuditRecord } from './audit.ts';
 import { Backups } from './backups.ts';
 import { FakeNode } from './fake-node.test.support.ts';
 import { hashOfSecret } from './identities.ts';
-import { atOnce, type InTurn } from './in-turn.ts';
 import { KvService } from './kv-service.ts';
 import { Passwords } from './passwords.ts';
 import type { Visitor } from './visitor.ts';

@@ -1,12 +1,12 @@
 import type { Clock } from '@seaworthy/core';
 import type { Command, Limits, Refusal, Reply } from '@seaworthy/client/wire';
 
+import type { Headroom } from '../admission/headroom.ts';
+import type { RateLimits } from '../admission/rate-limiter.ts';
 import type { Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import type { AuditOptions } from './audit.ts';
-import type { Headroom } from './headroom.ts';
-import type { RateLimits } from './rate-limiter.ts';
 import type { FindUrl } from './refusals.ts';
 
 export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;

@@ -1,13 +1,13 @@
 import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/core';
 import type { Reply, TraceContext } from '@seaworthy/client/wire';
 
+import type { RightOfWay } from '../admission/bulk-throttle.ts';
+import { Gate } from '../admission/byte-semaphore.ts';
+import { WaitingLine, type LineOptions, type Place } from '../admission/load-shedder.ts';
 import type { Sender } from '../machine/access/sender.ts';
 import type { Replies } from '../machine/kv-state-machine.ts';
-import { Gate } from './gate.ts';
 import type { KvNode } from './kv-node.ts';
-import type { RightOfWay } from './right-of-way.ts';
 import type { Settle } from './service-options.ts';
-import { WaitingLine, type LineOptions, type Place } from './waiting-line.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 
 /** More than what keeps disk and peers busy only makes everybody wait. */

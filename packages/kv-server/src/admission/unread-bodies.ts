@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { Backlog } from '../service/right-of-way.ts';
+import type { Backlog } from './bulk-throttle.ts';
 
 /** Node's server takes a body off the connection that nobody read; of a longer one that is not worth it. */
 const SHORT_BYTES = 65_536;

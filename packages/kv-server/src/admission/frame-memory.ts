@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 
-import type { RequestMemory, Room } from '../service/request-memory.ts';
+import type { RequestMemory, Room } from './request-memory.ts';
 
 /** Frames up to about this size take no memory before they are complete. */
 const SMALL_BYTES = 65_536;

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { ReadingTurns } from './reading-turns.ts';
+import { ReadingTurns } from './read-throttle.ts';
 
 class FakeSocket extends EventEmitter {
   destroyed = false;

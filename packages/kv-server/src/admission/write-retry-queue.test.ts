@@ -1,7 +1,7 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { WriteLine } from './write-line.ts';
+import { WriteLine } from './write-retry-queue.ts';
 
 it('lets writes wait for room in their order, and gives up those that wait too long', () => {
   const clock = new VirtualClock();

@@ -1,8 +1,8 @@
 import type { Clock } from '@seaworthy/core';
 import type { CommandReader } from '@seaworthy/client/wire';
 
-import type { Settle } from './service-options.ts';
-import type { Usage } from './usage.ts';
+import type { Settle } from '../service/service-options.ts';
+import type { Usage } from './client-credit.ts';
 
 export const DEFAULT_QUEUE_DELAY_MS = 5;
 /** Bulk work rests at most so many times as long as it worked. */

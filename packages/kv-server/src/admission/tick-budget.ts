@@ -1,4 +1,4 @@
-import type { Backlog } from './right-of-way.ts';
+import type { Backlog } from './bulk-throttle.ts';
 
 interface Waiting {
   readonly amount: number;

@@ -1,7 +1,7 @@
 import type { Clock } from '@seaworthy/core';
 
-import type { InTurn } from './in-turn.ts';
-import type { Backlog } from './right-of-way.ts';
+import type { Backlog } from './bulk-throttle.ts';
+import type { InTurn } from './when-writable.ts';
 
 /** No more scans begin in a turn of the event loop after this time, in milliseconds. */
 const TURN_MS = 2;

@@ -1,6 +1,6 @@
 import type { Clock } from '@seaworthy/core';
 
-import type { Backlog } from '../service/right-of-way.ts';
+import type { Backlog } from './bulk-throttle.ts';
 
 /** So much is done in one turn of the event loop, and so long does it take, in milliseconds. */
 const MOST = 32;

@@ -1,8 +1,8 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { beforeEach, describe, expect, it } from 'vitest';
 
+import { Places, type Guest } from './connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from './descriptors.ts';
-import { Places, type Guest } from './places.ts';
 
 let clock: VirtualClock;
 let dismissed: string[];

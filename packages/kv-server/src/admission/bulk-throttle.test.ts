@@ -2,11 +2,11 @@ import { CommandReader, encodeCommand, type Request } from '@seaworthy/client/wi
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { Pace } from './pace.ts';
-import { NO_ANSWER } from './privileges.ts';
+import { NO_ANSWER } from '../service/privileges.ts';
+import { RightOfWay } from './bulk-throttle.ts';
+import { Usage } from './client-credit.ts';
 import { RequestMemory } from './request-memory.ts';
-import { RightOfWay } from './right-of-way.ts';
-import { Usage } from './usage.ts';
+import { Pace } from './tick-budget.ts';
 
 const MIB = 1_048_576;
 const key = Buffer.from('a');

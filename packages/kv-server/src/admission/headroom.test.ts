@@ -4,10 +4,10 @@ import { expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { Backups } from './backups.ts';
-import { FakeNode } from './fake-node.test.support.ts';
+import { Backups } from '../service/backups.ts';
+import { FakeNode } from '../service/fake-node.test.support.ts';
+import { KvService } from '../service/kv-service.ts';
 import { Headroom } from './headroom.ts';
-import { KvService } from './kv-service.ts';
 
 const MIB = 1_048_576;
 

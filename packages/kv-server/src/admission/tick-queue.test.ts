@@ -2,7 +2,7 @@ import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { Turns } from './turns.ts';
+import { Turns } from './tick-queue.ts';
 
 it('does so much in a turn, and the rest in later ones, in its order', () => {
   const clock = new VirtualClock();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { QueryTurns } from './query-turns.ts';
+import { QueryTurns } from './reply-backpressure.ts';
 
 it('queries are carried out in their order, as the client takes the answers, and end with it', () => {
   let unsent = 0;

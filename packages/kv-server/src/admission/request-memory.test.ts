@@ -1,9 +1,9 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { Gate } from './gate.ts';
-import { Pace } from './pace.ts';
+import { Gate } from './byte-semaphore.ts';
 import { RequestMemory } from './request-memory.ts';
+import { Pace } from './tick-budget.ts';
 
 const MIB = 1_048_576;
 const never = (): void => expect.unreachable('nothing is to be revoked');

@@ -1,7 +1,7 @@
 import type { Clock } from '@seaworthy/core';
 
-import { Pace } from './pace.ts';
-import type { Backlog } from './right-of-way.ts';
+import type { Backlog } from './bulk-throttle.ts';
+import { Pace } from './tick-budget.ts';
 
 /** Where others wait for its memory, something large must have arrived after this time, in milliseconds. */
 const ARRIVAL_MS = 5_000;
