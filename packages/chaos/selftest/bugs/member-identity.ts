@@ -1,10 +1,10 @@
 import type { Fault, Plan } from '../../src/sim/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-const CHANGES = 'kv-server/src/members/changes.ts';
-const CHORES = 'kv-server/src/members/chores.ts';
+const CHANGES = 'kv-server/src/members/member-changes.ts';
+const CHORES = 'kv-server/src/members/member-reconciler.ts';
 const MEMBERSHIP = 'kv-server/src/members/membership.ts';
-const SEARCH = 'kv-server/src/members/search.ts';
+const SEARCH = 'kv-server/src/members/bootstrap.ts';
 
 /** Every 6 s, what `chosen` gives for that moment. */
 function every6s(chosen: (atMs: number, round: number) => readonly Fault[]): readonly Fault[] {
@@ -144,7 +144,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     precedent: 'a virtual machine put back to an earlier state',
     edits: [
       {
-        file: 'kv-server/src/members/lineage.ts',
+        file: 'kv-server/src/members/incarnation-history.ts',
         find: '  return recent[place] === seen.start;',
         replace: '  return recent[place] !== null;',
       },
@@ -154,7 +154,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         replace: 'if (',
       },
       {
-        file: 'kv-server/src/members/roll-call.ts',
+        file: 'kv-server/src/members/stale-data-check.ts',
         find: 'if (isBehind || ',
         replace: 'if (',
       },

@@ -3,7 +3,7 @@ import type { Context } from 'hono';
 
 import type { RequestMemory } from '../admission/request-memory.ts';
 import { MembershipError, type ChangeRefusal } from '../members/errors.ts';
-import type { Change } from '../members/questions.ts';
+import type { Change } from '../members/peer-requests.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Api, Handler } from './api.ts';
 import { requireRoot, visitorIn } from './asking.ts';

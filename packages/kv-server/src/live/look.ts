@@ -2,15 +2,15 @@ import type { NodeId, RaftNode } from '@seaworthy/core';
 
 import { HttpError } from '../http/http-error.ts';
 import type { ServerStatus } from '../http/schemas.ts';
-import { membersOf } from '../members/chores.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { membersOf } from '../members/member-reconciler.ts';
 import type { Condition } from '../server/conditions.ts';
 import type { Observer } from '../server/observer.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { WritesDone } from '../service/submission.ts';
 import type { SeenEvent } from './event-ring.ts';
-import type { SeenMessage } from './message-ring.ts';
 import type { Sight } from './live-feed.ts';
+import type { SeenMessage } from './message-ring.ts';
 
 /** A node as it is now, and what happened there since somebody looked last. */
 export interface Look {

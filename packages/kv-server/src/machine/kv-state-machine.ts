@@ -10,10 +10,11 @@ import {
 } from '@seaworthy/client/wire';
 
 import { Access } from './access/access.ts';
-import { decodeAccess, isAccessCommand } from './access/changes.ts';
 import { whyCommandRefused, whyChangeRefused } from './access/admit.ts';
+import { decodeAccess, isAccessCommand } from './access/changes.ts';
 import { decodeSender, isSender, SENDER_LEVEL, type Sender } from './access/sender.ts';
 import { changeKey } from './change-key.ts';
+import { endLeases } from './end-leases.ts';
 import { boundsOf, isBatch } from './entries/batch.ts';
 import { levelIn, NEWEST_LEVEL, SUCCESSION_LEVEL, UnreadableEntryError } from './entries/level.ts';
 import {
@@ -25,23 +26,22 @@ import {
   type Settings,
 } from './entries/settings.ts';
 import { floorAbove, successionIn, type Succession } from './entries/succession.ts';
+import { isTraces } from './entries/traces.ts';
+import { compactAt } from './keys/compaction.ts';
 import { HistoryMarks } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
-import { endLeases } from './end-leases.ts';
-import { Leases } from './leases/leases.ts';
-import { isTraces } from './entries/traces.ts';
-import { compactAt } from './keys/compaction.ts';
 import { renumber } from './keys/renumber.ts';
+import { Leases } from './leases/leases.ts';
 import { refusal, refusalOf, resultOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { Sessions } from './sessions/sessions.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
 import { hashState } from './snapshot/state-hash.ts';
 import { writeSnapshot, type Captured } from './snapshot/write-snapshot.ts';
-import { isEmpty } from './transactions/breadth.ts';
 import { mayCopyValues } from './transactions/limits.ts';
+import { isEmpty } from './transactions/scan-cost.ts';
 import { Transactions } from './transactions/transactions.ts';
 
 /** How the state lies in memory and in snapshots. Nothing of it shows in the state itself. */

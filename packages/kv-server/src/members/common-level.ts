@@ -1,8 +1,8 @@
 import type { RaftNode, Transport } from '@seaworthy/core';
 
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { membersOf } from './chores.ts';
 import { roleOfUnstarted } from './member-id.ts';
+import { membersOf } from './member-reconciler.ts';
 import { factsFrom, levelOf } from './peers.ts';
 
 /** The feature level that all members know, as far as they have said. */

@@ -10,23 +10,17 @@ import {
   parseStanding,
   type Standing,
 } from './acknowledged.ts';
-import { Awaited } from './awaited.ts';
-import { Changes } from './changes.ts';
-import { Chores, membersOf } from './chores.ts';
-import { Claims, yieldTo } from './claims.ts';
+import { Search, type Party } from './bootstrap.ts';
 import { MembershipError, refusalCode } from './errors.ts';
-import { introduce } from './introduce.ts';
-import { formatLineage, parseLineage } from './lineage.ts';
+import { formatLineage, parseLineage } from './incarnation-history.ts';
+import { checkList, checkVote, placeOfOldData } from './legacy-data.ts';
+import { Changes } from './member-changes.ts';
 import { nameOf } from './member-id.ts';
-import { checkList, checkVote, placeOfOldData } from './old-data.ts';
-import {
-  factsFrom,
-  levelOf,
-  type MemberFacts,
-  type Objection,
-  type PeerHooks,
-  type PeerNetwork,
-} from './peers.ts';
+import { Chores, membersOf } from './member-reconciler.ts';
+import type { RecordKeeper } from './member-record-store.ts';
+import { isHalfRecovered, type Place } from './member-record.ts';
+import { Whereabouts } from './peer-addresses.ts';
+import { introduce } from './peer-info.ts';
 import {
   encodeRefusal,
   parseQuestion,
@@ -35,13 +29,19 @@ import {
   type Memory,
   type Question,
   type Who,
-} from './questions.ts';
-import type { RecordKeeper } from './record-keeper.ts';
-import { isHalfRecovered, type Place } from './record.ts';
-import { callRoll, checkWay, outdated } from './roll-call.ts';
-import { Search, type Party } from './search.ts';
-import type { Stored } from './stored.ts';
-import { Whereabouts } from './whereabouts.ts';
+} from './peer-requests.ts';
+import {
+  factsFrom,
+  levelOf,
+  type MemberFacts,
+  type Objection,
+  type PeerHooks,
+  type PeerNetwork,
+} from './peers.ts';
+import { Claims, yieldTo } from './split-brain-guard.ts';
+import { callRoll, checkWay, outdated } from './stale-data-check.ts';
+import type { Stored } from './stored-state.ts';
+import { Awaited } from './unstarted-member-monitor.ts';
 
 export interface MembershipOptions {
   readonly name: string;

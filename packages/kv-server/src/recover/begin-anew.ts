@@ -16,7 +16,7 @@ import type { Storage } from '@seaworthy/storage-fs';
 import { encodeAccess } from '../machine/access/changes.ts';
 import { encodeSuccession, floorAbove, successionIn } from '../machine/entries/succession.ts';
 import { drawLife, laterId } from '../members/member-id.ts';
-import { encodeRecord, newRecord } from '../members/record.ts';
+import { encodeRecord, newRecord } from '../members/member-record.ts';
 
 /** Who begins a new cluster with its data. */
 export interface Founder {

@@ -14,7 +14,7 @@ import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { describe, expect, it } from 'vitest';
 import { encodeSuccession } from '../machine/entries/succession.ts';
 
-import { decodeRecord, encodeRecord, newRecord, type Place } from '../members/record.ts';
+import { decodeRecord, encodeRecord, newRecord, type Place } from '../members/member-record.ts';
 import { lookAtAll, recoverBest } from './recover-best.ts';
 
 const IDENTITY = 'a'.repeat(32);

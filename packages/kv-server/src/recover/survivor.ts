@@ -2,7 +2,7 @@ import { configuration, nodeId, type Configuration, type LogPosition, type NodeI
 import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
 
 import { EXIT } from '../daemon/exit-codes.ts';
-import { decodeRecord, isHalfRecovered, type Place } from '../members/record.ts';
+import { decodeRecord, isHalfRecovered, type Place } from '../members/member-record.ts';
 import { Refusal } from './refusal.ts';
 
 /** What is left of a node: its data directory, as a new cluster would go on with it. */

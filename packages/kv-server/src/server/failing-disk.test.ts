@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Note } from '../members/record-keeper.ts';
+import type { Note } from '../members/member-record-store.ts';
 import { within } from '../util/deadline.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';

@@ -1,7 +1,7 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 
+import type { Party } from '../members/bootstrap.ts';
 import type { MembershipOptions } from '../members/membership.ts';
-import type { Party } from '../members/search.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
 

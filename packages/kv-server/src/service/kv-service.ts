@@ -21,7 +21,7 @@ import { Scans } from '../admission/scan-scheduler.ts';
 import { atOnce, type InTurn } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { breadthOf } from '../machine/transactions/breadth.ts';
+import { breadthOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import { AccessGuard } from './access-guard.ts';
 import { isAdvertised } from './address.ts';

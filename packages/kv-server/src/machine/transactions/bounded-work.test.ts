@@ -7,8 +7,8 @@ import { encodeSettings, INITIAL_SETTINGS } from '../entries/settings.ts';
 import { RecordPages } from '../keys/record-pages.ts';
 import { Leases } from '../leases/leases.ts';
 import { bodyOf, bytes, put, Replica } from '../replica.test.support.ts';
-import { breadthOf } from './breadth.ts';
 import { MAX_LEASES, whyTooMuchWork } from './limits.ts';
+import { breadthOf } from './scan-cost.ts';
 
 const ALL: KeyRange = { key: bytes('q'), end: bytes('r') };
 const one = (key: string): KeyRange => ({ key: bytes(key), end: null });

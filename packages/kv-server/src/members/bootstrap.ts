@@ -2,6 +2,7 @@ import type { Clock, Random } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
 import { drawLife, isNamed, roleOfUnstarted } from './member-id.ts';
+import type { Place } from './member-record.ts';
 import {
   parseAdmission,
   parseWho,
@@ -9,8 +10,7 @@ import {
   type Change,
   type Question,
   type Who,
-} from './questions.ts';
-import type { Place } from './record.ts';
+} from './peer-requests.ts';
 
 /** With whom a node without data looks for its place. */
 export type Party =

@@ -2,9 +2,9 @@ import { nodeId, type NodeId } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { Claims, yieldTo } from './claims.ts';
-import { parseQuestion } from './questions.ts';
-import type { Place } from './record.ts';
+import type { Place } from './member-record.ts';
+import { parseQuestion } from './peer-requests.ts';
+import { Claims, yieldTo } from './split-brain-guard.ts';
 
 const [A, B] = [nodeId('a'), nodeId('b')];
 

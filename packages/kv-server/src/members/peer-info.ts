@@ -1,11 +1,11 @@
 import type { NodeId, RaftView } from '@seaworthy/core';
 
 import { VERSION } from '../version.ts';
-import { membersOf } from './chores.ts';
-import type { Who } from './questions.ts';
-import type { Place } from './record.ts';
-import type { Search } from './search.ts';
-import type { Whereabouts } from './whereabouts.ts';
+import type { Search } from './bootstrap.ts';
+import { membersOf } from './member-reconciler.ts';
+import type { Place } from './member-record.ts';
+import type { Whereabouts } from './peer-addresses.ts';
+import type { Who } from './peer-requests.ts';
 
 export interface Introduced {
   readonly name: string;

@@ -2,7 +2,7 @@ import type { Cancel, Clock, Configuration, NodeId, RaftNode } from '@seaworthy/
 
 import { every } from '../util/every.ts';
 import { roleOfUnstarted } from './member-id.ts';
-import { parseWho, unlessRefused, type Change, type Question } from './questions.ts';
+import { parseWho, unlessRefused, type Change, type Question } from './peer-requests.ts';
 
 export interface AwaitedOptions {
   readonly node: Pick<RaftNode<unknown>, 'status'>;

@@ -1,10 +1,10 @@
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
+import { Search, type Party } from './bootstrap.ts';
 import { MembershipError } from './errors.ts';
-import { encodeRefusal, parseQuestion, type Admission, type Question, type Who } from './questions.ts';
-import type { Place } from './record.ts';
-import { Search, type Party } from './search.ts';
+import type { Place } from './member-record.ts';
+import { encodeRefusal, parseQuestion, type Admission, type Question, type Who } from './peer-requests.ts';
 
 const LIFE = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
 

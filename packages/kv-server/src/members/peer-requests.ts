@@ -2,7 +2,7 @@ import { isNodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
 import { CHANGE_REFUSALS, MembershipError, type ChangeRefusal } from './errors.ts';
-import { LIFE } from './record.ts';
+import { LIFE } from './member-record.ts';
 
 /*
  * What nodes ask each other besides Raft, whether they are members or not yet. Everything is JSON; fields that a later

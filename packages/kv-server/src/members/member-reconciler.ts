@@ -11,10 +11,10 @@ import type {
 import { every } from '../util/every.ts';
 import { nameOf } from './member-id.ts';
 import type { MemberList } from './member-list.ts';
+import type { RecordKeeper } from './member-record-store.ts';
+import type { Place } from './member-record.ts';
+import { parseWho, unlessRefused, type Change, type Who } from './peer-requests.ts';
 import { tellAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
-import { parseWho, unlessRefused, type Change, type Who } from './questions.ts';
-import type { RecordKeeper } from './record-keeper.ts';
-import type { Place } from './record.ts';
 
 export interface ChoresOptions {
   readonly node: Pick<

@@ -1,7 +1,7 @@
 import { isNodeId, type Configuration, type NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
-import { NO_STARTS, type Lineage, type Sighting } from './lineage.ts';
+import { NO_STARTS, type Lineage, type Sighting } from './incarnation-history.ts';
 
 /** The place of a data directory in a cluster. */
 export interface Place {

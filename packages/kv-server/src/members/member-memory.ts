@@ -2,9 +2,9 @@ import type { PeerFacts, RaftNode, Transport } from '@seaworthy/core';
 
 import { settingsWithin } from '../admission/memory-budget.ts';
 import type { Settings } from '../machine/entries/settings.ts';
-import { membersOf } from '../members/chores.ts';
-import { roleOfUnstarted } from '../members/member-id.ts';
-import type { PeerHooks } from '../members/peers.ts';
+import { roleOfUnstarted } from './member-id.ts';
+import { membersOf } from './member-reconciler.ts';
+import type { PeerHooks } from './peers.ts';
 
 /** The fact in which a node tells its peers how much memory it has for the replicated state, in bytes. */
 const FACT = 'stateMemory';

@@ -8,7 +8,7 @@ import {
   parseLineage,
   sightingOf,
   type Lineage,
-} from './lineage.ts';
+} from './incarnation-history.ts';
 
 const start = (number: number): string => number.toString(16).padStart(8, '0');
 

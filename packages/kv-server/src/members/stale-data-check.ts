@@ -2,8 +2,8 @@ import { lacks, type Standing } from './acknowledged.ts';
 import type { NodeId } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
-import { descends, type Lineage } from './lineage.ts';
-import { parseMemory, parseWho, unlessRefused, type Memory, type Question, type Who } from './questions.ts';
+import { descends, type Lineage } from './incarnation-history.ts';
+import { parseMemory, parseWho, unlessRefused, type Memory, type Question, type Who } from './peer-requests.ts';
 
 export interface RollCallOptions {
   readonly id: NodeId;

@@ -1,9 +1,9 @@
 import type { Configuration, NodeId, Random } from '@seaworthy/core';
 
-import { membersOf } from './chores.ts';
 import { MembershipError } from './errors.ts';
 import { drawLife, isNamed } from './member-id.ts';
-import type { Place } from './record.ts';
+import { membersOf } from './member-reconciler.ts';
+import type { Place } from './member-record.ts';
 
 /** Data of release 0.1.0: its members were told by flags, which count this once where the log does not tell. */
 export function placeOfOldData(

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
-import { Changes, type ChangesOptions } from './changes.ts';
+import { Changes, type ChangesOptions } from './member-changes.ts';
 import { drawLife } from './member-id.ts';
 
 it('removes no successor where the voter is promoted whose disk was emptied', async () => {

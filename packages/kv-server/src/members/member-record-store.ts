@@ -1,8 +1,8 @@
 import type { NodeId, Random } from '@seaworthy/core';
 
-import { begin, descends, sightingOf, type Lineage, type Sighting } from './lineage.ts';
+import { begin, descends, sightingOf, type Lineage, type Sighting } from './incarnation-history.ts';
 import { drawLife, drawStart } from './member-id.ts';
-import { decodeRecord, encodeRecord, newRecord, type MemberRecord, type Place } from './record.ts';
+import { decodeRecord, encodeRecord, newRecord, type MemberRecord, type Place } from './member-record.ts';
 
 /** A small record beside log and snapshots, replaced as a whole; `openStorage` of `@seaworthy/storage-fs` has one. */
 export interface Note {

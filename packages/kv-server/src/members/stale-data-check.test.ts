@@ -1,8 +1,8 @@
 import { nodeId } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
-import type { Memory, Question } from './questions.ts';
-import { callRoll, checkWay, type RollCallOptions } from './roll-call.ts';
+import type { Memory, Question } from './peer-requests.ts';
+import { callRoll, checkWay, type RollCallOptions } from './stale-data-check.ts';
 
 const LIFE = '0'.repeat(32);
 const [FIRST, SECOND, OTHER] = ['00000001', '00000002', '0000000f'] as const;

@@ -3,8 +3,8 @@ import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
 import { every } from '../util/every.ts';
 import { MembershipError } from './errors.ts';
 import { nameOf } from './member-id.ts';
-import type { Question } from './questions.ts';
-import type { Place } from './record.ts';
+import type { Place } from './member-record.ts';
+import type { Question } from './peer-requests.ts';
 
 export interface ClaimsOptions {
   readonly node: Pick<RaftNode<unknown>, 'id' | 'status'>;

@@ -9,8 +9,9 @@ import {
 } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
-import { findMember, listMembers, type MemberList, type MemberStatus } from './member-list.ts';
 import { isNamed, laterId, nameOf, roleOfUnstarted, startedId, unstartedId } from './member-id.ts';
+import { findMember, listMembers, type MemberList, type MemberStatus } from './member-list.ts';
+import type { Place } from './member-record.ts';
 import {
   parseWho,
   unlessRefused,
@@ -18,9 +19,8 @@ import {
   type Change,
   type Question,
   type Who,
-} from './questions.ts';
+} from './peer-requests.ts';
 import type { MemberFacts } from './peers.ts';
-import type { Place } from './record.ts';
 import { assertDispensable, refusalFor } from './refusals.ts';
 
 export interface ChangesOptions {

@@ -1,9 +1,9 @@
 import type { Clock, Configuration, NodeId } from '@seaworthy/core';
 
-import { membersOf } from './chores.ts';
 import { nameOf } from './member-id.ts';
+import { membersOf } from './member-reconciler.ts';
+import type { RecordKeeper } from './member-record-store.ts';
 import { tellAddress, type PeerNetwork } from './peers.ts';
-import type { RecordKeeper } from './record-keeper.ts';
 
 export interface WhereaboutsOptions {
   readonly name: string;
