@@ -125,7 +125,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'denied-watch-stays-silent',
     what: 'a watch that is denied the changes that waited for it does not end',
     edits: [
-      { file: 'kv-server/src/service/guard-watch.ts', find: 'if (why !== null) open.end();', replace: '' },
+      { file: 'kv-server/src/service/watch/guard-watch.ts', find: 'if (why !== null) open.end();', replace: '' },
     ],
   },
   {

@@ -56,7 +56,7 @@ const files = {
   store: `${MACHINE}/keys/key-value-store.ts`,
   transactions: `${MACHINE}/transactions/transactions.ts`,
   watchCall: 'client/src/connection/watch-call.ts',
-  watches: 'kv-server/src/service/watches.ts',
+  watches: 'kv-server/src/service/watch/watches.ts',
   writeSnapshot: `${MACHINE}/snapshot/write-snapshot.ts`,
 } as const;
 

@@ -2,7 +2,7 @@ import { CommandReader, encodeCommand, type Request } from '@seaworthy/client/wi
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { NO_ANSWER } from '../service/privileges.ts';
+import { NO_ANSWER } from '../service/auth/privileges.ts';
 import { RightOfWay } from './bulk-throttle.ts';
 import { Usage } from './client-credit.ts';
 import { RequestMemory } from './request-memory.ts';

@@ -1,6 +1,6 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 
-import type { AuditRecord } from '../service/audit.ts';
+import type { AuditRecord } from '../service/auth/audit.ts';
 import { LogOutput } from './log-output.ts';
 
 const OWN = 0o600;

@@ -6,7 +6,7 @@ import { GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import type { ServerStatus } from '../http/schemas.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Accounts } from '../service/accounts.ts';
+import type { Accounts } from '../service/auth/accounts.ts';
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { authMethods } from './auth.ts';

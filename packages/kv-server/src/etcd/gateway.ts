@@ -11,8 +11,8 @@ import { turnsOf, visitorIn } from '../http/asking.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readExactJson } from '../http/json-document.ts';
 import { readBody, type Body } from '../http/read-body.ts';
+import { withScheme, type Visitor } from '../service/auth/caller.ts';
 import type { KvService } from '../service/kv-service.ts';
-import { withScheme, type Visitor } from '../service/visitor.ts';
 import { ETCD_VERSION } from './maintenance.ts';
 
 /** What JSON is posted to, behind `/v3/`, and the method that answers it. */

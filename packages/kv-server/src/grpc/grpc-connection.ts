@@ -8,7 +8,7 @@ import type { Header } from '../http2/hpack.ts';
 import { encodeHeaders } from '../http2/hpack.ts';
 import type { Http2Session } from '../http2/session.ts';
 import type { Http2Stream, StreamListener } from '../http2/stream.ts';
-import { visitorAt, withScheme, type Visitor } from '../service/visitor.ts';
+import { visitorAt, withScheme, type Visitor } from '../service/auth/caller.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import { DEAF, GrpcCall, refuse } from './grpc-call.ts';
 import type { GrpcDoorOptions } from './grpc-door.ts';

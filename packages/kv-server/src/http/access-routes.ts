@@ -5,8 +5,8 @@ import type { z } from 'zod';
 
 import type { RequestMemory } from '../admission/request-memory.ts';
 import type { PermissionText } from '../machine/access/changes.ts';
-import type { Accounts } from '../service/accounts.ts';
-import type { Visitor } from '../service/visitor.ts';
+import type { Accounts } from '../service/auth/accounts.ts';
+import type { Visitor } from '../service/auth/caller.ts';
 import * as schemas from './access-schemas.ts';
 import type { Api } from './api.ts';
 import { refused, visitorIn } from './asking.ts';

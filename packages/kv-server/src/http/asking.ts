@@ -12,9 +12,9 @@ import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
+import { visitorOf, type Visitor } from '../service/auth/caller.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { isRefusal, refusal } from '../service/refusals.ts';
-import { visitorOf, type Visitor } from '../service/visitor.ts';
 import { encodeCommandInTurns } from './encode-in-turns.ts';
 import { HttpError } from './http-error.ts';
 import { readDocument, type JsonDocument } from './json-document.ts';

@@ -12,9 +12,9 @@ import { chunksOf, textOf, type JsonText } from '../http/json-text.ts';
 import { byRevision, changesText, type Form, type Members } from '../http/outcome-text.ts';
 import type { Ask } from '../http/store-calls.ts';
 import type { FeedPage, Watchers, WatchFeed } from '../http/watch-feed.ts';
+import { visitorAt, type Visitor } from '../service/auth/caller.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { tooFast } from '../service/refusals.ts';
-import { visitorAt, type Visitor } from '../service/visitor.ts';
 import { LineCutter } from './line-cutter.ts';
 import { operationOf, type Caller, type Kind } from './line-operations.ts';
 

@@ -7,7 +7,7 @@ import { membersOf } from '../members/member-reconciler.ts';
 import type { Condition } from '../server/conditions.ts';
 import type { Observer } from '../server/observer.ts';
 import type { KvService } from '../service/kv-service.ts';
-import type { WritesDone } from '../service/submission.ts';
+import type { WritesDone } from '../service/proposer.ts';
 import type { SeenEvent } from './event-ring.ts';
 import type { Sight } from './live-feed.ts';
 import type { SeenMessage } from './message-ring.ts';

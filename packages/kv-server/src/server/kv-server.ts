@@ -22,7 +22,7 @@ import type { Change } from '../members/peer-requests.ts';
 import { isPeerNetwork, type PeerNetwork } from '../members/peers.ts';
 import { lookAtStored } from '../members/stored-state.ts';
 import { NativeDoor } from '../native/native-door.ts';
-import { Accounts } from '../service/accounts.ts';
+import { Accounts } from '../service/auth/accounts.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { Certificates } from '../tls/certificates.ts';

@@ -17,7 +17,7 @@ import { LiveSockets } from '../live/live-sockets.ts';
 import { lookAround, sightsFrom } from '../live/look.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
-import type { Accounts } from '../service/accounts.ts';
+import type { Accounts } from '../service/auth/accounts.ts';
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { refusal, tooFast } from '../service/refusals.ts';

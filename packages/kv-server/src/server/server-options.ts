@@ -22,7 +22,7 @@ import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
 import type { PeerHooks } from '../members/peers.ts';
 import type { NativeDoor } from '../native/native-door.ts';
-import type { AuditOptions } from '../service/audit.ts';
+import type { AuditOptions } from '../service/auth/audit.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';

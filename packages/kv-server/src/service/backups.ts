@@ -4,8 +4,8 @@ import type { Cancel, Clock, Random } from '@seaworthy/core';
 import { Headroom } from '../admission/headroom.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { every } from '../util/every.ts';
+import type { Visitor } from './auth/caller.ts';
 import type { KvService } from './kv-service.ts';
-import type { Visitor } from './visitor.ts';
 
 /** One that nobody reads any further ends after this time: what it needs of the past takes memory. */
 const IDLE_MS = 300_000;

@@ -1,11 +1,11 @@
 import type { Refusal, Reply } from '@seaworthy/client/wire';
 
 import { atOnce, type InTurn } from '../admission/when-writable.ts';
-import type { AccessGuard } from './access-guard.ts';
+import type { AccessGuard } from './auth/access-guard.ts';
+import type { Visitor } from './auth/caller.ts';
 import { INTERNAL, refusal } from './refusals.ts';
+import type { Tally } from './request-counters.ts';
 import type { KvServiceOptions, Settle } from './service-options.ts';
-import type { Tally } from './tally.ts';
-import type { Visitor } from './visitor.ts';
 
 /** A linearizable read that waits for its confirmation. */
 export interface Read {

@@ -6,7 +6,7 @@ import type { RateLimits } from '../admission/rate-limiter.ts';
 import type { Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Tracer } from '../tracing/tracer.ts';
-import type { AuditOptions } from './audit.ts';
+import type { AuditOptions } from './auth/audit.ts';
 import type { FindUrl } from './refusals.ts';
 
 export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;

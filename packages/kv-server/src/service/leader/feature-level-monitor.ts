@@ -1,9 +1,9 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import { encodeLevel, NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { encodeSettings, sameSettings, settingsAt, type Settings } from '../machine/entries/settings.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { KvNode } from './kv-node.ts';
+import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
+import { encodeSettings, sameSettings, settingsAt, type Settings } from '../../machine/entries/settings.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import type { KvNode } from '../kv-node.ts';
 
 /** Between two looks at what the members know. */
 const LOOK_MS = 200;

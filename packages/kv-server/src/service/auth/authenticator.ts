@@ -3,13 +3,13 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 
 import type { Refusal } from '@seaworthy/client/wire';
 
-import type { Party } from '../admission/fair-queue.ts';
-import { WRONG_PASSWORD, WRONG_TOKEN } from '../machine/access/judge.ts';
-import type { Sender } from '../machine/access/sender.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { Party } from '../../admission/fair-queue.ts';
+import { WRONG_PASSWORD, WRONG_TOKEN } from '../../machine/access/judge.ts';
+import type { Sender } from '../../machine/access/sender.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { refusal } from '../refusals.ts';
+import { addressOf, type Visitor } from './caller.ts';
 import { TooManyPasswords, type Passwords } from './passwords.ts';
-import { refusal } from './refusals.ts';
-import { addressOf, type Visitor } from './visitor.ts';
 
 /** What was found out about a visitor, as long as nobody changes users or rights. */
 interface Finding {

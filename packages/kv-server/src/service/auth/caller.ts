@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 
 import { traceIn, type TraceContext } from '@seaworthy/client/wire';
 
-import { usageOf, type Usage } from '../admission/client-credit.ts';
+import { usageOf, type Usage } from '../../admission/client-credit.ts';
 
 /** Who sends requests, by what it says and shows of itself. Nothing of it is believed before it was looked at. */
 export interface Visitor {

@@ -10,10 +10,10 @@ import {
 } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
 
+import type { OnChanges } from '../watch/watches.ts';
 import type { AccessGuard } from './access-guard.ts';
+import type { Visitor } from './caller.ts';
 import { NO_ANSWER } from './privileges.ts';
-import type { Visitor } from './visitor.ts';
-import type { OnChanges } from './watches.ts';
 
 /** Keys as they are told: what is no text is base64. */
 type Keys = Readonly<Record<string, string>>;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { isAdvertised } from './address.ts';
+import { isAdvertised } from './advertised-address.ts';
 
 describe('the address that a client uses', () => {
   it.each<[string | undefined, string | null, boolean]>([

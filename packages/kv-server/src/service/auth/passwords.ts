@@ -1,7 +1,7 @@
 // eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
 import { scrypt, timingSafeEqual } from 'node:crypto';
 
-import { FairQueue, type Party } from '../admission/fair-queue.ts';
+import { FairQueue, type Party } from '../../admission/fair-queue.ts';
 
 /** What makes guessing dear: 32 MiB and about a tenth of a second each (RFC 7914). */
 const COST = { N: 32_768, r: 8, p: 3 } as const;

@@ -10,19 +10,19 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { atOnce, type InTurn } from '../admission/when-writable.ts';
-import type { AccessChange } from '../machine/access/changes.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { get, put, query, txn, watch } from './access-needs.test.support.ts';
+import { atOnce, type InTurn } from '../../admission/when-writable.ts';
+import type { AccessChange } from '../../machine/access/changes.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { get, put, query, txn, watch } from '../access-needs.test.support.ts';
+import { Backups } from '../backups.ts';
+import { FakeNode } from '../fake-node.test.support.ts';
+import { KvService } from '../kv-service.ts';
 import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
-import { Backups } from './backups.ts';
-import { FakeNode } from './fake-node.test.support.ts';
-import { hashOfSecret } from './identities.ts';
-import { KvService } from './kv-service.ts';
+import { hashOfSecret } from './authenticator.ts';
+import type { Visitor } from './caller.ts';
 import { Passwords } from './passwords.ts';
-import type { Visitor } from './visitor.ts';
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const STRANGER: Visitor = { door: 'http', from: '10.0.0.1:1' };

@@ -1,13 +1,13 @@
 import { CommandReader, type Refusal } from '@seaworthy/client/wire';
 
-import { encodeAccess, type AccessChange } from '../machine/access/changes.ts';
-import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../machine/access/judge.ts';
-import { LOCKED_OUT, locksOut } from '../machine/access/last-root.ts';
-import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { Identities } from './identities.ts';
+import { encodeAccess, type AccessChange } from '../../machine/access/changes.ts';
+import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../../machine/access/judge.ts';
+import { LOCKED_OUT, locksOut } from '../../machine/access/last-root.ts';
+import { SENDER_LEVEL, type Sender } from '../../machine/access/sender.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { Identities } from './authenticator.ts';
+import type { Visitor } from './caller.ts';
 import type { Passwords } from './passwords.ts';
-import type { Visitor } from './visitor.ts';
 
 /** Hears why a request is refused, or null. `sender`: who may make it; missing where nobody is asked. */
 export type OnVerdict = (why: Refusal | null, sender?: Sender) => void;

@@ -1,14 +1,14 @@
 import type { Random } from '@seaworthy/core';
 
-import { ROOT } from '../machine/access/access.ts';
-import type { AccessChange, PermissionText } from '../machine/access/changes.ts';
-import { isOwnPassword } from '../machine/access/judge.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { hashOfSecret } from './identities.ts';
+import { ROOT } from '../../machine/access/access.ts';
+import type { AccessChange, PermissionText } from '../../machine/access/changes.ts';
+import { isOwnPassword } from '../../machine/access/judge.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { refusal } from '../refusals.ts';
+import { hashOfSecret } from './authenticator.ts';
+import { addressOf, type Visitor } from './caller.ts';
 import { TooManyPasswords } from './passwords.ts';
 import type { Privileges } from './privileges.ts';
-import { refusal } from './refusals.ts';
-import { addressOf, type Visitor } from './visitor.ts';
 
 export const MIN_PASSWORD = 8;
 const SALT_BYTES = 16;

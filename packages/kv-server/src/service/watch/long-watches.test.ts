@@ -10,8 +10,8 @@ import {
 } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { encodeLevel } from '../machine/entries/level.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { encodeLevel } from '../../machine/entries/level.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { Watches } from './watches.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -1,9 +1,9 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { TimeKeeper } from './time-keeper.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { TimeKeeper } from './log-time-ticker.ts';
 
 it.each([
   [

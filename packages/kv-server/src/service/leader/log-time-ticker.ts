@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 
 /** How often the log's time is looked after while a session lasts. */
 const LOOKS_PER_SESSION = 4;

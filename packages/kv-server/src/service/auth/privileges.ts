@@ -1,12 +1,12 @@
 import type { Answer, Refusal, Reply } from '@seaworthy/client/wire';
 
-import { encodeAccess, whyInvalid, type AccessChange } from '../machine/access/changes.ts';
-import type { Sender } from '../machine/access/sender.ts';
+import { encodeAccess, whyInvalid, type AccessChange } from '../../machine/access/changes.ts';
+import type { Sender } from '../../machine/access/sender.ts';
+import { refusal } from '../refusals.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { Audit, AuditedPart } from './audit.ts';
+import type { Visitor } from './caller.ts';
 import type { Passwords } from './passwords.ts';
-import { refusal } from './refusals.ts';
-import type { Visitor } from './visitor.ts';
 
 export const NO_ANSWER: Answer = { succeeded: true, revision: 0, current: null, session: 0 };
 

@@ -1,15 +1,15 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
-import { Scans } from '../admission/scan-scheduler.ts';
-import { atOnce, type InTurn } from '../admission/when-writable.ts';
-import { keyToString } from '../machine/bytes.ts';
-import type { RecordLocation } from '../machine/keys/record-pages.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { MAX_REVISION_BYTES, readChanges } from '../machine/transactions/changes.ts';
-import { compacted } from '../machine/transactions/transactions.ts';
-import { INTERNAL, refusal } from './refusals.ts';
-import { ToldPages, type ToldPage } from './told-pages.ts';
+import { Scans } from '../../admission/scan-scheduler.ts';
+import { atOnce, type InTurn } from '../../admission/when-writable.ts';
+import { keyToString } from '../../machine/bytes.ts';
+import type { RecordLocation } from '../../machine/keys/record-pages.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { MAX_REVISION_BYTES, readChanges } from '../../machine/transactions/changes.ts';
+import { compacted } from '../../machine/transactions/transactions.ts';
+import { INTERNAL, refusal } from '../refusals.ts';
+import { ToldPages, type ToldPage } from './watch-page-cache.ts';
 
 /** Hears of each answer, and whether more follow. */
 export type OnChanges = (reply: Reply, goesOn: boolean) => void;

@@ -12,10 +12,10 @@ import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from './fake-node.test.support.ts';
-import { KvService } from './kv-service.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { FakeNode } from '../fake-node.test.support.ts';
+import { KvService } from '../kv-service.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 

@@ -9,19 +9,19 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { atOnce } from '../admission/when-writable.ts';
-import type { AccessChange, PermissionText } from '../machine/access/changes.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { atOnce } from '../../admission/when-writable.ts';
+import type { AccessChange, PermissionText } from '../../machine/access/changes.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { get, NEEDS, put, query, txn, watch } from '../access-needs.test.support.ts';
+import { FakeNode } from '../fake-node.test.support.ts';
+import { KvService } from '../kv-service.ts';
+import { refusal } from '../refusals.ts';
 import { AccessGuard } from './access-guard.ts';
-import { get, NEEDS, put, query, txn, watch } from './access-needs.test.support.ts';
 import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
-import { FakeNode } from './fake-node.test.support.ts';
-import { hashOfSecret } from './identities.ts';
-import { KvService } from './kv-service.ts';
-import { refusal } from './refusals.ts';
-import type { Visitor } from './visitor.ts';
+import { hashOfSecret } from './authenticator.ts';
+import type { Visitor } from './caller.ts';
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const base64 = (value: string): string => Buffer.from(value).toString('base64');
