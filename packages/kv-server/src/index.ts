@@ -21,7 +21,7 @@ export { LiveFeed, type LiveFeedOptions, type LiveLine, type Sight, type Viewer 
 export { LiveSockets } from './live/live-sockets.ts';
 export { livePage, type PageParts } from './live/live-page.ts';
 export type { Look } from './live/look.ts';
-export type { SeenEvent } from './live/event-ring.ts';
+export type { SeenEvent } from './health/event-ring.ts';
 export { MembershipError, type ChangeRefusal, type PlaceRefusal } from './members/errors.ts';
 export { recoverBest } from './recover/recover-best.ts';
 export { writeSuccessor } from './restore/write-successor.ts';

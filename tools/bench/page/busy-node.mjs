@@ -4,7 +4,7 @@ import { systemClock } from '@seaworthy/core';
 import { KvStateMachine } from '@seaworthy/kv-server';
 
 import { lookAround } from '../../../packages/kv-server/dist/live/look.js';
-import { Observer } from '../../../packages/kv-server/dist/server/observer.js';
+import { Observer } from '../../../packages/kv-server/dist/health/node-monitor.js';
 
 /** So many puts share an entry of the log, and so many entries a message, about. */
 const PUTS_PER_ENTRY = 50;

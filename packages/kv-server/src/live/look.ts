@@ -1,16 +1,16 @@
 import type { NodeId, RaftNode } from '@seaworthy/core';
 
+import type { Condition } from '../health/conditions.ts';
+import type { SeenEvent } from '../health/event-ring.ts';
+import type { SeenMessage } from '../health/message-ring.ts';
+import type { Observer } from '../health/node-monitor.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { ServerStatus } from '../http/schemas.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { membersOf } from '../members/member-reconciler.ts';
-import type { Condition } from '../server/conditions.ts';
-import type { Observer } from '../server/observer.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { WritesDone } from '../service/proposer.ts';
-import type { SeenEvent } from './event-ring.ts';
 import type { Sight } from './live-feed.ts';
-import type { SeenMessage } from './message-ring.ts';
 
 /** A node as it is now, and what happened there since somebody looked last. */
 export interface Look {

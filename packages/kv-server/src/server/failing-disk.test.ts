@@ -4,13 +4,13 @@ import { StorageError } from '@seaworthy/storage-fs';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
+import { WatchedLogStore } from '../health/monitored-log-store.ts';
+import { Observer } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
 import { within } from '../util/deadline.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';
-import { Observer } from './observer.ts';
-import { WatchedLogStore } from './watched-log-store.ts';
 
 /** A disk that syncs until a test says otherwise. */
 class Disk extends MemoryLogStore {

@@ -8,9 +8,15 @@ import {
   type Transport,
 } from '@seaworthy/core';
 
+import { Conditions } from '../health/conditions.ts';
+import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
+import { overheard } from '../health/message-ring.ts';
+import { Metrics } from '../health/metrics.ts';
+import { WatchedLogStore } from '../health/monitored-log-store.ts';
+import { Observer } from '../health/node-monitor.ts';
+import { startScrubber } from '../health/scrubber.ts';
 import type { ServerStatus } from '../http/schemas.ts';
 import { lookAround } from '../live/look.ts';
-import { overheard } from '../live/message-ring.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { commonLevel } from '../members/common-level.ts';
 import { MembershipError } from '../members/errors.ts';
@@ -30,24 +36,18 @@ import { Tracer } from '../tracing/tracer.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
 import type { ClientDoors } from './client-listener.ts';
-import { Conditions } from './conditions.ts';
-import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from './disk-watch.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
 import { membershipOptions, membersIn } from './membership-options.ts';
-import { Metrics } from './metrics.ts';
-import { Observer } from './observer.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
 import { openDirectory } from './open-directory.ts';
 import { openDoors } from './open-doors.ts';
 import { createPeerTransport } from './peer-transport.ts';
-import { startScrubber } from './scrubber.ts';
 import {
   completeOptions,
   type CompleteOptions,
   type KvServerOptions,
   type OpenStorage,
 } from './server-options.ts';
-import { WatchedLogStore } from './watched-log-store.ts';
 import { welcomeOf } from './welcome.ts';
 
 /** What the parts of a stop may take at most, in milliseconds: less than 8 s together. */

@@ -1,6 +1,6 @@
+import { isOfElection, type SeenMessage } from '../../health/message-ring.ts';
 import type { LiveLine } from '../live-feed.ts';
 import { firstAfter } from './first-after.ts';
-import { isOfElection, type SeenMessage } from '../message-ring.ts';
 
 export interface Sent extends SeenMessage {
   readonly from: string;

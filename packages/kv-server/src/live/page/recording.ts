@@ -1,5 +1,5 @@
+import type { SeenEvent } from '../../health/event-ring.ts';
 import { EventTeller } from '../../up/event-teller.ts';
-import type { SeenEvent } from '../event-ring.ts';
 import type { LiveLine, State } from '../live-feed.ts';
 import { firstAfter } from './first-after.ts';
 import { MessageLog } from './message-log.ts';

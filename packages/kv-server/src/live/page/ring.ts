@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 
-import { isOfElection } from '../message-ring.ts';
+import { isOfElection } from '../../health/message-ring.ts';
 import { h } from './element.ts';
 import { inWords, isSilent, standingOf } from './headline.ts';
 import type { Sent } from './message-log.ts';

@@ -4,17 +4,17 @@ import type { Backlog } from '../admission/bulk-throttle.ts';
 import type { Whereabouts } from '../etcd/store.ts';
 import type { Check } from '../http/operations-routes.ts';
 import type { ServerStatus } from '../http/schemas.ts';
-import { EventRing } from '../live/event-ring.ts';
-import { MessageRing } from '../live/message-ring.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
 import { VERSION } from '../version.ts';
 import type { Conditions } from './conditions.ts';
-import type { Disk } from './disk-watch.ts';
+import type { Disk } from './disk-monitor.ts';
+import { EventRing } from './event-ring.ts';
+import { MessageRing } from './message-ring.ts';
+import type { WatchedLogStore } from './monitored-log-store.ts';
 import type { Scrubber } from './scrubber.ts';
-import type { WatchedLogStore } from './watched-log-store.ts';
 
 /** A write that is not durable after this long means that the disk hangs. */
 const STALLED_MS = 30_000;

@@ -5,10 +5,10 @@ import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { Warning } from '../server/server-options.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { every } from '../util/every.ts';
-import type { Disk } from './disk-watch.ts';
-import type { Warning } from './server-options.ts';
+import type { Disk } from './disk-monitor.ts';
 
 /** Something that an operator should see to before it becomes a failure. */
 export interface Condition {

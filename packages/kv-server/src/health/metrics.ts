@@ -6,11 +6,11 @@ import { Registry, type Metric, type RegistryContentType } from 'prom-client';
 import { ETCD_VERSION } from '../etcd/maintenance.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
+import type { ClientDoors } from '../server/client-listener.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { usedBytes } from '../util/used-bytes.ts';
-import type { ClientDoors } from './client-listener.ts';
-import type { Observer } from './observer.ts';
+import type { Observer } from './node-monitor.ts';
 import type { Scrubber } from './scrubber.ts';
 
 /** What the metrics are read from, whenever somebody asks for them. */

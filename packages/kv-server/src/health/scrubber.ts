@@ -1,6 +1,6 @@
 import type { Cancel, Clock, RaftNode } from '@seaworthy/core';
 
-import type { CompleteOptions, OpenStorage } from './server-options.ts';
+import type { CompleteOptions, OpenStorage } from '../server/server-options.ts';
 
 /** What a scrubber reads, and what it does about what it finds. */
 export interface ScrubberOptions {

@@ -2,9 +2,9 @@ import type { Cancel, Clock, NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
 import type { PeerHooks, PeerNetwork } from '../members/peers.ts';
+import type { OpenStorage, Warning } from '../server/server-options.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import { every } from '../util/every.ts';
-import type { OpenStorage, Warning } from './server-options.ts';
 
 /** What a node tells of its disk. */
 const disk = z.object({

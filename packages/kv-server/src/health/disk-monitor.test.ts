@@ -2,10 +2,10 @@ import { nodeId, type NodeId, type NodeStatus } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import type { KvNode } from '../service/kv-node.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { DiskWatch, tellingOfDisk, type Disk } from './disk-watch.ts';
+import { FakeNode } from '../service/fake-node.test.support.ts';
+import type { KvNode } from '../service/kv-node.ts';
+import { DiskWatch, tellingOfDisk, type Disk } from './disk-monitor.ts';
 
 const FINE: Disk = { isFull: false, syncMs: 2 };
 const FULL: Disk = { isFull: true, syncMs: 2 };
