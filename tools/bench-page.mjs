@@ -10,7 +10,7 @@ import { systemClock } from '@seaworthy/core';
 import { LiveFeed, livePage, LiveSockets } from '@seaworthy/kv-server';
 import { chromium } from 'playwright-core';
 
-import * as parts from '../packages/kv-server/dist/live/page-script.generated.js';
+import * as parts from '../packages/kv-server/dist/api/live/page-script.generated.js';
 import { BusyNode } from './bench/page/busy-node.mjs';
 import { median } from './numbers.mjs';
 

@@ -5,8 +5,8 @@ import { bundlePage } from '../../tools/bundle-page.mjs';
 
 await bundlePage({
   root: fileURLToPath(new URL('.', import.meta.url)),
-  page: 'src/live/page',
-  target: 'src/live/page-script.generated.ts',
+  page: 'src/page',
+  target: 'src/api/live/page-script.generated.ts',
   command: 'build-page.mjs',
   hashes: true,
 });

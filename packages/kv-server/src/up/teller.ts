@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 
 import type { NodeEvent } from '@seaworthy/core';
 
-import { EventTeller } from './event-teller.ts';
+import { EventTeller } from '../page/event-formatter.ts';
 
 /** Something that happened, in plain words. */
 export interface Told {

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 
-import { isOfElection } from '../../health/message-ring.ts';
+import { isOfElection } from '../health/message-ring.ts';
 import { h } from './element.ts';
 import { inWords, isSilent, standingOf } from './headline.ts';
+import { labelOf } from './message-labels.ts';
 import type { Sent } from './message-log.ts';
-import { labelOf } from './message-words.ts';
 import type { Frame, Sighting } from './recording.ts';
 
 const SIZE = 340;

@@ -1,6 +1,6 @@
-import type { SeenEvent } from '../../health/event-ring.ts';
-import { EventTeller } from '../../up/event-teller.ts';
-import type { LiveLine, State } from '../live-feed.ts';
+import type { SeenEvent } from '../health/event-ring.ts';
+import type { LiveLine, State } from '../live/live-feed.ts';
+import { EventTeller } from './event-formatter.ts';
 import { firstAfter } from './first-after.ts';
 import { MessageLog } from './message-log.ts';
 

@@ -2,18 +2,18 @@ import { visible } from '@seaworthy/porcupine/page';
 import { effect } from '@preact/signals';
 import { render, type VNode } from 'preact';
 
-import { h } from './element.ts';
+import { careView, watchMembers } from './admin-view.ts';
 import { logIn, needsLogin } from './api.ts';
-import { careView, watchMembers } from './care-view.ts';
 import { commandOf, commandsFor, type Command } from './commands.ts';
 import { dataView, watchData } from './data-view.ts';
+import { h } from './element.ts';
 import { fieldsOf } from './fields.ts';
 import { ago } from './format.ts';
 import { headlineOf } from './headline.ts';
 import { nowView } from './now-view.ts';
 import { open, opened, palette } from './palette.ts';
 import { follow, isFile, lostSince, moment, shown, view } from './state.ts';
-import { tape } from './tape.ts';
+import { tape } from './timeline.ts';
 
 /** What can be looked at, by its name, in order. */
 export type Panes = Readonly<Record<string, () => VNode>>;

@@ -1,12 +1,12 @@
 import { count, visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { isOfElection } from '../../health/message-ring.ts';
+import { isOfElection } from '../health/message-ring.ts';
 import { h } from './element.ts';
 import { ago, timeOfDay } from './format.ts';
 import { isSilent, standingOf } from './headline.ts';
+import { sentenceOf } from './message-labels.ts';
 import type { Sent } from './message-log.ts';
-import { sentenceOf } from './message-words.ts';
 import { numbers } from './numbers.ts';
 import type { Frame, Sighting, Told } from './recording.ts';
 import { ring } from './ring.ts';

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 
 import { moment, save, shift, shown, STEP_MS, view, walk } from './state.ts';
-import { replay, SPEEDS } from './tape.ts';
+import { replay, SPEEDS } from './timeline.ts';
 
 /** Something that can be done by name, and by key if it has one. */
 export interface Command {
