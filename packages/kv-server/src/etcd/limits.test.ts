@@ -3,9 +3,9 @@ import { gzipSync } from 'node:zlib';
 
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
+import { JsonReader } from '../api/shared/json-reader.ts';
 import { MAX_REQUEST_FIELDS } from '../grpc/message-type.ts';
 import { ProtoReader } from '../grpc/proto-reader.ts';
-import { JsonReader } from '../http/json-reader.ts';
 import { startAlone } from './etcd-server.test.support.ts';
 import { putRequest, txnRequest, watchRequest, type TxnRequest } from './messages.ts';
 import { EtcdStore } from './store.ts';

@@ -4,6 +4,7 @@ import type { Context } from 'hono';
 import type { z } from 'zod';
 
 import type { RequestMemory } from '../admission/request-memory.ts';
+import { fromBytes, toBytes } from '../api/shared/values.ts';
 import type { PermissionText } from '../machine/access/changes.ts';
 import type { Accounts } from '../service/auth/accounts.ts';
 import type { Visitor } from '../service/auth/caller.ts';
@@ -13,7 +14,6 @@ import { refused, visitorIn } from './asking.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import { rangeOf, refuseBoth } from './range-query.ts';
 import { checked, parseJson, readBody } from './read-body.ts';
-import { fromBytes, toBytes } from './values.ts';
 
 const MAX_BODY_BYTES = 1_048_576;
 const OF_ALL = ['unauthenticated', 'permission_denied', 'not_leader', 'upgrade_incomplete'] as const;

@@ -12,17 +12,17 @@ import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
+import { encodeCommandInTurns } from '../api/shared/encode-in-steps.ts';
+import { readDocument, type JsonDocument } from '../api/shared/json-document.ts';
+import type { Ask } from '../api/shared/store-calls.ts';
+import { keyFromPath } from '../api/shared/values.ts';
+import type { TakeTurn } from '../api/shared/work.ts';
 import { visitorOf, type Visitor } from '../service/auth/caller.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { isRefusal, refusal } from '../service/refusals.ts';
-import { encodeCommandInTurns } from './encode-in-turns.ts';
 import { HttpError } from './http-error.ts';
-import { readDocument, type JsonDocument } from './json-document.ts';
 import { checked, mediaType, readBody, type Allocate, type Body } from './read-body.ts';
 import { sessionHeaders } from './schemas.ts';
-import type { Ask } from './store-calls.ts';
-import { keyFromPath } from './values.ts';
-import type { TakeTurn } from './work.ts';
 
 export const RAW = 'application/octet-stream';
 export const JSON_TYPE = 'application/json';

@@ -1,6 +1,7 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
 import { systemClock, type Clock } from '@seaworthy/core';
 
+import { Watchers } from '../api/shared/watch-feed.ts';
 import { addEtcdRoutes } from '../etcd/gateway.ts';
 import type { Method } from '../grpc/method.ts';
 import type { LiveFeed, Sight } from '../live/live-feed.ts';
@@ -20,7 +21,6 @@ import { addMemberStatusRoute } from './member-status-route.ts';
 import { addOperationsRoutes, type Operations } from './operations-routes.ts';
 import { addSessionRoutes } from './session-routes.ts';
 import { addStoreRoutes } from './store-routes.ts';
-import { Watchers } from './watch-feed.ts';
 import { addWatchRoutes } from './watch-routes.ts';
 
 export interface HttpDoorOptions {

@@ -10,6 +10,10 @@ import {
 } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 
+import { readDocument } from '../api/shared/json-document.ts';
+import { jsonResponse } from '../api/shared/json-text.ts';
+import { stateMembers } from '../api/shared/outcome-text.ts';
+import { firstOf, only, readKey, readOf, stateIn, sumIn, transact } from '../api/shared/store-calls.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { prefers } from './accept.ts';
 import type { Api, Handler } from './api.ts';
@@ -28,9 +32,6 @@ import {
   writeResponse,
   type ReadBody,
 } from './asking.ts';
-import { readDocument } from './json-document.ts';
-import { jsonResponse } from './json-text.ts';
-import { stateMembers } from './outcome-text.ts';
 import {
   guarded,
   preconditionFailed,
@@ -44,7 +45,6 @@ import {
 import { checked } from './read-body.ts';
 import * as schemas from './schemas.ts';
 import { jsonBody, ok } from './schemas.ts';
-import { firstOf, only, readKey, readOf, stateIn, sumIn, transact } from './store-calls.ts';
 
 const OF_KEYS = ['not_leader', 'key_too_long', 'precondition_failed'] as const;
 const OF_WRITES = [

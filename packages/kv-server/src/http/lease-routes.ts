@@ -1,15 +1,15 @@
 import type { Context } from 'hono';
 
+import { jsonResponse } from '../api/shared/json-text.ts';
+import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../api/shared/lease-calls.ts';
+import { AS_TEXT } from '../api/shared/outcome-text.ts';
+import type { Ask } from '../api/shared/store-calls.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Api } from './api.ts';
 import { askerOf, markOf, turnsOf, withJson } from './asking.ts';
 import { HttpError } from './http-error.ts';
-import { jsonResponse } from './json-text.ts';
-import { grantLease, listLeases, renewLease, revokeLease, showLease } from './lease-calls.ts';
-import { AS_TEXT } from './outcome-text.ts';
 import { checked } from './read-body.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
-import type { Ask } from './store-calls.ts';
 import * as schemas from './store-schemas.ts';
 
 const { OF_BODIES, OF_WRITES } = schemas;

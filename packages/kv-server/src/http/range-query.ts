@@ -1,9 +1,9 @@
 import { endOf, type KeyRange } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 
+import { refuseReversed } from '../api/shared/transaction-body.ts';
+import { keyFromPath } from '../api/shared/values.ts';
 import { HttpError } from './http-error.ts';
-import { refuseReversed } from './transaction-body.ts';
-import { keyFromPath } from './values.ts';
 
 /** Which keys somebody means. All parts that are given count together. */
 export interface RangeParts {

@@ -1,18 +1,18 @@
 import { isReadOnly } from '@seaworthy/client/wire';
 
+import { jsonResponse } from '../api/shared/json-text.ts';
+import { AS_TEXT, doneMembers, itemsText } from '../api/shared/outcome-text.ts';
+import { compact, countKeys, firstOf, only, query, readPage, transact } from '../api/shared/store-calls.ts';
+import { readTransaction, refuseAll, transactionBody, transactionShell } from '../api/shared/transaction-body.ts';
+import { inTurns } from '../api/shared/work.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Api, Handler } from './api.ts';
 import { askerOf, markOf, turnsOf, withJson } from './asking.ts';
 import { HttpError } from './http-error.ts';
-import { jsonResponse } from './json-text.ts';
-import { AS_TEXT, doneMembers, itemsText } from './outcome-text.ts';
 import { rangeInQuery, withQuery } from './range-query.ts';
 import { checked } from './read-body.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
-import { compact, countKeys, firstOf, only, query, readPage, transact } from './store-calls.ts';
 import * as schemas from './store-schemas.ts';
-import { readTransaction, refuseAll, transactionBody, transactionShell } from './transaction-body.ts';
-import { inTurns } from './work.ts';
 
 const OF_READS = [
   'not_leader',

@@ -4,16 +4,16 @@ import type { KeyRange } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { Context } from 'hono';
 
+import { chunksOf, textOf, type JsonText } from '../api/shared/json-text.ts';
+import { AS_TEXT, byRevision, changesText, type Form } from '../api/shared/outcome-text.ts';
+import { WatchFeed, type FeedPage, type Watchers } from '../api/shared/watch-feed.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Api, Handler } from './api.ts';
 import { askerOf, turnsOf } from './asking.ts';
 import { HttpError } from './http-error.ts';
-import { chunksOf, textOf, type JsonText } from './json-text.ts';
-import { AS_TEXT, byRevision, changesText, type Form } from './outcome-text.ts';
 import { bytesInQuery, rangeInQuery, refuseBoth } from './range-query.ts';
 import { checked } from './read-body.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
-import { WatchFeed, type FeedPage, type Watchers } from './watch-feed.ts';
 
 const EVENTS = 'text/event-stream';
 /** Who takes nothing for so long is given up, and can go on later where it was. */

@@ -5,7 +5,7 @@ import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { Places } from '../admission/connection-limiter.ts';
-import { Watchers } from '../http/watch-feed.ts';
+import { Watchers } from '../api/shared/watch-feed.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 
 import { Places } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
+import { Watchers } from '../api/shared/watch-feed.ts';
 import { etcdMethods } from '../etcd/etcd-door.ts';
 import { GrpcDoor } from '../grpc/grpc-door.ts';
 import type { Observer } from '../health/node-monitor.ts';
@@ -10,7 +11,6 @@ import { createHttpDoor } from '../http/http-door.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { NO_MEMORY } from '../http/read-body.ts';
-import { Watchers } from '../http/watch-feed.ts';
 import type { Http2Error } from '../http2/errors.ts';
 import { LineDoor } from '../lines/line-door.ts';
 import { LiveFeed } from '../live/live-feed.ts';

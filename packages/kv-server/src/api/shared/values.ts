@@ -1,5 +1,5 @@
+import { HttpError } from '../../http/http-error.ts';
 import type { TakeTurn } from './work.ts';
-import { HttpError } from './http-error.ts';
 
 /** How the bytes of a value are written in JSON. */
 export type Encoding = 'utf8' | 'base64';

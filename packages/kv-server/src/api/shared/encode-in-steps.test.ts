@@ -2,7 +2,7 @@ import { encodeCommand, encodeTransaction, type Transaction } from '@seaworthy/c
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { bytesOf, encodeCommandInTurns, encodeTransactionInTurns } from './encode-in-turns.ts';
+import { bytesOf, encodeCommandInTurns, encodeTransactionInTurns } from './encode-in-steps.ts';
 
 const MARK = { session: 7, sequence: 3, floor: 2 };
 const now = (): Promise<void> => Promise.resolve();

@@ -11,10 +11,10 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { bytesOf, encodeTransactionInTurns } from './encode-in-turns.ts';
-import { HttpError } from './http-error.ts';
+import { HttpError } from '../../http/http-error.ts';
+import type { Done } from '../../http/preconditions.ts';
+import { bytesOf, encodeTransactionInTurns } from './encode-in-steps.ts';
 import type { Members } from './outcome-text.ts';
-import type { Done } from './preconditions.ts';
 import { fromBytes } from './values.ts';
 import type { TakeTurn } from './work.ts';
 

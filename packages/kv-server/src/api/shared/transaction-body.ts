@@ -9,12 +9,12 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { HttpError } from './http-error.ts';
+import { HttpError } from '../../http/http-error.ts';
+import { checked } from '../../http/read-body.ts';
+import { encoding } from '../../http/schemas.ts';
 import type { JsonDocument } from './json-document.ts';
-import { checked } from './read-body.ts';
-import { encoding } from './schemas.ts';
-import type { Work } from './work.ts';
 import type { Form } from './outcome-text.ts';
+import type { Work } from './work.ts';
 
 const whole = z.int().min(0);
 const positive = z.int().min(1);
