@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 export type { Address } from './util/address.ts';
-export { createHttpDoor, type HttpDoorOptions } from './http/http-door.ts';
+export { createHttpDoor, type HttpDoorOptions } from './api/listener/http-api.ts';
 export { HttpError, type HttpErrorCode } from './http/http-error.ts';
 export type { Check, Operations } from './http/operations-routes.ts';
 export type { ServerStatus } from './http/schemas.ts';
@@ -16,7 +16,7 @@ export {
   listenForClients,
   type ClientDoors,
   type ClientListenerOptions,
-} from './server/client-listener.ts';
+} from './api/listener/client-listener.ts';
 export { LiveFeed, type LiveFeedOptions, type LiveLine, type Sight, type Viewer } from './live/live-feed.ts';
 export { LiveSockets } from './live/live-sockets.ts';
 export { livePage, type PageParts } from './live/live-page.ts';

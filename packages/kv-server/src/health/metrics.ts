@@ -3,10 +3,10 @@ import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 import type { NodeStatus } from '@seaworthy/core';
 import { Registry, type Metric, type RegistryContentType } from 'prom-client';
 
+import type { ClientDoors } from '../api/listener/client-listener.ts';
 import { ETCD_VERSION } from '../etcd/maintenance.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
-import type { ClientDoors } from '../server/client-listener.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { usedBytes } from '../util/used-bytes.ts';

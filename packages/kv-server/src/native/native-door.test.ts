@@ -20,13 +20,13 @@ import {
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { createHttpDoor } from '../http/http-door.ts';
-import { listenForClients, type ClientListener } from '../server/client-listener.ts';
+import { listenForClients, type ClientListener } from '../api/listener/client-listener.ts';
+import { createHttpDoor } from '../api/listener/http-api.ts';
+import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { FindUrl } from '../service/refusals.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { NativeDoor, type Offence } from './native-door.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);

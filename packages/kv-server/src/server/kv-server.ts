@@ -8,6 +8,7 @@ import {
   type Transport,
 } from '@seaworthy/core';
 
+import type { ClientDoors } from '../api/listener/client-listener.ts';
 import { Conditions } from '../health/conditions.ts';
 import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
 import { overheard } from '../health/message-ring.ts';
@@ -35,7 +36,6 @@ import type { Certificates } from '../tls/certificates.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
-import type { ClientDoors } from './client-listener.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
 import { membershipOptions, membersIn } from './membership-options.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';

@@ -2,12 +2,13 @@ import type { IncomingMessage } from 'node:http';
 
 import { Places } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
+import { listenForClients, type ClientDoors, type ClientListener } from '../api/listener/client-listener.ts';
+import { createHttpDoor } from '../api/listener/http-api.ts';
 import { Watchers } from '../api/shared/watch-feed.ts';
 import { etcdMethods } from '../etcd/etcd-door.ts';
 import { GrpcDoor } from '../grpc/grpc-door.ts';
 import type { Observer } from '../health/node-monitor.ts';
 import { refusalOfPage } from '../http/browsers.ts';
-import { createHttpDoor } from '../http/http-door.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { NO_MEMORY } from '../http/read-body.ts';
@@ -24,7 +25,6 @@ import type { KvService } from '../service/kv-service.ts';
 import { refusal, tooFast } from '../service/refusals.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
-import { listenForClients, type ClientDoors, type ClientListener } from './client-listener.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** What clients find behind the doors. */

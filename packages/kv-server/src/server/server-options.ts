@@ -17,6 +17,7 @@ import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { Headroom } from '../admission/headroom.ts';
 import { buffersFor, stateMemoryOf } from '../admission/memory-budget.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
+import type { ClientDoors } from '../api/listener/client-listener.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
@@ -27,7 +28,6 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { Address } from '../util/address.ts';
-import type { ClientDoors } from './client-listener.ts';
 import type { EngineOptions } from './engine-options.ts';
 
 /** An open data directory, as `openStorage` of `@seaworthy/storage-fs` gives it. */

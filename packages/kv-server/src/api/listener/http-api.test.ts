@@ -2,8 +2,8 @@ import { RaftError } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { notLeader } from '../service/fake-node.test.support.ts';
-import { RAW, setUp } from './http-door.test.support.ts';
+import { notLeader } from '../../service/fake-node.test.support.ts';
+import { RAW, setUp } from '../../testing/http-api.ts';
 
 describe('keys over HTTP', () => {
   it('writes only what is not there yet if asked to, and ignores no condition', async () => {

@@ -1,27 +1,27 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
 import { systemClock, type Clock } from '@seaworthy/core';
 
-import { Watchers } from '../api/shared/watch-feed.ts';
-import { addEtcdRoutes } from '../etcd/gateway.ts';
-import type { Method } from '../grpc/method.ts';
-import type { LiveFeed, Sight } from '../live/live-feed.ts';
-import { addLiveRoutes } from '../live/live-routes.ts';
-import type { Look } from '../live/look.ts';
-import type { Accounts } from '../service/auth/accounts.ts';
-import type { Backups } from '../service/backups.ts';
-import type { KvService } from '../service/kv-service.ts';
-import { VERSION } from '../version.ts';
-import { addAccessRoutes } from './access-routes.ts';
-import { Api } from './api.ts';
-import { addBackupRoutes } from './backup-routes.ts';
-import { addKvRoutes } from './kv-routes.ts';
-import { addLeaseRoutes } from './lease-routes.ts';
-import { addMemberRoutes, type ChangeMembers } from './member-routes.ts';
-import { addMemberStatusRoute } from './member-status-route.ts';
-import { addOperationsRoutes, type Operations } from './operations-routes.ts';
-import { addSessionRoutes } from './session-routes.ts';
-import { addStoreRoutes } from './store-routes.ts';
-import { addWatchRoutes } from './watch-routes.ts';
+import { addEtcdRoutes } from '../../etcd/gateway.ts';
+import type { Method } from '../../grpc/method.ts';
+import { addAccessRoutes } from '../../http/access-routes.ts';
+import { Api } from '../../http/api.ts';
+import { addBackupRoutes } from '../../http/backup-routes.ts';
+import { addKvRoutes } from '../../http/kv-routes.ts';
+import { addLeaseRoutes } from '../../http/lease-routes.ts';
+import { addMemberRoutes, type ChangeMembers } from '../../http/member-routes.ts';
+import { addMemberStatusRoute } from '../../http/member-status-route.ts';
+import { addOperationsRoutes, type Operations } from '../../http/operations-routes.ts';
+import { addSessionRoutes } from '../../http/session-routes.ts';
+import { addStoreRoutes } from '../../http/store-routes.ts';
+import { addWatchRoutes } from '../../http/watch-routes.ts';
+import type { LiveFeed, Sight } from '../../live/live-feed.ts';
+import { addLiveRoutes } from '../../live/live-routes.ts';
+import type { Look } from '../../live/look.ts';
+import type { Accounts } from '../../service/auth/accounts.ts';
+import type { Backups } from '../../service/backups.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { VERSION } from '../../version.ts';
+import { Watchers } from '../shared/watch-feed.ts';
 
 export interface HttpDoorOptions {
   readonly service: KvService;

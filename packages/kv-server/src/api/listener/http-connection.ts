@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import { usageOf } from '../admission/client-credit.ts';
-import type { Guest } from '../admission/connection-limiter.ts';
+import { usageOf } from '../../admission/client-credit.ts';
+import type { Guest } from '../../admission/connection-limiter.ts';
 
 /** A connection that speaks HTTP, until it becomes a WebSocket. */
 export class HttpGuest implements Guest {

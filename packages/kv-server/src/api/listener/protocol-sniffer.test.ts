@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { handToHttp, hearFirstBytes } from './first-bytes.ts';
+import { handToHttp, hearFirstBytes } from './protocol-sniffer.ts';
 
 const open: { close(): void }[] = [];
 afterEach(() => open.splice(0).forEach((each) => each.close()));

@@ -1,13 +1,13 @@
 import { systemClock } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
-import { FakeNode } from '../service/fake-node.test.support.ts';
-import { KvService } from '../service/kv-service.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { createHttpDoor } from '../api/listener/http-api.ts';
+import type { Check, Operations } from '../http/operations-routes.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { createHttpDoor } from './http-door.ts';
-import type { Check, Operations } from './operations-routes.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { FakeNode } from '../service/fake-node.test.support.ts';
+import { KvService } from '../service/kv-service.ts';
 
 export const RAW = 'application/octet-stream';
 
