@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 import type { Outcome } from '@seaworthy/client/wire';
 
-import type { ServerStatus } from '../http/schemas.ts';
+import type { ServerStatus } from '../api/http/schemas.ts';
 import { stream, unary, type Caller, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import type { Backups } from '../service/backups.ts';

@@ -4,14 +4,14 @@ import { commandBytes, encodeCommand, NO_SESSION, type Answer } from '@seaworthy
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { Pace } from '../admission/tick-budget.ts';
+import { LARGE_BYTES, refusalError } from '../api/http/dispatch.ts';
+import { HttpError } from '../api/http/http-error.ts';
 import { encodeCommandInTurns } from '../api/shared/encode-in-steps.ts';
 import { readDocument } from '../api/shared/json-document.ts';
 import { chunksOf, textOf, type JsonText } from '../api/shared/json-text.ts';
 import { byRevision, changesText, type Form, type Members } from '../api/shared/outcome-text.ts';
 import type { Ask } from '../api/shared/store-calls.ts';
 import type { FeedPage, Watchers, WatchFeed } from '../api/shared/watch-feed.ts';
-import { LARGE_BYTES, refusalError } from '../http/asking.ts';
-import { HttpError } from '../http/http-error.ts';
 import { visitorAt, type Visitor } from '../service/auth/caller.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { tooFast } from '../service/refusals.ts';

@@ -6,8 +6,8 @@ import { acceptPlainToo } from '@seaworthy/transport-ws';
 
 import type { Places } from '../admission/connection-limiter.ts';
 import { Pace } from '../admission/tick-budget.ts';
+import { HttpError } from '../api/http/http-error.ts';
 import type { Watchers } from '../api/shared/watch-feed.ts';
-import { HttpError } from '../http/http-error.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../tls/client-port.ts';
 import type { Address } from '../util/address.ts';

@@ -1,6 +1,6 @@
 import type { Context, Hono } from 'hono';
 
-import { HttpError } from '../http/http-error.ts';
+import { HttpError } from '../api/http/http-error.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 import { livePage } from './live-page.ts';
 import type { Look } from './look.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../../bundle.mjs';
+import type { ServerStatus } from '../api/http/schemas.ts';
 import { Program } from '../daemon/process.test.support.ts';
-import type { ServerStatus } from '../http/schemas.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
 

@@ -7,9 +7,9 @@ import { WebSocketServer } from 'ws';
 
 import { usageOf } from '../admission/client-credit.ts';
 import { Pace } from '../admission/tick-budget.ts';
-import { isForeign } from '../http/browsers.ts';
-import { HttpError } from '../http/http-error.ts';
-import { rawAnswer } from '../http/raw-answer.ts';
+import { isForeign } from '../api/http/browsers.ts';
+import { HttpError } from '../api/http/http-error.ts';
+import { rawAnswer } from '../api/http/raw-response.ts';
 import { visitorOf, type Visitor } from '../service/auth/caller.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { ClientSocket } from './client-socket.ts';

@@ -1,8 +1,8 @@
 import { systemClock } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
+import type { Check, Operations } from '../api/http/operations-routes.ts';
 import { createHttpDoor } from '../api/listener/http-api.ts';
-import type { Check, Operations } from '../http/operations-routes.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync } from 'node:fs';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { ServerStatus } from '../http/schemas.ts';
+import type { ServerStatus } from '../api/http/schemas.ts';
 import { readFrom } from './log-file.ts';
 
 const ASK_MS = 500;

@@ -1,4 +1,4 @@
-import type { ServerStatus } from '../http/schemas.ts';
+import type { ServerStatus } from '../api/http/schemas.ts';
 import type { Sight } from './child-node.ts';
 import type { Row } from './table.ts';
 

@@ -1,5 +1,5 @@
+import type { ServerStatus } from '../api/http/schemas.ts';
 import { nameOf } from '../members/member-id.ts';
-import type { ServerStatus } from '../http/schemas.ts';
 import type { Sight } from './child-node.ts';
 
 /** One node as it was seen. */

@@ -4,8 +4,8 @@ import type { Socket } from 'node:net';
 import type { Clock } from '@seaworthy/core';
 
 import { Places } from '../../admission/connection-limiter.ts';
-import { HttpError } from '../../http/http-error.ts';
-import { rawAnswer } from '../../http/raw-answer.ts';
+import { HttpError } from '../http/http-error.ts';
+import { rawAnswer } from '../http/raw-response.ts';
 import { HttpGuest } from './http-connection.ts';
 
 /** So many connections that have no place may be told so at a time; more are closed without a word. */

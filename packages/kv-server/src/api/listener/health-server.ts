@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http';
 
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '../http/http-error.ts';
 import type { ClientListenerOptions } from './client-listener.ts';
 
 const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);

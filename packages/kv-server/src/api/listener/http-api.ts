@@ -3,17 +3,6 @@ import { systemClock, type Clock } from '@seaworthy/core';
 
 import { addEtcdRoutes } from '../../etcd/gateway.ts';
 import type { Method } from '../../grpc/method.ts';
-import { addAccessRoutes } from '../../http/access-routes.ts';
-import { Api } from '../../http/api.ts';
-import { addBackupRoutes } from '../../http/backup-routes.ts';
-import { addKvRoutes } from '../../http/kv-routes.ts';
-import { addLeaseRoutes } from '../../http/lease-routes.ts';
-import { addMemberRoutes, type ChangeMembers } from '../../http/member-routes.ts';
-import { addMemberStatusRoute } from '../../http/member-status-route.ts';
-import { addOperationsRoutes, type Operations } from '../../http/operations-routes.ts';
-import { addSessionRoutes } from '../../http/session-routes.ts';
-import { addStoreRoutes } from '../../http/store-routes.ts';
-import { addWatchRoutes } from '../../http/watch-routes.ts';
 import type { LiveFeed, Sight } from '../../live/live-feed.ts';
 import { addLiveRoutes } from '../../live/live-routes.ts';
 import type { Look } from '../../live/look.ts';
@@ -21,6 +10,17 @@ import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { VERSION } from '../../version.ts';
+import { addAccessRoutes } from '../http/access-routes.ts';
+import { addBackupRoutes } from '../http/backup-routes.ts';
+import { addKvRoutes } from '../http/kv-routes.ts';
+import { addLeaseRoutes } from '../http/lease-routes.ts';
+import { addMemberRoutes, type ChangeMembers } from '../http/member-routes.ts';
+import { addMemberStatusRoute } from '../http/member-status-route.ts';
+import { addOperationsRoutes, type Operations } from '../http/operations-routes.ts';
+import { Api } from '../http/router.ts';
+import { addSessionRoutes } from '../http/session-routes.ts';
+import { addStoreRoutes } from '../http/store-routes.ts';
+import { addWatchRoutes } from '../http/watch-routes.ts';
 import { Watchers } from '../shared/watch-feed.ts';
 
 export interface HttpDoorOptions {

@@ -1,4 +1,4 @@
-import { parseJson } from '../../http/read-body.ts';
+import { parseJson } from '../http/read-body.ts';
 import { invalid, JsonReader, PIECE_BYTES } from './json-reader.ts';
 import { fromLongBase64, noBase64, toBytes, type Encoding } from './values.ts';
 import { inTurns, type TakeTurn, type Work } from './work.ts';

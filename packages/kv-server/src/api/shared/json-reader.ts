@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '../http/http-error.ts';
 import type { Work } from './work.ts';
 
 /** So much is read before others have their turn. */

@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '../http/http-error.ts';
 import { keysMembers, type Form, type Members } from './outcome-text.ts';
 import { firstOf, only, query, transact, type Ask } from './store-calls.ts';
 

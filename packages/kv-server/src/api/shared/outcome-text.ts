@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 
 import type { Action, KeyChange, KeyItem, KeyState, Outcome, Transaction } from '@seaworthy/client/wire';
 
-import type { Done } from '../../http/preconditions.ts';
+import type { Done } from '../http/preconditions.ts';
 import { listText, valueMembers, type JsonText } from './json-text.ts';
 import { fromBytes, type Encoding } from './values.ts';
 

@@ -11,8 +11,8 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { HttpError } from '../../http/http-error.ts';
-import type { Done } from '../../http/preconditions.ts';
+import { HttpError } from '../http/http-error.ts';
+import type { Done } from '../http/preconditions.ts';
 import { bytesOf, encodeTransactionInTurns } from './encode-in-steps.ts';
 import type { Members } from './outcome-text.ts';
 import { fromBytes } from './values.ts';

@@ -9,9 +9,9 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { HttpError } from '../../http/http-error.ts';
-import { checked } from '../../http/read-body.ts';
-import { encoding } from '../../http/schemas.ts';
+import { HttpError } from '../http/http-error.ts';
+import { checked } from '../http/read-body.ts';
+import { encoding } from '../http/schemas.ts';
 import type { JsonDocument } from './json-document.ts';
 import type { Form } from './outcome-text.ts';
 import type { Work } from './work.ts';

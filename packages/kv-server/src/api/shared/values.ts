@@ -1,4 +1,4 @@
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '../http/http-error.ts';
 import type { TakeTurn } from './work.ts';
 
 /** How the bytes of a value are written in JSON. */

@@ -1,6 +1,6 @@
 import { decodeChanges, encodeWatch, type Changes, type WatchRequest } from '@seaworthy/client/wire';
 
-import { HttpError } from '../../http/http-error.ts';
+import { HttpError } from '../http/http-error.ts';
 import { only, query, type Ask } from './store-calls.ts';
 
 /** So many may watch at a time, of all clients that do not use the native protocol. */

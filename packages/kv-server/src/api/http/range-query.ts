@@ -1,8 +1,8 @@
 import { endOf, type KeyRange } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 
-import { refuseReversed } from '../api/shared/transaction-body.ts';
-import { keyFromPath } from '../api/shared/values.ts';
+import { refuseReversed } from '../shared/transaction-body.ts';
+import { keyFromPath } from '../shared/values.ts';
 import { HttpError } from './http-error.ts';
 
 /** Which keys somebody means. All parts that are given count together. */

@@ -10,13 +10,12 @@ import {
 } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 
-import { readDocument } from '../api/shared/json-document.ts';
-import { jsonResponse } from '../api/shared/json-text.ts';
-import { stateMembers } from '../api/shared/outcome-text.ts';
-import { firstOf, only, readKey, readOf, stateIn, sumIn, transact } from '../api/shared/store-calls.ts';
-import type { KvService } from '../service/kv-service.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { readDocument } from '../shared/json-document.ts';
+import { jsonResponse } from '../shared/json-text.ts';
+import { stateMembers } from '../shared/outcome-text.ts';
+import { firstOf, only, readKey, readOf, stateIn, sumIn, transact } from '../shared/store-calls.ts';
 import { prefers } from './accept.ts';
-import type { Api, Handler } from './api.ts';
 import {
   ask,
   askerOf,
@@ -31,7 +30,7 @@ import {
   withJson,
   writeResponse,
   type ReadBody,
-} from './asking.ts';
+} from './dispatch.ts';
 import {
   guarded,
   preconditionFailed,
@@ -43,6 +42,7 @@ import {
   type Preconditions,
 } from './preconditions.ts';
 import { checked } from './read-body.ts';
+import type { Api, Handler } from './router.ts';
 import * as schemas from './schemas.ts';
 import { jsonBody, ok } from './schemas.ts';
 

@@ -1,14 +1,14 @@
 import type { Context } from 'hono';
 
-import { jsonResponse } from '../api/shared/json-text.ts';
-import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../api/shared/lease-calls.ts';
-import { AS_TEXT } from '../api/shared/outcome-text.ts';
-import type { Ask } from '../api/shared/store-calls.ts';
-import type { KvService } from '../service/kv-service.ts';
-import type { Api } from './api.ts';
-import { askerOf, markOf, turnsOf, withJson } from './asking.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { jsonResponse } from '../shared/json-text.ts';
+import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../shared/lease-calls.ts';
+import { AS_TEXT } from '../shared/outcome-text.ts';
+import type { Ask } from '../shared/store-calls.ts';
+import { askerOf, markOf, turnsOf, withJson } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import { checked } from './read-body.ts';
+import type { Api } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 

@@ -1,15 +1,15 @@
 import { z } from '@hono/zod-openapi';
 import type { Context } from 'hono';
 
-import type { Backups } from '../service/backups.ts';
-import type { KvService } from '../service/kv-service.ts';
-import { VERSION } from '../version.ts';
-import type { Api } from './api.ts';
-import { refused, visitorIn } from './asking.ts';
-import { HttpError } from './http-error.ts';
+import type { Backups } from '../../service/backups.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { VERSION } from '../../version.ts';
 import { doneAnswer } from './access-schemas.ts';
+import { refused, visitorIn } from './dispatch.ts';
+import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
 import { checked } from './read-body.ts';
+import type { Api } from './router.ts';
 import { ok } from './schemas.ts';
 
 const begunAnswer = z

@@ -2,12 +2,12 @@ import { nodeId, systemClock, term } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { FakeNode } from '../service/fake-node.test.support.ts';
-import { KvService } from '../service/kv-service.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { Api } from './api.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { FakeNode } from '../../service/fake-node.test.support.ts';
+import { KvService } from '../../service/kv-service.ts';
 import { addKvRoutes } from './kv-routes.ts';
+import { Api } from './router.ts';
 import { addSessionRoutes } from './session-routes.ts';
 
 /** A node at http://n1:7400 that follows n2. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { RAW, setUp } from '../testing/http-api.ts';
+import { RAW, setUp } from '../../testing/http-api.ts';
 
 type Headers = Record<string, string>;
 

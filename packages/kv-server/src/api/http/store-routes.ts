@@ -1,16 +1,16 @@
 import { isReadOnly } from '@seaworthy/client/wire';
 
-import { jsonResponse } from '../api/shared/json-text.ts';
-import { AS_TEXT, doneMembers, itemsText } from '../api/shared/outcome-text.ts';
-import { compact, countKeys, firstOf, only, query, readPage, transact } from '../api/shared/store-calls.ts';
-import { readTransaction, refuseAll, transactionBody, transactionShell } from '../api/shared/transaction-body.ts';
-import { inTurns } from '../api/shared/work.ts';
-import type { KvService } from '../service/kv-service.ts';
-import type { Api, Handler } from './api.ts';
-import { askerOf, markOf, turnsOf, withJson } from './asking.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { jsonResponse } from '../shared/json-text.ts';
+import { AS_TEXT, doneMembers, itemsText } from '../shared/outcome-text.ts';
+import { compact, countKeys, firstOf, only, query, readPage, transact } from '../shared/store-calls.ts';
+import { readTransaction, refuseAll, transactionBody, transactionShell } from '../shared/transaction-body.ts';
+import { inTurns } from '../shared/work.ts';
+import { askerOf, markOf, turnsOf, withJson } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import { rangeInQuery, withQuery } from './range-query.ts';
 import { checked } from './read-body.ts';
+import type { Api, Handler } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 

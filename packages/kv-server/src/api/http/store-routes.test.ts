@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { setUp } from '../testing/http-api.ts';
+import { setUp } from '../../testing/http-api.ts';
 
 const LIMITS = { keyBytes: 32, valueBytes: 100_000, frameBytes: 1_000_000, inFlight: 8 };
 

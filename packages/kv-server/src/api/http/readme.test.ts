@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 
 import { expect, it } from 'vitest';
 
-import { freePorts } from '../server/free-ports.test.support.ts';
-import { startServer } from '../server/kv-server.ts';
+import { freePorts } from '../../server/free-ports.test.support.ts';
+import { startServer } from '../../server/kv-server.ts';
 
 /** Not every machine has `nc`. */
 const NC = `nc() { node -e '
@@ -16,7 +16,7 @@ const NC = `nc() { node -e '
 
 /** What the README shows of commands for a server at its usual ports, in order: each with its output. */
 async function examples(): Promise<readonly [command: string, output: string][]> {
-  const readme = await readFile(new URL('../../README.md', import.meta.url), 'utf8');
+  const readme = await readFile(new URL('../../../README.md', import.meta.url), 'utf8');
   const blocks = [...readme.matchAll(/```console\n([\s\S]*?)```/g)].map(([, text = '']) => text);
   return blocks
     .filter((text) => /localhost[: ]7[46]00/.test(text))

@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 
-import { isLoopback } from '../util/address.ts';
+import { isLoopback } from '../../util/address.ts';
 import { HttpError } from './http-error.ts';
 
 const OF_FORMS = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;

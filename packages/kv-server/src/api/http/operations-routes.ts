@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi';
 
 import { prefers } from './accept.ts';
-import type { Api } from './api.ts';
 import { HttpError } from './http-error.ts';
+import type { Api } from './router.ts';
 import { readinessAnswer, statusAnswer, type ServerStatus } from './schemas.ts';
 
 /** One of the conditions under which a server is alive or ready. */

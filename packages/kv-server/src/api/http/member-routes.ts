@@ -1,15 +1,15 @@
 import type { RouteConfig } from '@hono/zod-openapi';
 import type { Context } from 'hono';
 
-import type { RequestMemory } from '../admission/request-memory.ts';
-import { MembershipError, type ChangeRefusal } from '../members/errors.ts';
-import type { Change } from '../members/peer-requests.ts';
-import type { KvService } from '../service/kv-service.ts';
-import type { Api, Handler } from './api.ts';
-import { requireRoot, visitorIn } from './asking.ts';
+import type { RequestMemory } from '../../admission/request-memory.ts';
+import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
+import type { Change } from '../../members/peer-requests.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { requireRoot, visitorIn } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import * as schemas from './member-schemas.ts';
 import { checked, parseJson, readBody } from './read-body.ts';
+import type { Api, Handler } from './router.ts';
 
 /** Carries out changes of the members, wherever the leader is. Fails with a {@link MembershipError}. */
 export type ChangeMembers = (change: Change) => Promise<unknown>;

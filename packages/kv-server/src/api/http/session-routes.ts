@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi';
 import { NO_SESSION } from '@seaworthy/client/wire';
 
-import type { KvService } from '../service/kv-service.ts';
-import type { Api } from './api.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { ask, writeResponse } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
-import { ask, writeResponse } from './asking.ts';
+import type { Api } from './router.ts';
 import { sessionAnswer, writeAnswer } from './schemas.ts';
 
 const sessionParameters = z.object({

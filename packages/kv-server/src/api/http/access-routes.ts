@@ -3,17 +3,17 @@ import { endOf, type KeyRange } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
-import type { RequestMemory } from '../admission/request-memory.ts';
-import { fromBytes, toBytes } from '../api/shared/values.ts';
-import type { PermissionText } from '../machine/access/changes.ts';
-import type { Accounts } from '../service/auth/accounts.ts';
-import type { Visitor } from '../service/auth/caller.ts';
+import type { RequestMemory } from '../../admission/request-memory.ts';
+import type { PermissionText } from '../../machine/access/changes.ts';
+import type { Accounts } from '../../service/auth/accounts.ts';
+import type { Visitor } from '../../service/auth/caller.ts';
+import { fromBytes, toBytes } from '../shared/values.ts';
 import * as schemas from './access-schemas.ts';
-import type { Api } from './api.ts';
-import { refused, visitorIn } from './asking.ts';
+import { refused, visitorIn } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import { rangeOf, refuseBoth } from './range-query.ts';
 import { checked, parseJson, readBody } from './read-body.ts';
+import type { Api } from './router.ts';
 
 const MAX_BODY_BYTES = 1_048_576;
 const OF_ALL = ['unauthenticated', 'permission_denied', 'not_leader', 'upgrade_incomplete'] as const;

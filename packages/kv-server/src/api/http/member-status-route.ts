@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi';
 
-import type { Sight } from '../live/live-feed.ts';
-import type { Api } from './api.ts';
+import type { Sight } from '../../live/live-feed.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
+import type { Api } from './router.ts';
 import { readinessAnswer, statusAnswer } from './schemas.ts';
 
 const answer = z

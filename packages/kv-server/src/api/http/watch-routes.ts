@@ -4,15 +4,15 @@ import type { KeyRange } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { Context } from 'hono';
 
-import { chunksOf, textOf, type JsonText } from '../api/shared/json-text.ts';
-import { AS_TEXT, byRevision, changesText, type Form } from '../api/shared/outcome-text.ts';
-import { WatchFeed, type FeedPage, type Watchers } from '../api/shared/watch-feed.ts';
-import type { KvService } from '../service/kv-service.ts';
-import type { Api, Handler } from './api.ts';
-import { askerOf, turnsOf } from './asking.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
+import { AS_TEXT, byRevision, changesText, type Form } from '../shared/outcome-text.ts';
+import { WatchFeed, type FeedPage, type Watchers } from '../shared/watch-feed.ts';
+import { askerOf, turnsOf } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import { bytesInQuery, rangeInQuery, refuseBoth } from './range-query.ts';
 import { checked } from './read-body.ts';
+import type { Api, Handler } from './router.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';

@@ -7,10 +7,10 @@ import {
 import { systemClock, type Clock } from '@seaworthy/core';
 import { afterEach, expect, it } from 'vitest';
 
-import { Watchers } from '../api/shared/watch-feed.ts';
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { closeDoors, openDoors, Peer, until, type OpenDoors } from '../server/doors.test.support.ts';
+import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { closeDoors, openDoors, Peer, until, type OpenDoors } from '../../server/doors.test.support.ts';
+import { Watchers } from '../shared/watch-feed.ts';
 
 afterEach(closeDoors);
 

@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
-import type { RequestMemory, Room } from '../admission/request-memory.ts';
+import type { RequestMemory, Room } from '../../admission/request-memory.ts';
 import { bodyOf, type NextPiece } from './body-source.ts';
 import { HttpError } from './http-error.ts';
 
