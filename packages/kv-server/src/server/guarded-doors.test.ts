@@ -16,7 +16,7 @@ import {
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { LINE_OPERATIONS } from '../lines/line-operations.ts';
+import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';
 

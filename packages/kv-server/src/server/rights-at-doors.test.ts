@@ -19,11 +19,11 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
+import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
 import { GATEWAY_PATHS } from '../etcd/gateway.ts';
 import * as messages from '../etcd/messages.ts';
 import { fromJson } from '../grpc/message-json.ts';
 import type { Draft, Fields, MessageType } from '../grpc/message-type.ts';
-import { LINE_OPERATIONS } from '../lines/line-operations.ts';
 import { NEEDS } from '../service/access-needs.test.support.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';

@@ -4,13 +4,13 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { Clock } from '@seaworthy/core';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
-import type { Places } from '../admission/connection-limiter.ts';
-import { Pace } from '../admission/tick-budget.ts';
-import { HttpError } from '../api/http/http-error.ts';
-import type { Watchers } from '../api/shared/watch-feed.ts';
-import type { KvService } from '../service/kv-service.ts';
-import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../tls/client-port.ts';
-import type { Address } from '../util/address.ts';
+import type { Places } from '../../admission/connection-limiter.ts';
+import { Pace } from '../../admission/tick-budget.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../../tls/client-port.ts';
+import type { Address } from '../../util/address.ts';
+import { HttpError } from '../http/http-error.ts';
+import type { Watchers } from '../shared/watch-feed.ts';
 import { LineConnection } from './line-connection.ts';
 
 /** A line takes some hundredths of a millisecond. */

@@ -1,13 +1,13 @@
 import { z } from '@hono/zod-openapi';
 import { isReadOnly, type KeyRange } from '@seaworthy/client/wire';
 
-import { HttpError } from '../api/http/http-error.ts';
-import { rangeOf, refuseBoth } from '../api/http/range-query.ts';
-import { checked } from '../api/http/read-body.ts';
-import { consistency, encoding } from '../api/http/schemas.ts';
-import type { JsonDocument } from '../api/shared/json-document.ts';
-import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../api/shared/lease-calls.ts';
-import { doneMembers, itemsText, stateMembers, type Form, type Members } from '../api/shared/outcome-text.ts';
+import { HttpError } from '../http/http-error.ts';
+import { rangeOf, refuseBoth } from '../http/range-query.ts';
+import { checked } from '../http/read-body.ts';
+import { consistency, encoding } from '../http/schemas.ts';
+import type { JsonDocument } from '../shared/json-document.ts';
+import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../shared/lease-calls.ts';
+import { doneMembers, itemsText, stateMembers, type Form, type Members } from '../shared/outcome-text.ts';
 import {
   compact,
   countKeys,
@@ -18,11 +18,11 @@ import {
   readPage,
   transact,
   type Ask,
-} from '../api/shared/store-calls.ts';
-import { readTransaction, transactionShell } from '../api/shared/transaction-body.ts';
-import { fromBytes } from '../api/shared/values.ts';
-import { WatchFeed } from '../api/shared/watch-feed.ts';
-import { inTurns, type TakeTurn } from '../api/shared/work.ts';
+} from '../shared/store-calls.ts';
+import { readTransaction, transactionShell } from '../shared/transaction-body.ts';
+import { fromBytes } from '../shared/values.ts';
+import { WatchFeed } from '../shared/watch-feed.ts';
+import { inTurns, type TakeTurn } from '../shared/work.ts';
 
 /** Writes may be under way together, as they are done in their order, and so may reads. All else is alone. */
 export type Kind = 'write' | 'read' | 'alone';

@@ -1,6 +1,6 @@
-import type { RequestMemory, Room } from '../admission/request-memory.ts';
-import { HttpError } from '../api/http/http-error.ts';
-import { addPiece, NO_MEMORY } from '../api/http/read-body.ts';
+import type { RequestMemory, Room } from '../../admission/request-memory.ts';
+import { HttpError } from '../http/http-error.ts';
+import { addPiece, NO_MEMORY } from '../http/read-body.ts';
 
 const LINE_FEED = 0x0a;
 /** What a connection holds of a line that is shorter counts for nothing. */

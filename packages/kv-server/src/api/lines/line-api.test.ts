@@ -4,15 +4,15 @@ import { nodeId, systemClock, term, type Clock } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
-import { Places } from '../admission/connection-limiter.ts';
-import { Watchers } from '../api/shared/watch-feed.ts';
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
-import { KvService } from '../service/kv-service.ts';
-import type { KvServiceOptions } from '../service/service-options.ts';
-import { LineDoor } from './line-door.ts';
+import { Places } from '../../admission/connection-limiter.ts';
+import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { FakeNode } from '../../service/fake-node.test.support.ts';
+import { KvService } from '../../service/kv-service.ts';
+import type { KvServiceOptions } from '../../service/service-options.ts';
+import { Watchers } from '../shared/watch-feed.ts';
+import { LineDoor } from './line-api.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];
 afterEach(async () => {

@@ -3,20 +3,20 @@ import type { Socket } from 'node:net';
 import { commandBytes, encodeCommand, NO_SESSION, type Answer } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import type { Pace } from '../admission/tick-budget.ts';
-import { LARGE_BYTES, refusalError } from '../api/http/dispatch.ts';
-import { HttpError } from '../api/http/http-error.ts';
-import { encodeCommandInTurns } from '../api/shared/encode-in-steps.ts';
-import { readDocument } from '../api/shared/json-document.ts';
-import { chunksOf, textOf, type JsonText } from '../api/shared/json-text.ts';
-import { byRevision, changesText, type Form, type Members } from '../api/shared/outcome-text.ts';
-import type { Ask } from '../api/shared/store-calls.ts';
-import type { FeedPage, Watchers, WatchFeed } from '../api/shared/watch-feed.ts';
-import { visitorAt, type Visitor } from '../service/auth/caller.ts';
-import type { KvService } from '../service/kv-service.ts';
-import { tooFast } from '../service/refusals.ts';
-import { LineCutter } from './line-cutter.ts';
+import type { Pace } from '../../admission/tick-budget.ts';
+import { visitorAt, type Visitor } from '../../service/auth/caller.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { tooFast } from '../../service/refusals.ts';
+import { LARGE_BYTES, refusalError } from '../http/dispatch.ts';
+import { HttpError } from '../http/http-error.ts';
+import { encodeCommandInTurns } from '../shared/encode-in-steps.ts';
+import { readDocument } from '../shared/json-document.ts';
+import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
+import { byRevision, changesText, type Form, type Members } from '../shared/outcome-text.ts';
+import type { Ask } from '../shared/store-calls.ts';
+import type { FeedPage, Watchers, WatchFeed } from '../shared/watch-feed.ts';
 import { operationOf, type Caller, type Kind } from './line-operations.ts';
+import { LineCutter } from './line-splitter.ts';
 
 /** Requests that are under way together. */
 const MAX_TOGETHER = 256;
