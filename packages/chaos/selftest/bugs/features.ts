@@ -144,7 +144,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     what: "a watch of etcd's clients ends when their login expires",
     edits: [
       {
-        file: 'kv-server/src/etcd/watch.ts',
+        file: 'kv-server/src/api/etcd/watch.ts',
         find: 'this.#admitted = pastLogin(caller);',
         replace: 'this.#admitted = caller;',
       },
@@ -153,7 +153,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
   {
     id: 'renewal-ends-with-login',
     what: "the lease renewals of etcd's clients end when their login expires",
-    edits: [{ file: 'kv-server/src/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' }],
+    edits: [{ file: 'kv-server/src/api/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' }],
   },
   {
     id: 'client-refuses-empty-cluster',

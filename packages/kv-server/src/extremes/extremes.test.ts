@@ -8,7 +8,7 @@ import type { Entry } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { snapshotResponse } from '../etcd/messages.ts';
+import { snapshotResponse } from '../api/etcd/messages.ts';
 import { GRPC } from '../grpc/status.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { restore } from '../restore/restore.ts';

@@ -7,8 +7,8 @@ import {
   type Reply,
 } from '@seaworthy/client/wire';
 
-import { numberOfLease } from '../etcd/lease-ids.ts';
-import * as messages from '../etcd/messages.ts';
+import { numberOfLease } from '../api/etcd/lease-ids.ts';
+import * as messages from '../api/etcd/messages.ts';
 import { bodyOf } from '../machine/replica.test.support.ts';
 import { first, gatewayJson, type Apis } from './apis.test.support.ts';
 

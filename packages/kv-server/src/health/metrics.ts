@@ -3,8 +3,8 @@ import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 import type { NodeStatus } from '@seaworthy/core';
 import { Registry, type Metric, type RegistryContentType } from 'prom-client';
 
+import { ETCD_VERSION } from '../api/etcd/maintenance.ts';
 import type { ClientDoors } from '../api/listener/client-listener.ts';
-import { ETCD_VERSION } from '../etcd/maintenance.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { NativeDoor } from '../native/native-door.ts';
 import type { KvService } from '../service/kv-service.ts';

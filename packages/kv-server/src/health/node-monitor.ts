@@ -1,9 +1,9 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
 
 import type { Backlog } from '../admission/bulk-throttle.ts';
+import type { Whereabouts } from '../api/etcd/store.ts';
 import type { Check } from '../api/http/operations-routes.ts';
 import type { ServerStatus } from '../api/http/schemas.ts';
-import type { Whereabouts } from '../etcd/store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';

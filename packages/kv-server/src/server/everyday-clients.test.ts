@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { startAlone } from '../etcd/etcd-server.test.support.ts';
+import { startAlone } from '../testing/etcd-server.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 const agent = new Agent({ keepAlive: true, maxSockets: 1 });

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 
-import { startAlone } from '../etcd/etcd-server.test.support.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { ToldPages } from '../service/watch/watch-page-cache.ts';
+import { startAlone } from '../testing/etcd-server.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 

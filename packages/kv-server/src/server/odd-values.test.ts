@@ -1,9 +1,9 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 import { expect, it, vi } from 'vitest';
 
-import { startAlone } from '../etcd/etcd-server.test.support.ts';
-import { GATEWAY_PATHS } from '../etcd/gateway.ts';
+import { GATEWAY_PATHS } from '../api/etcd/gateway.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { startAlone } from '../testing/etcd-server.ts';
 
 /** All of them are base64 as well. */
 const TEXTS = ['', 'AA==', 'YQ==', 'Yg==', '/w==', 'root', 'x'.repeat(132), 'x'.repeat(5_000)];

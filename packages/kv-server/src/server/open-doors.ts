@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 
 import { Places } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
+import { etcdMethods } from '../api/etcd/etcd-api.ts';
 import { refusalOfPage } from '../api/http/browsers.ts';
 import { HttpError } from '../api/http/http-error.ts';
 import type { ChangeMembers } from '../api/http/member-routes.ts';
@@ -10,7 +11,6 @@ import { LineDoor } from '../api/lines/line-api.ts';
 import { listenForClients, type ClientDoors, type ClientListener } from '../api/listener/client-listener.ts';
 import { createHttpDoor } from '../api/listener/http-api.ts';
 import { Watchers } from '../api/shared/watch-feed.ts';
-import { etcdMethods } from '../etcd/etcd-door.ts';
 import { GrpcDoor } from '../grpc/grpc-door.ts';
 import type { Observer } from '../health/node-monitor.ts';
 import type { Http2Error } from '../http2/errors.ts';

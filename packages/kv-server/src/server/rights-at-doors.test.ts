@@ -19,9 +19,9 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
+import { GATEWAY_PATHS } from '../api/etcd/gateway.ts';
+import * as messages from '../api/etcd/messages.ts';
 import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
-import { GATEWAY_PATHS } from '../etcd/gateway.ts';
-import * as messages from '../etcd/messages.ts';
 import { fromJson } from '../grpc/message-json.ts';
 import type { Draft, Fields, MessageType } from '../grpc/message-type.ts';
 import { NEEDS } from '../service/access-needs.test.support.ts';

@@ -1,0 +1,308 @@
+import type { Message } from '../../grpc/message-type.ts';
+import { unary, type Caller, type Method } from '../../grpc/method.ts';
+import { GrpcError } from '../../grpc/status.ts';
+import { ROOT } from '../../machine/access/access.ts';
+import { isSameRange, type PermissionText, type RangeText } from '../../machine/access/changes.ts';
+import type { Accounts } from '../../service/auth/accounts.ts';
+import { asEtcd } from './cluster.ts';
+import { etcdError } from './errors.ts';
+import * as messages from './messages.ts';
+import { rangeOf, type EtcdStore } from './store.ts';
+
+/** How long a token holds. Clients log in again by themselves. */
+const TOKEN_MS = 3_600_000;
+
+const { PERMISSION } = messages;
+
+/** The methods of `etcdserverpb.Auth`. */
+export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Record<string, Method>> {
+  const auth = new EtcdAuth(store, accounts);
+  const { named, nothing, onlyHeader, rolesResponse } = messages;
+  const done = { header: undefined };
+  const header = <Answer extends object>(answer: Answer): Answer & { header: messages.Header } => ({
+    ...answer,
+    header: store.header(),
+  });
+  const change =
+    <Request>(run: (request: Request, caller: Caller) => Promise<void>) =>
+    async (request: Request, caller: Caller) => {
+      await asEtcd(store, caller, () => run(request, caller));
+      return header(done);
+    };
+  return {
+    AuthEnable: unary(
+      nothing,
+      onlyHeader,
+      change((_, caller) => auth.enable(caller)),
+    ),
+    AuthDisable: unary(
+      nothing,
+      onlyHeader,
+      change((_, { visitor }) => accounts.enable(visitor, false)),
+    ),
+    AuthStatus: unary(nothing, messages.authStatusResponse, () => {
+      const { isOn, revision } = store.machine.access;
+      return Promise.resolve(header({ enabled: isOn, authRevision: revision + 1 }));
+    }),
+    Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, caller) =>
+      header({
+        // The Go client logs in with the headers of the watch that it opens again, and gives that up if the login fails.
+        token: await asEtcd(store, { ...caller, needsLeader: false }, () =>
+          auth.login(request.name, request.password, caller),
+        ),
+      }),
+    ),
+    UserAdd: unary(
+      messages.userAddRequest,
+      onlyHeader,
+      change((request, caller) => auth.addUser(request, caller)),
+    ),
+    UserGet: unary(named, rolesResponse, async ({ name }, caller) =>
+      header({ roles: await asEtcd(store, caller, () => auth.rolesOf(name, caller)) }),
+    ),
+    UserList: unary(nothing, messages.usersResponse, async (_, caller) =>
+      header({ users: await asEtcd(store, caller, () => auth.users(caller)) }),
+    ),
+    UserDelete: unary(
+      named,
+      onlyHeader,
+      change(({ name }, { visitor }) => accounts.deleteUser(visitor, name)),
+    ),
+    UserChangePassword: unary(
+      messages.credentials,
+      onlyHeader,
+      change((request, { visitor }) =>
+        accounts.setUser(visitor, {
+          name: request.name,
+          password: passwordIn(request),
+          when: 'there',
+          isAnyLength: true,
+        }),
+      ),
+    ),
+    UserGrantRole: unary(
+      messages.userGrantRequest,
+      onlyHeader,
+      change(({ user, role }, caller) => auth.grantRole(user, role, caller)),
+    ),
+    UserRevokeRole: unary(
+      messages.userRevokeRequest,
+      onlyHeader,
+      change(({ name, role }, caller) => auth.revokeRole(name, role, caller)),
+    ),
+    RoleAdd: unary(
+      named,
+      onlyHeader,
+      change(({ name }, caller) => auth.addRole(name, caller)),
+    ),
+    RoleGet: unary(messages.roleRequest, messages.roleGetResponse, async ({ role }, caller) =>
+      header({ perm: await asEtcd(store, caller, () => auth.permissionsOf(role, caller)) }),
+    ),
+    RoleList: unary(nothing, rolesResponse, async (_, caller) =>
+      header({ roles: await asEtcd(store, caller, () => auth.roles(caller)) }),
+    ),
+    RoleDelete: unary(
+      messages.roleRequest,
+      onlyHeader,
+      change(({ role }, caller) => auth.deleteRole(role, caller)),
+    ),
+    RoleGrantPermission: unary(
+      messages.roleGrantRequest,
+      onlyHeader,
+      change(({ name, perm }, caller) => auth.grant(name, perm ?? {}, caller)),
+    ),
+    RoleRevokePermission: unary(
+      messages.roleRevokeRequest,
+      onlyHeader,
+      change(({ role, key, range_end }, caller) => auth.revoke(role, key, range_end, caller)),
+    ),
+  };
+}
+
+/** Users and roles as etcd has them. The role root is always there; etcd's clients see it once a user has it. */
+class EtcdAuth {
+  readonly #store: EtcdStore;
+  readonly #accounts: Accounts;
+
+  constructor(store: EtcdStore, accounts: Accounts) {
+    this.#store = store;
+    this.#accounts = accounts;
+  }
+
+  async enable({ visitor }: Caller): Promise<void> {
+    await this.#store.service.privileges.catchUp();
+    const { access } = this.#store.machine;
+    if (access.isOn) return;
+    const root = access.users.get(ROOT);
+    if (root === undefined) throw etcdError('failedPrecondition', 'root user does not exist');
+    if (!root.roles.includes(ROOT))
+      throw etcdError('failedPrecondition', 'root user does not have root role');
+    await this.#accounts.enable(visitor, true);
+  }
+
+  async login(name: string, password: string, { visitor }: Caller): Promise<string> {
+    await this.#store.service.privileges.catchUp();
+    if (!this.#store.machine.access.isOn)
+      throw etcdError('failedPrecondition', 'authentication is not enabled');
+    const token = await this.#accounts.login({ ...visitor, credentials: [name, password] }, TOKEN_MS);
+    if (token !== null) return token;
+    throw etcdError('invalidArgument', 'authentication failed, invalid user ID or password');
+  }
+
+  async addUser(request: Message<typeof messages.userAddRequest.fields>, { visitor }: Caller): Promise<void> {
+    const { name, options } = request;
+    if (name === '') throw etcdError('invalidArgument', 'user name is empty');
+    await this.#named(
+      'user name already exists',
+      this.#accounts.setUser(visitor, {
+        name,
+        password: options?.no_password === true ? null : passwordIn(request),
+        when: 'new',
+        isAnyLength: true,
+      }),
+    );
+  }
+
+  /** Everybody may read what oneself is. */
+  async rolesOf(name: string, caller: Caller): Promise<readonly string[]> {
+    const { privileges } = this.#store.service;
+    await privileges.catchUp();
+    if ((await privileges.userOf(caller.visitor)) !== name)
+      await privileges.requireRoot(caller.visitor, 'show-user');
+    return this.#user(name).roles;
+  }
+
+  async users({ visitor }: Caller): Promise<readonly string[]> {
+    await this.#store.service.privileges.catchUp();
+    return (await this.#accounts.users(visitor)).map(({ name }) => name);
+  }
+
+  async grantRole(name: string, role: string, { visitor }: Caller): Promise<void> {
+    await this.#mayChange(visitor);
+    this.#user(name);
+    if (role !== ROOT) this.#role(role);
+    await this.#accounts.setOne(visitor, { do: 'set-user-role', name, role, has: true });
+  }
+
+  async revokeRole(name: string, role: string, { visitor }: Caller): Promise<void> {
+    await this.#mayChange(visitor);
+    const { roles } = this.#user(name);
+    if (!roles.includes(role)) throw etcdError('failedPrecondition', 'role is not granted to the user');
+    await this.#accounts.setOne(visitor, { do: 'set-user-role', name, role, has: false });
+  }
+
+  async roles({ visitor }: Caller): Promise<readonly string[]> {
+    await this.#store.service.privileges.catchUp();
+    const names = (await this.#accounts.roles(visitor)).map(({ name }) => name);
+    return this.#isRootSeen ? [...names, ROOT].sort() : names;
+  }
+
+  async addRole(name: string, { visitor }: Caller): Promise<void> {
+    if (name === '') throw etcdError('invalidArgument', 'role name is empty');
+    await this.#mayChange(visitor);
+    if (name === ROOT && !this.#isRootSeen) return await this.#accounts.declareRoot(visitor, true);
+    await this.#named(
+      'role name already exists',
+      this.#accounts.setRole(visitor, { name, when: 'new', permissions: [] }),
+    );
+  }
+
+  async deleteRole(name: string, { visitor }: Caller): Promise<void> {
+    await this.#mayChange(visitor);
+    if (name !== ROOT) return await this.#accounts.deleteRole(visitor, name);
+    const { access } = this.#store.machine;
+    if (access.isOn) throw etcdError('invalidArgument', 'invalid auth management');
+    if (!this.#isRootSeen) throw etcdError('failedPrecondition', 'role name not found');
+    if (access.roles.has(ROOT)) return await this.#accounts.declareRoot(visitor, false);
+    for (const [user, { roles }] of access.users)
+      if (roles.includes(ROOT))
+        await this.#accounts.setOne(visitor, { do: 'set-user-role', name: user, role: ROOT, has: false });
+  }
+
+  async permissionsOf(name: string, { visitor }: Caller): Promise<readonly messages.Permission[]> {
+    const { privileges } = this.#store.service;
+    await privileges.catchUp();
+    const user = await privileges.userOf(visitor);
+    const isOwn = user !== null && this.#store.machine.access.users.get(user)?.roles.includes(name) === true;
+    if (!isOwn) await privileges.requireRoot(visitor, 'show-role');
+    return this.#role(name)
+      .map(permissionOf)
+      .sort((a, b) => Buffer.compare(a.key ?? NOTHING, b.key ?? NOTHING));
+  }
+
+  async grant(
+    name: string,
+    { permType, key, range_end }: messages.Permission,
+    { visitor }: Caller,
+  ): Promise<void> {
+    await this.#mayChange(visitor);
+    const range = textOf(key ?? NOTHING, range_end ?? NOTHING);
+    this.#role(name);
+    const permission = { ...range, read: permType !== PERMISSION.write, write: permType !== PERMISSION.read };
+    await this.#accounts.setOne(visitor, { do: 'set-permission', name, permission });
+  }
+
+  async revoke(name: string, key: Uint8Array, end: Uint8Array, { visitor }: Caller): Promise<void> {
+    await this.#mayChange(visitor);
+    const range = textOf(key, end);
+    if (!this.#role(name).some((each) => isSameRange(each, range)))
+      throw etcdError('failedPrecondition', 'permission is not granted to the role');
+    const permission = { ...range, read: false, write: false };
+    await this.#accounts.setOne(visitor, { do: 'set-permission', name, permission });
+  }
+
+  /** What is read before a change must be told to nobody else, and be new. */
+  async #mayChange(visitor: Caller['visitor']): Promise<void> {
+    const { privileges } = this.#store.service;
+    await privileges.catchUp();
+    await privileges.requireRoot(visitor, 'change-access');
+  }
+
+  get #isRootSeen(): boolean {
+    const { access } = this.#store.machine;
+    if (access.roles.has(ROOT)) return true;
+    for (const { roles } of access.users.values()) if (roles.includes(ROOT)) return true;
+    return false;
+  }
+
+  #user(name: string): { readonly roles: readonly string[] } {
+    const user = this.#store.machine.access.users.get(name);
+    if (user === undefined) throw etcdError('failedPrecondition', 'user name not found');
+    return user;
+  }
+
+  #role(name: string): readonly PermissionText[] {
+    const permissions =
+      this.#store.machine.access.roles.get(name) ?? (name === ROOT && this.#isRootSeen ? [] : undefined);
+    if (permissions === undefined) throw etcdError('failedPrecondition', 'role name not found');
+    return permissions;
+  }
+
+  /** What exists already is of one kind here, and of several in etcd. */
+  async #named(text: string, change: Promise<void>): Promise<void> {
+    await change.catch((error: unknown) => {
+      const exists = (error as { readonly code?: string }).code === 'already_exists';
+      throw exists ? etcdError('failedPrecondition', text) : error;
+    });
+  }
+}
+
+const NOTHING = new Uint8Array(0);
+
+function textOf(key: Uint8Array, end: Uint8Array): RangeText {
+  const range = rangeOf(key, end);
+  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
+  return { key: text(range.key), end: range.end === null ? null : text(range.end) };
+}
+
+/** To pass over a hash would leave a user with an empty password. */
+function passwordIn({ password, hashedPassword }: Message<typeof messages.credentials.fields>): string {
+  if (password !== '' || hashedPassword === '') return password;
+  throw new GrpcError('unimplemented', 'hashedPassword is not supported; send the password');
+}
+
+function permissionOf({ key, end, read, write }: PermissionText): messages.Permission {
+  const range_end = end === null ? NOTHING : end === '' ? Buffer.alloc(1) : Buffer.from(end, 'base64');
+  const permType = read && write ? PERMISSION.both : write ? PERMISSION.write : PERMISSION.read;
+  return { permType, key: Buffer.from(key, 'base64'), range_end };
+}

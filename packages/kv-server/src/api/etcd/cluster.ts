@@ -1,0 +1,171 @@
+import { isAddress } from '@seaworthy/transport-ws';
+
+import { unary, type Caller, type Method } from '../../grpc/method.ts';
+import type { Int } from '../../grpc/proto-writer.ts';
+import { deadlineExceeded, GrpcError } from '../../grpc/status.ts';
+import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
+import type { MemberList, MemberStatus } from '../../members/member-list.ts';
+import type { Change } from '../../members/peer-requests.ts';
+import { isRefusal } from '../../service/refusals.ts';
+import type { ChangeMembers } from '../http/member-routes.ts';
+import { errorOf, etcdError } from './errors.ts';
+import { memberIdOf } from './ids.ts';
+import * as messages from './messages.ts';
+import { isPassing, type EtcdStore } from './store.ts';
+
+/** The members of the cluster, as etcd's clients know them. */
+export class EtcdMembers {
+  readonly #store: EtcdStore;
+  readonly #change: ChangeMembers;
+
+  constructor(store: EtcdStore, change: ChangeMembers) {
+    this.#store = store;
+    this.#change = change;
+  }
+
+  async list(): Promise<readonly MemberStatus[]> {
+    return ((await this.#ask({ type: 'list' })) as MemberList).members;
+  }
+
+  /** The name of a member here. Rejects where there is none. */
+  async find(id: Int): Promise<string> {
+    const found = (await this.list()).find((member) => memberIdOf(member.id) === id);
+    if (found === undefined) throw etcdError('notFound', 'member not found');
+    return found.id;
+  }
+
+  /** Rejects if the caller may not do everything, such as `what`: before anything is found out that others are not to know. */
+  async requireRoot(caller: Caller, what: string): Promise<void> {
+    const { privileges } = this.#store.service;
+    await asEtcd(this.#store, caller, () => privileges.requireRoot(caller.visitor, what));
+  }
+
+  /** Makes a change that not everybody may ask for. */
+  async change(change: Change, caller: Caller): Promise<unknown> {
+    const what = `member-${change.type}`;
+    await this.requireRoot(caller, what);
+    const done = await this.#store.onceLed(
+      unlessGivenUp(caller, () => this.#ask(change)),
+      (error) => error instanceof GrpcError && error.reason === 'not_leader' && !caller.needsLeader,
+    );
+    this.#store.service.privileges.noteDone(caller.visitor, what, 'id' in change ? change.id : '');
+    return done;
+  }
+
+  async #ask(change: Change): Promise<unknown> {
+    try {
+      return await this.#change(change);
+    } catch (error) {
+      if (error instanceof MembershipError) throw memberError(error);
+      throw error;
+    }
+  }
+}
+
+/** Asks the service for something that is no command. Refusals become etcd's. */
+export async function asEtcd<Result>(
+  store: EtcdStore,
+  caller: Caller,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await store.onceLed(
+      unlessGivenUp(caller, run),
+      (error) => isRefusal(error) && isPassing(error.code, caller),
+    );
+  } catch (error) {
+    throw isRefusal(error) ? errorOf(error, caller.visitor.authorization !== undefined) : error;
+  }
+}
+
+/** An attempt that waits for a leader must not be made after the client's deadline. */
+function unlessGivenUp<Result>({ hasGivenUp }: Caller, run: () => Promise<Result>): () => Promise<Result> {
+  return () => (hasGivenUp?.() === true ? Promise.reject(deadlineExceeded()) : run());
+}
+
+function memberError({ code, message }: MembershipError): GrpcError {
+  switch (code as ChangeRefusal) {
+    case 'member_not_found':
+      return etcdError('notFound', 'member not found');
+    case 'quorum_at_risk':
+      return etcdError('failedPrecondition', 're-configuration failed due to not enough started members');
+    case 'no_leader':
+      return etcdError('unavailable', 'no leader', 'not_leader');
+    case 'outcome_unknown':
+    case 'change_in_progress':
+      return etcdError('unavailable', 'request timed out');
+    default:
+      return new GrpcError('failedPrecondition', message);
+  }
+}
+
+/** The methods of `etcdserverpb.Cluster`. */
+export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly<Record<string, Method>> {
+  // As etcd has it: members are not at any revision.
+  const header = (): messages.Header => ({ ...store.header(), revision: 0 });
+  const listed = async (): Promise<{ header: messages.Header; members: messages.Member[] }> => {
+    const all = await members.list();
+    return { header: header(), members: all.map(memberOf) };
+  };
+  const { memberListResponse, memberRequest } = messages;
+  return {
+    MemberList: unary(messages.memberListRequest, memberListResponse, listed),
+    MemberAdd: unary(
+      messages.memberAddRequest,
+      messages.memberAddResponse,
+      async ({ peerURLs, isLearner }, caller) => {
+        await members.requireRoot(caller, 'member-add');
+        const role = isLearner ? 'learner' : 'voter';
+        const address = addressIn(peerURLs);
+        const change = { type: 'add', address, role, replaces: null, unstarted: true } as const;
+        const added = await members.change(change, caller).catch(async (error: unknown) => {
+          const isTaken = (await members.list()).some(({ peerAddress }) => peerAddress === address);
+          throw isTaken ? etcdError('failedPrecondition', 'Peer URLs already exists') : error;
+        });
+        return { ...(await listed()), member: memberOf((added as { readonly member: MemberStatus }).member) };
+      },
+    ),
+    MemberRemove: unary(memberRequest, memberListResponse, async ({ ID }, caller) => {
+      await members.requireRoot(caller, 'member-remove');
+      await members.change({ type: 'remove', id: await members.find(ID) }, caller);
+      return await listed();
+    }),
+    MemberPromote: unary(memberRequest, memberListResponse, async ({ ID }, caller) => {
+      await members.requireRoot(caller, 'member-promote');
+      const id = await members.find(ID);
+      const isLearner = (await members.list()).some(
+        (member) => member.id === id && member.role === 'learner',
+      );
+      if (!isLearner) throw etcdError('failedPrecondition', 'can only promote a learner member');
+      await members.change({ type: 'promote', id, replaces: null }, caller);
+      return await listed();
+    }),
+    MemberUpdate: unary(
+      messages.memberUpdateRequest,
+      memberListResponse,
+      async ({ ID, peerURLs }, caller) => {
+        await members.requireRoot(caller, 'member-move');
+        const address = addressIn(peerURLs);
+        await members.change({ type: 'move', id: await members.find(ID), address }, caller);
+        return await listed();
+      },
+    ),
+  };
+}
+
+function memberOf({ id, name, peerAddress, clientUrl, role }: MemberStatus): messages.Member {
+  return {
+    ID: memberIdOf(id),
+    name,
+    peerURLs: peerAddress === null ? [] : [`http://${peerAddress}`],
+    clientURLs: clientUrl === null ? [] : [clientUrl],
+    isLearner: role === 'learner',
+  };
+}
+
+function addressIn([url = '']: readonly string[]): string {
+  const address = /^https?:\/\/([^/]+)\/?$/.exec(url)?.[1];
+  if (address === undefined || !isAddress(address))
+    throw etcdError('invalidArgument', 'given member URLs are invalid');
+  return address;
+}

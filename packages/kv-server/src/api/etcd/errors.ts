@@ -1,0 +1,42 @@
+import type { ErrorCode, Refusal } from '@seaworthy/client/wire';
+
+import { GrpcError, type GrpcCode } from '../../grpc/status.ts';
+
+/** Clients compare these texts letter by letter. */
+export function etcdError(code: GrpcCode, text: string, reason?: ErrorCode): GrpcError {
+  return new GrpcError(code, `etcdserver: ${text}`, reason);
+}
+
+/** What etcd says where this store says something else. What is missing here is told as it is. */
+const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: string]>>> = {
+  outcome_unknown: ['unavailable', 'request timed out'],
+  busy: ['resourceExhausted', 'too many requests'],
+  shutting_down: ['unavailable', 'server stopped'],
+  upgrade_incomplete: ['unavailable', 'not capable'],
+  compacted: ['outOfRange', 'mvcc: required revision has been compacted'],
+  future_revision: ['outOfRange', 'mvcc: required revision is a future revision'],
+  lease_not_found: ['notFound', 'requested lease not found'],
+  lease_exists: ['failedPrecondition', 'lease already exists'],
+  changed_twice: ['invalidArgument', 'duplicate key given in txn request'],
+  transaction_too_large: ['invalidArgument', 'too many operations in txn request'],
+  quota_exceeded: ['resourceExhausted', 'mvcc: database space exceeded'],
+  key_not_found: ['invalidArgument', 'key not found'],
+  key_too_long: ['invalidArgument', 'request is too large'],
+  value_too_large: ['invalidArgument', 'request is too large'],
+  frame_too_large: ['invalidArgument', 'request is too large'],
+  permission_denied: ['permissionDenied', 'permission denied'],
+  unauthenticated: ['unauthenticated', 'invalid auth token'],
+  user_not_found: ['failedPrecondition', 'user name not found'],
+  role_not_found: ['failedPrecondition', 'role name not found'],
+  root_required: ['invalidArgument', 'invalid auth management'],
+};
+
+/** `isNamed`: whether the client said who it is. */
+export function errorOf({ code, message, leader }: Refusal, isNamed: boolean): GrpcError {
+  if (code === 'not_leader')
+    return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
+  if (code === 'unauthenticated' && !isNamed) return etcdError('invalidArgument', 'user name is empty');
+  const known = TEXTS[code];
+  if (known !== undefined) return etcdError(...known, code);
+  return etcdError(code === 'internal' ? 'internal' : 'invalidArgument', message);
+}

@@ -1,0 +1,66 @@
+import type { Clock } from '@seaworthy/core';
+
+import type { Headroom } from '../../admission/headroom.ts';
+import { stream, unary, type Method } from '../../grpc/method.ts';
+import { GrpcError } from '../../grpc/status.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import type { Accounts } from '../../service/auth/accounts.ts';
+import type { Backups } from '../../service/backups.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import type { ChangeMembers } from '../http/member-routes.ts';
+import type { ServerStatus } from '../http/schemas.ts';
+import { authMethods } from './auth.ts';
+import { clusterMethods, EtcdMembers } from './cluster.ts';
+import { kvMethods } from './kv.ts';
+import { leaseMethods } from './lease.ts';
+import { electionMethods, lockMethods } from './lock.ts';
+import { maintenanceMethods } from './maintenance.ts';
+import * as messages from './messages.ts';
+import { EtcdStore, type Whereabouts } from './store.ts';
+import { WatchStream } from './watch.ts';
+
+export interface EtcdOptions {
+  readonly service: KvService;
+  readonly machine: KvStateMachine;
+  readonly clock: Clock;
+  readonly whereabouts: () => Whereabouts;
+  readonly status: () => ServerStatus | null;
+  readonly changeMembers: ChangeMembers;
+  readonly accounts: Accounts;
+  readonly backups: Backups;
+  readonly headroom?: Headroom;
+}
+
+const SERVING = 1;
+
+/** All methods of etcd's v3 API, by the paths that gRPC gives them. */
+export function etcdMethods(options: EtcdOptions): ReadonlyMap<string, Method> {
+  const store = new EtcdStore(options);
+  const members = new EtcdMembers(store, options.changeMembers);
+  const { accounts, backups, status } = options;
+  const methods = new Map<string, Method>();
+  const add = (service: string, all: Readonly<Record<string, Method>>): void => {
+    for (const [name, method] of Object.entries(all)) methods.set(`/${service}/${name}`, method);
+  };
+  add('etcdserverpb.KV', kvMethods(store));
+  add('etcdserverpb.Watch', {
+    Watch: stream(
+      messages.watchRequest,
+      messages.watchResponse,
+      (outgoing, caller) => new WatchStream(store, outgoing, caller),
+    ),
+  });
+  add('etcdserverpb.Lease', leaseMethods(store));
+  add('etcdserverpb.Cluster', clusterMethods(store, members));
+  add('etcdserverpb.Maintenance', maintenanceMethods({ store, members, backups, status }));
+  add('etcdserverpb.Auth', authMethods(store, accounts));
+  add('v3lockpb.Lock', lockMethods(store));
+  add('v3electionpb.Election', electionMethods(store));
+  add('grpc.health.v1.Health', {
+    Check: unary(messages.nothing, messages.healthResponse, () => {
+      if (status() === null) throw new GrpcError('unavailable', 'this server is still recovering its data');
+      return Promise.resolve({ status: SERVING });
+    }),
+  });
+  return methods;
+}

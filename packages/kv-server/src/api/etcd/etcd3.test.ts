@@ -1,0 +1,184 @@
+import { once } from 'node:events';
+
+import { Etcd3, type Watcher } from 'etcd3';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+
+import { startAlone } from '../../testing/etcd-server.ts';
+
+let server: Awaited<ReturnType<typeof startAlone>>;
+let etcd: Etcd3;
+
+beforeAll(async () => {
+  server = await startAlone();
+  etcd = new Etcd3({ hosts: server.clientUrl.replace('http://', '') });
+});
+
+afterEach(async () => {
+  await etcd.delete().all();
+});
+
+afterAll(async () => {
+  etcd.close();
+  await server.end();
+});
+
+/** The same store by its own API. */
+const native = async (method: string, key: string, value = '', user = ''): Promise<string | undefined> => {
+  const headers = {
+    'content-type': 'application/octet-stream',
+    accept: 'application/octet-stream',
+    ...(user === '' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` }),
+  };
+  const body = method === 'PUT' ? { body: value } : {};
+  const response = await fetch(`${server.clientUrl}/v1/kv/${key}`, { method, headers, ...body });
+  return response.ok ? await response.text() : undefined;
+};
+const valueOf = (key: string): Promise<string | undefined> => native('GET', key);
+
+describe('the usual client of etcd for Node', () => {
+  it('shares keys with the other clients', async () => {
+    await etcd.put('a').value('1');
+    expect(await valueOf('a')).toBe('1');
+    await native('PUT', 'b', '2');
+    expect(await etcd.getAll().strings()).toEqual({ a: '1', b: '2' });
+    expect(await etcd.getAll().sort('Mod', 'Descend').limit(1).keys()).toEqual(['b']);
+    expect(await etcd.getAll().prefix('a').count()).toBe(1);
+    await etcd.delete().key('a');
+    expect(await etcd.get('a')).toBeNull();
+  });
+
+  it('compares and changes in one go', async () => {
+    const turn = (): Promise<{ succeeded: boolean }> =>
+      etcd.if('k', 'Create', '==', 0).then(etcd.put('k').value('mine')).else(etcd.get('k')).commit();
+    expect((await turn()).succeeded).toBe(true);
+    expect((await turn()).succeeded).toBe(false);
+    await etcd.stm().transact(async (tx) => {
+      await tx.put('k').value(`${await tx.get('k').string()}!`);
+    });
+    expect(await valueOf('k')).toBe('mine!');
+  });
+
+  it('watches, and goes on where it was', async () => {
+    const watcher: Watcher = await etcd.watch().prefix('w').create();
+    const seen: string[] = [];
+    watcher.on('put', ({ key, value }) => seen.push(`${key.toString()}=${value.toString()}`));
+    watcher.on('delete', ({ key }) => seen.push(`-${key.toString()}`));
+    await native('PUT', 'w1', 'x');
+    await native('PUT', 'other', 'x');
+    await native('DELETE', 'w1');
+    while (seen.length < 2) await once(watcher, 'data');
+    expect(seen).toEqual(['w1=x', '-w1']);
+    await watcher.cancel();
+  });
+
+  it('holds keys by leases, locks and elections', async () => {
+    const lease = etcd.lease(60);
+    await lease.put('held').value('x');
+    const id = await lease.grant();
+    expect(await etcd.leaseClient.leaseTimeToLive({ ID: id, keys: true })).toMatchObject({
+      grantedTTL: '60',
+    });
+    await lease.revoke();
+    expect(await valueOf('held')).toBeUndefined();
+
+    const order: string[] = [];
+    const work = (name: string): Promise<void> =>
+      etcd.lock('door').do(async () => {
+        order.push(`${name} in`);
+        await etcd.get('anything');
+        order.push(`${name} out`);
+      });
+    const first = await etcd.lock('door').acquire();
+    await expect(work('second')).rejects.toThrow(/lock/);
+    await first.release();
+    await work('third');
+    expect(order).toEqual(['third in', 'third out']);
+
+    const election = etcd.election('chief', 5);
+    const campaign = election.campaign('me');
+    await once(campaign, 'elected');
+    expect(await election.leader()).toBe('me');
+    await campaign.resign();
+    expect(await election.leader()).toBeUndefined();
+  });
+
+  it('manages users and roles, which hold for all clients', async () => {
+    const root = await etcd.user('root').create('short');
+    await root.addRole('root');
+    const role = await etcd.role('reader').create();
+    await role.grant({ permission: 'Read', range: etcd.range({ prefix: 'r' }) });
+    const user = await etcd.user('ann').create('password of ann');
+    await user.addRole(role);
+    await etcd.auth.authEnable();
+    const hosts = server.clientUrl.replace('http://', '');
+    const asRoot = new Etcd3({ hosts, auth: { username: 'root', password: 'short' } });
+    const asAnn = new Etcd3({ hosts, auth: { username: 'ann', password: 'password of ann' } });
+    try {
+      await asRoot.put('r1').value('x');
+      expect(await asAnn.get('r1').string()).toBe('x');
+      await expect(asAnn.put('r1').value('y')).rejects.toThrow(/permission denied/);
+      await expect(etcd.get('r1')).rejects.toThrow(/user name is empty/);
+      expect(await native('GET', 'r1', '', 'ann:password of ann')).toBe('x');
+    } finally {
+      await asRoot.auth.authDisable();
+      asRoot.close();
+      asAnn.close();
+    }
+    expect((await etcd.getRoles()).map(({ name }) => name)).toEqual(['reader', 'root']);
+    await Promise.all([user.delete(), root.delete(), role.delete()]);
+  });
+
+  it('loses none of the grants and revocations that come at the same time', async () => {
+    const names = ['a', 'b', 'c', 'd'];
+    const roles = await Promise.all(names.map((name) => etcd.role(name).create()));
+    const user = await etcd.user('bob').create('x');
+    const role = etcd.role('a');
+    await Promise.all(names.flatMap((key) => [user.addRole(key), role.grant({ permission: 'Read', key })]));
+    expect([(await user.roles()).length, (await role.permissions()).length]).toEqual([4, 4]);
+    await Promise.all(
+      names.flatMap((key) => [user.removeRole(key), role.revoke({ permission: 'Read', key })]),
+    );
+    expect([await user.roles(), await role.permissions()]).toEqual([[], []]);
+    await Promise.all([user, ...roles].map((each) => each.delete()));
+  });
+
+  it('is told all that a transaction read and deleted, though that is more than the history holds', async () => {
+    const value = (number: number): Buffer => Buffer.alloc(500_000, number);
+    for (let number = 10; number < 60; number++) await etcd.put(`big/${number}`).value(value(number));
+    const grpcOptions = { 'grpc.max_receive_message_length': -1 };
+    const large = new Etcd3({ hosts: server.clientUrl, grpcOptions });
+    const range = { key: Buffer.from('big/'), range_end: Buffer.from('big0') };
+    let isDone = false;
+    const taking = large.kv
+      .txn({ success: [{ request_range: range }, { request_delete_range: range }] })
+      .finally(() => (isDone = true));
+    // Writes give back the memory of what is compacted.
+    while (!isDone) await etcd.put('other').value('x');
+    const kvs = (await taking).responses[0]?.response_range.kvs ?? [];
+    large.close();
+    expect(kvs.filter((kv, at) => kv.value.equals(value(10 + at))).length).toBe(50);
+  });
+
+  it('sorts more keys than fit into a turn', async () => {
+    const keyOf = (number: number): string => `many/${(number * 7_919) % 4_200}`;
+    for (let first = 0; first < 4_200; first += 120) {
+      const success = Array.from({ length: 120 }, (_, at) => ({
+        request_put: { key: Buffer.from(keyOf(first + at)), value: Buffer.from(`${9_999 - first - at}`) },
+      }));
+      await etcd.kv.txn({ success });
+    }
+    expect(await etcd.getAll().sort('Value', 'Descend').keys()).toEqual(
+      Array.from({ length: 4_200 }, (_, number) => keyOf(number)),
+    );
+  });
+
+  it('asks about the cluster', async () => {
+    const { members } = await etcd.cluster.memberList({ linearizable: true });
+    expect(members).toMatchObject([{ name: 'n1', clientURLs: [server.clientUrl] }]);
+    const status = await etcd.maintenance.status();
+    expect(status.leader).toBe(members[0]?.ID);
+    await expect(etcd.maintenance.alarm({ action: 'Get', alarm: 'None' })).resolves.toMatchObject({
+      alarms: [],
+    });
+  });
+});

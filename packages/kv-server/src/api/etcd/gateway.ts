@@ -1,0 +1,241 @@
+import type { Context, Hono } from 'hono';
+
+import { QueryTurns } from '../../admission/reply-backpressure.ts';
+import { atOnce } from '../../admission/when-writable.ts';
+import { isLong, longJson } from '../../grpc/long-message.ts';
+import { fromJson, toJson } from '../../grpc/message-json.ts';
+import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../../grpc/message-reader.ts';
+import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../../grpc/method.ts';
+import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../../grpc/status.ts';
+import { withScheme, type Visitor } from '../../service/auth/caller.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { turnsOf, visitorIn } from '../http/dispatch.ts';
+import { HttpError } from '../http/http-error.ts';
+import { readBody, type Body } from '../http/read-body.ts';
+import { readExactJson } from '../shared/json-document.ts';
+import { ETCD_VERSION } from './maintenance.ts';
+
+/** What JSON is posted to, behind `/v3/`, and the method that answers it. */
+export const GATEWAY_PATHS: Readonly<Record<string, string>> = {
+  'kv/range': 'etcdserverpb.KV/Range',
+  'kv/put': 'etcdserverpb.KV/Put',
+  'kv/deleterange': 'etcdserverpb.KV/DeleteRange',
+  'kv/txn': 'etcdserverpb.KV/Txn',
+  'kv/compaction': 'etcdserverpb.KV/Compact',
+  watch: 'etcdserverpb.Watch/Watch',
+  'lease/grant': 'etcdserverpb.Lease/LeaseGrant',
+  'lease/revoke': 'etcdserverpb.Lease/LeaseRevoke',
+  'kv/lease/revoke': 'etcdserverpb.Lease/LeaseRevoke',
+  'lease/keepalive': 'etcdserverpb.Lease/LeaseKeepAlive',
+  'lease/timetolive': 'etcdserverpb.Lease/LeaseTimeToLive',
+  'kv/lease/timetolive': 'etcdserverpb.Lease/LeaseTimeToLive',
+  'lease/leases': 'etcdserverpb.Lease/LeaseLeases',
+  'kv/lease/leases': 'etcdserverpb.Lease/LeaseLeases',
+  'cluster/member/add': 'etcdserverpb.Cluster/MemberAdd',
+  'cluster/member/remove': 'etcdserverpb.Cluster/MemberRemove',
+  'cluster/member/update': 'etcdserverpb.Cluster/MemberUpdate',
+  'cluster/member/list': 'etcdserverpb.Cluster/MemberList',
+  'cluster/member/promote': 'etcdserverpb.Cluster/MemberPromote',
+  'maintenance/alarm': 'etcdserverpb.Maintenance/Alarm',
+  'maintenance/status': 'etcdserverpb.Maintenance/Status',
+  'maintenance/defragment': 'etcdserverpb.Maintenance/Defragment',
+  'maintenance/hash': 'etcdserverpb.Maintenance/HashKV',
+  'maintenance/snapshot': 'etcdserverpb.Maintenance/Snapshot',
+  'maintenance/transfer-leadership': 'etcdserverpb.Maintenance/MoveLeader',
+  'auth/enable': 'etcdserverpb.Auth/AuthEnable',
+  'auth/disable': 'etcdserverpb.Auth/AuthDisable',
+  'auth/status': 'etcdserverpb.Auth/AuthStatus',
+  'auth/authenticate': 'etcdserverpb.Auth/Authenticate',
+  'auth/user/add': 'etcdserverpb.Auth/UserAdd',
+  'auth/user/get': 'etcdserverpb.Auth/UserGet',
+  'auth/user/list': 'etcdserverpb.Auth/UserList',
+  'auth/user/delete': 'etcdserverpb.Auth/UserDelete',
+  'auth/user/changepw': 'etcdserverpb.Auth/UserChangePassword',
+  'auth/user/grant': 'etcdserverpb.Auth/UserGrantRole',
+  'auth/user/revoke': 'etcdserverpb.Auth/UserRevokeRole',
+  'auth/role/add': 'etcdserverpb.Auth/RoleAdd',
+  'auth/role/get': 'etcdserverpb.Auth/RoleGet',
+  'auth/role/list': 'etcdserverpb.Auth/RoleList',
+  'auth/role/delete': 'etcdserverpb.Auth/RoleDelete',
+  'auth/role/grant': 'etcdserverpb.Auth/RoleGrantPermission',
+  'auth/role/revoke': 'etcdserverpb.Auth/RoleRevokePermission',
+  'lock/lock': 'v3lockpb.Lock/Lock',
+  'lock/unlock': 'v3lockpb.Lock/Unlock',
+  'election/campaign': 'v3electionpb.Election/Campaign',
+  'election/proclaim': 'v3electionpb.Election/Proclaim',
+  'election/leader': 'v3electionpb.Election/Leader',
+  'election/observe': 'v3electionpb.Election/Observe',
+  'election/resign': 'v3electionpb.Election/Resign',
+};
+
+const STATUS: Readonly<Record<GrpcCode, number>> = {
+  ok: 200,
+  canceled: 408,
+  unknown: 500,
+  invalidArgument: 400,
+  deadlineExceeded: 504,
+  notFound: 404,
+  permissionDenied: 403,
+  resourceExhausted: 429,
+  failedPrecondition: 412,
+  outOfRange: 400,
+  unimplemented: 501,
+  internal: 500,
+  unavailable: 503,
+  dataLoss: 500,
+  unauthenticated: 401,
+};
+
+export interface GatewayOptions {
+  readonly service: KvService;
+  readonly methods: ReadonlyMap<string, Method>;
+  /** Called with an error that no client caused. */
+  readonly onInternal: (error: unknown) => void;
+}
+
+/** The same methods with JSON over HTTP, where clients of etcd look for them. */
+export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: GatewayOptions): void {
+  const { methods, service } = options;
+  for (const [path, name] of Object.entries(GATEWAY_PATHS)) {
+    const method = methods.get(`/${name}`);
+    if (method === undefined) throw new RangeError(`there is no method ${name}`);
+    for (const route of [`/v3/${path}`, `/v3beta/${path}`]) {
+      app.post(route, (context) => answer(context, method, options));
+      app.all(route, ({ req }) =>
+        new HttpError('method_not_allowed', `${req.path} allows POST, not ${req.method}`, {
+          headers: { allow: 'POST' },
+        }).toResponse(),
+      );
+    }
+  }
+  app.get('/version', () => Response.json({ etcdserver: ETCD_VERSION, etcdcluster: '3.4.0' }));
+  app.get('/health', () => {
+    const isWell = service.leader !== null;
+    return Response.json({ health: String(isWell) }, { status: isWell ? 200 : 503 });
+  });
+}
+
+async function answer(context: Context, method: Method, options: GatewayOptions): Promise<Response> {
+  const { memory } = options.service;
+  // Base64 takes a third more.
+  const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, memory);
+  body.free();
+  const heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
+  if (heldBytes > 0 && !memory.hold(heldBytes)) return errorResponse(noMemory());
+  try {
+    const request = fromJson(method.request, await jsonIn(body, options.service));
+    const { signal } = context.req.raw;
+    // etcd's gateway passes headers with this prefix on as metadata.
+    const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
+    const caller = {
+      visitor: whoAsks(context),
+      needsLeader,
+      inTurn: atOnce,
+      hasGivenUp: () => signal.aborted,
+    };
+    if (method.kind === 'stream') return answerInLines(method, request, caller, options.onInternal);
+    const onGone = (listener: () => void): void =>
+      signal.aborted ? listener() : signal.addEventListener('abort', listener);
+    const response = await method.answer(request, caller, onGone);
+    if (isLong(response))
+      return answerInTurns(longJson(method.response, response as Record<string, unknown>), options);
+    return Response.json(toJson(method.response, response as object));
+  } catch (error) {
+    if (error instanceof HttpError) throw error;
+    return errorResponse(asGrpcError(error, options.onInternal));
+  } finally {
+    memory.release(heldBytes);
+  }
+}
+
+function answerInTurns(pieces: Iterator<string, void>, { service, onInternal }: GatewayOptions): Response {
+  const body = new ReadableStream<Uint8Array>({
+    pull: async (controller) => {
+      let step: IteratorResult<string, void>;
+      try {
+        step = pieces.next();
+      } catch (error) {
+        // The status has left already, so only a body that breaks off can tell the client.
+        return controller.error(asGrpcError(error, onInternal));
+      }
+      if (step.done === true) return controller.close();
+      controller.enqueue(Buffer.from(step.value));
+      await service.memory.turnFor(step.value.length);
+    },
+  });
+  return new Response(body, { headers: { 'content-type': 'application/json' } });
+}
+
+function errorResponse({ code, message }: GrpcError): Response {
+  return Response.json({ error: message, message, code: GRPC[code] }, { status: STATUS[code] });
+}
+
+/** Clients of etcd send a token as it is, without saying that it is one. */
+function whoAsks(context: Context): Visitor {
+  const visitor = visitorIn(context);
+  const { authorization } = visitor;
+  return authorization === undefined ? visitor : { ...visitor, authorization: withScheme(authorization) };
+}
+
+async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
+  try {
+    return bytes.length === 0 ? {} : await readExactJson(bytes, turnsOf(service));
+  } catch (error) {
+    throw error instanceof HttpError ? new GrpcError('invalidArgument', error.message) : error;
+  }
+}
+
+/** Answers with one line of JSON for each message, as they come. */
+function answerInLines(
+  method: StreamMethod,
+  request: unknown,
+  asked: Caller,
+  onInternal: GatewayOptions['onInternal'],
+): Response {
+  const encoder = new TextEncoder();
+  let incoming: Incoming | null = null;
+  let isOver = false;
+  let room = (): boolean => true;
+  const turns = new QueryTurns(() => room());
+  const body = new ReadableStream<Uint8Array>({
+    start: (controller) => {
+      room = () => (controller.desiredSize ?? 0) > 0;
+      const write = (line: unknown): void => controller.enqueue(encoder.encode(`${JSON.stringify(line)}\n`));
+      const end = (): void => {
+        if (isOver) return;
+        isOver = true;
+        controller.close();
+        turns.close();
+      };
+      const outgoing: Outgoing = {
+        send: (response) => {
+          try {
+            if (!isOver) write({ result: toJson(method.response, response as object) });
+          } catch (error) {
+            outgoing.fail(error);
+          }
+        },
+        sendShared: (shared, own) => outgoing.send({ ...shared.draft, ...own.draft }),
+        end,
+        fail: (error) => {
+          if (isOver) return;
+          const { code, message } = asGrpcError(error, onInternal);
+          write({ error: { grpc_code: GRPC[code], http_code: STATUS[code], message } });
+          end();
+          incoming?.onGone();
+        },
+      };
+      incoming = method.open(outgoing, { ...asked, inTurn: turns.take });
+      incoming.onMessage(request);
+      incoming.onEnd();
+    },
+    pull: () => turns.goOn(),
+    cancel: () => {
+      // An answer may be on its way, and a stream that was cancelled throws at it.
+      isOver = true;
+      incoming?.onGone();
+      turns.close();
+    },
+  });
+  return new Response(body, { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } });
+}

@@ -1,0 +1,42 @@
+import { decodeOutcomes, encodeOutcomes, type Action, type Outcome } from '@seaworthy/client/wire';
+
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { readRange } from '../../machine/transactions/ranges.ts';
+
+const PAGE = { keys: 2_000, bytes: 1_048_576, versions: 100_000 } as const;
+
+/** A range of etcd is one answer, and many pages here. This keeps their revision in memory if it is compacted in between. */
+export class HeldHistory {
+  readonly #machine: KvStateMachine;
+  /** The oldest first. */
+  readonly #holds = new Set<{ readonly since: number }>();
+
+  constructor(machine: KvStateMachine) {
+    this.#machine = machine;
+  }
+
+  /** `run` must not wait for a client: all that is overwritten meanwhile takes memory. */
+  async during<Result>(run: () => Promise<Result>): Promise<Result> {
+    const hold = { since: this.#machine.store.since };
+    this.#holds.add(hold);
+    this.#tell();
+    try {
+      return await run();
+    } finally {
+      this.#holds.delete(hold);
+      this.#tell();
+    }
+  }
+
+  /** A page that the caller has the right to. Null if it is gone all the same: a snapshot has replaced the state. */
+  read(page: Extract<Action, { do: 'get' }>): Outcome | null {
+    const { store } = this.#machine;
+    if (!store.holds(page.revision)) return null;
+    return decodeOutcomes(encodeOutcomes([readRange(store, page, { ...PAGE })]))[0] ?? null;
+  }
+
+  #tell(): void {
+    const [oldest] = this.#holds;
+    this.#machine.store.heldFrom = oldest?.since ?? Infinity;
+  }
+}

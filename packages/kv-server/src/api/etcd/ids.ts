@@ -1,0 +1,27 @@
+import { uniquePart } from '../../members/member-id.ts';
+
+const known = new Map<string, bigint>();
+const MAX_KNOWN = 1_000;
+const FIRST_DIGIT = 0x1000_0000_0000_0000n;
+
+/**
+ * The number that etcd's clients know something by that has a name here. It is always the same. As etcd's own, it has 16 digits in
+ * hexadecimal: programs compare what is printed.
+ */
+export function idOf(name: string): bigint {
+  const found = known.get(name);
+  if (found !== undefined) return found;
+  // FNV-1a
+  let hash = 0xcbf2_9ce4_8422_2325n;
+  for (const byte of Buffer.from(name))
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x0000_0100_0000_01b3n);
+  const id = hash | FIRST_DIGIT;
+  if (known.size >= MAX_KNOWN) known.clear();
+  known.set(name, id);
+  return id;
+}
+
+/** The number of a member, which is the same before its node is started and after. */
+export function memberIdOf(member: string): bigint {
+  return idOf(uniquePart(member));
+}

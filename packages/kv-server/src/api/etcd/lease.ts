@@ -1,0 +1,134 @@
+import type { Outcome } from '@seaworthy/client/wire';
+
+import { stream, unary, type Caller, type Incoming, type Method, type Outgoing } from '../../grpc/method.ts';
+import type { Int } from '../../grpc/proto-writer.ts';
+import { etcdError } from './errors.ts';
+import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
+import * as messages from './messages.ts';
+import { leaseOf, only, pastLogin, type EtcdStore } from './store.ts';
+
+/** Shorter ones would end while a new leader is elected. */
+const MIN_SECONDS = 2;
+const MAX_SECONDS = 9_000_000_000;
+
+type Lease = Extract<Outcome, { did: 'lease' }>;
+
+/** The methods of `etcdserverpb.Lease`. */
+export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>> {
+  return {
+    LeaseGrant: unary(
+      messages.leaseGrantRequest,
+      messages.leaseGrantResponse,
+      async ({ TTL, ID }, caller) => {
+        const { revision, lease } = await grant(store, ID, TTL, caller);
+        return {
+          header: store.header(revision),
+          ID: ID === 0 ? lease.lease : ID,
+          TTL: secondsOf(lease.ttlMs),
+        };
+      },
+    ),
+    LeaseRevoke: unary(messages.leaseRequest, messages.onlyHeader, async ({ ID }, caller) => {
+      const { revision } = await store.transact(only({ do: 'revoke', lease: leaseOf(ID) }), caller);
+      return { header: store.header(revision) };
+    }),
+    LeaseKeepAlive: stream(
+      messages.leaseRequest,
+      messages.leaseKeepAliveResponse,
+      (outgoing, caller) => new KeepAlive(store, outgoing, caller),
+    ),
+    LeaseTimeToLive: unary(
+      messages.leaseTimeToLiveRequest,
+      messages.leaseTimeToLiveResponse,
+      async ({ ID, keys }, caller) => {
+        store.checkLeader(caller);
+        const { outcomes, revision } = await store.query(
+          only({ do: 'lease', lease: knownOrNone(ID), keys }),
+          false,
+          caller,
+        );
+        const lease = outcomes[0] as Lease;
+        const header = store.header(revision);
+        if (lease.ttlMs === 0) return { header, ID, TTL: -1 };
+        const TTL = Math.floor(lease.leftMs / 1_000);
+        return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: lease.keys };
+      },
+    ),
+    LeaseLeases: unary(messages.nothing, messages.leasesResponse, async (_, caller) => {
+      const { outcomes, revision } = await store.query(only({ do: 'leases' }), true, caller);
+      const { leases } = outcomes[0] as Extract<Outcome, { did: 'leases' }>;
+      return {
+        header: store.header(revision),
+        leases: leases.map((lease) => ({ ID: store.leaseId(lease) })),
+      };
+    }),
+  };
+}
+
+/** `id` 0 lets the store choose. */
+export async function grant(
+  store: EtcdStore,
+  id: Int,
+  seconds: Int,
+  caller: Caller,
+): Promise<{ readonly revision: number; readonly lease: Lease }> {
+  if (seconds > MAX_SECONDS) throw etcdError('outOfRange', 'too large lease TTL');
+  if (id !== 0 && !isLeaseId(id)) throw etcdError('invalidArgument', 'lease IDs are not negative');
+  const ttlMs = 1_000 * Math.max(MIN_SECONDS, Number(seconds));
+  const alias = typeof id === 'bigint' ? { alias: encodeLeaseId(id) } : {};
+  const action = { do: 'grant', lease: numberOfLease(id), ttlMs, ...alias } as const;
+  const { outcomes, revision } = await store.transact(only(action), caller);
+  return { revision, lease: outcomes[0] as Lease };
+}
+
+/** Null where it does not exist, or has ended. */
+export async function renew(store: EtcdStore, id: Int, caller: Caller): Promise<Lease | null> {
+  const { outcomes } = await store.transact(only({ do: 'renew', lease: knownOrNone(id) }), caller);
+  const lease = outcomes[0] as Lease;
+  return lease.ttlMs === 0 ? null : lease;
+}
+
+/** No lease of this store has the number 0. */
+function knownOrNone(id: Int): number {
+  return isLeaseId(id) ? numberOfLease(id) : 0;
+}
+
+function secondsOf(ms: number): number {
+  return Math.ceil(ms / 1_000);
+}
+
+/** Each message renews a lease, and is answered, in their order. */
+class KeepAlive implements Incoming<{ readonly ID: Int }> {
+  readonly #store: EtcdStore;
+  readonly #outgoing: Outgoing<object>;
+  readonly #caller: Caller;
+  #answered: Promise<void> = Promise.resolve();
+
+  constructor(store: EtcdStore, outgoing: Outgoing<object>, caller: Caller) {
+    this.#store = store;
+    this.#outgoing = outgoing;
+    this.#caller = { ...pastLogin(caller), needsLeader: true };
+    store.checkLeader(caller);
+  }
+
+  onMessage({ ID }: { readonly ID: Int }): void {
+    const renewed = renew(this.#store, ID, this.#caller);
+    const before = this.#answered;
+    this.#answered = renewed.then(
+      async (lease) => {
+        await before;
+        const TTL = lease === null ? 0 : secondsOf(lease.ttlMs);
+        this.#outgoing.send({ header: this.#store.header(), ID, TTL });
+      },
+      (error: unknown) => this.#outgoing.fail(error),
+    );
+  }
+
+  onEnd(): void {
+    void this.#answered.then(() => this.#outgoing.end());
+  }
+
+  onGone(): void {
+    return undefined;
+  }
+}

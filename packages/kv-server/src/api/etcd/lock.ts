@@ -1,0 +1,140 @@
+import { stream, unary, type Method } from '../../grpc/method.ts';
+import type { Caller } from '../../grpc/method.ts';
+import { GrpcError } from '../../grpc/status.ts';
+import { prefixEnd, prefixOf, takeTurn } from './acquire-lock.ts';
+import { deleteRange, range, txn } from './kv.ts';
+import * as messages from './messages.ts';
+import { pastLogin, type EtcdStore } from './store.ts';
+import { WatchStream } from './watch.ts';
+
+const NOTHING = new Uint8Array(0);
+const LOST = new GrpcError('unavailable', 'election: changes were missed; observe again');
+
+/** The methods of `v3lockpb.Lock`. */
+export function lockMethods(store: EtcdStore): Readonly<Record<string, Method>> {
+  return {
+    Lock: unary(
+      messages.lockRequest,
+      messages.lockResponse,
+      async ({ name, lease }, caller, onGone) => {
+        const { key } = await takeTurn(store, { name, lease, value: NOTHING }, caller, onGone);
+        return { header: store.header(), key };
+      },
+      true,
+    ),
+    Unlock: unary(messages.unlockRequest, messages.onlyHeader, async ({ key }, caller) => {
+      const { header } = await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, caller);
+      return { header };
+    }),
+  };
+}
+
+/** The methods of `v3electionpb.Election`. */
+export function electionMethods(store: EtcdStore): Readonly<Record<string, Method>> {
+  return {
+    Campaign: unary(
+      messages.campaignRequest,
+      messages.campaignResponse,
+      async ({ name, lease: wanted, value }, caller, onGone) => {
+        const { key, revision, lease } = await takeTurn(
+          store,
+          { name, lease: wanted, value },
+          caller,
+          onGone,
+        );
+        return { header: store.header(), leader: { name, key, rev: revision, lease } };
+      },
+      true,
+    ),
+    Proclaim: unary(messages.proclaimRequest, messages.onlyHeader, async ({ leader, value }, caller) => {
+      const isLeader = await asLeader(store, leader, value, caller);
+      if (!isLeader) throw new GrpcError('unknown', 'election: not leader');
+      return { header: store.header() };
+    }),
+    Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }, caller) => {
+      const kv = await leaderOf(store, name, caller);
+      if (kv === undefined) throw new GrpcError('unknown', 'election: no leader');
+      return { header: store.header(), kv };
+    }),
+    Observe: stream(messages.leaderRequest, messages.leaderResponse, (outgoing, caller) => {
+      let changes: WatchStream | null = null;
+      let last = 0;
+      let observer = caller;
+      const tell = async (name: Uint8Array): Promise<void> => {
+        const kv = await leaderOf(store, name, observer);
+        if (observer === caller) observer = pastLogin(caller);
+        if (kv === undefined || kv.mod_revision === last) return;
+        last = Number(kv.mod_revision);
+        outgoing.send({ header: store.header(), kv });
+      };
+      return {
+        onMessage: (request) => {
+          if (changes !== null) throw new GrpcError('invalidArgument', 'Observe takes one request');
+          // A view would keep the whole message in memory for as long as the stream lasts.
+          const name = new Uint8Array(request.name);
+          const look = (): void => void tell(name).catch((error: unknown) => outgoing.fail(error));
+          // Any change in the line may be one of its first.
+          const onChange = {
+            // Its client would wait for ever on a watch that is over.
+            send: ({ canceled }: messages.WatchResponse) =>
+              canceled === true
+                ? void tell(name).then(
+                    () => outgoing.fail(LOST),
+                    (error: unknown) => outgoing.fail(error),
+                  )
+                : look(),
+            sendShared: look,
+            end: () => outgoing.end(),
+            fail: outgoing.fail.bind(outgoing),
+          };
+          changes = new WatchStream(store, onChange, caller);
+          const prefix = prefixOf(name);
+          const { watchRequest } = messages;
+          const create_request = { key: prefix, range_end: prefixEnd(prefix) };
+          changes.onMessage(watchRequest.complete({ create_request }));
+        },
+        onEnd: () => undefined,
+        onGone: () => changes?.onGone(),
+      };
+    }),
+    Resign: unary(messages.resignRequest, messages.onlyHeader, async ({ leader }, caller) => {
+      await asLeader(store, leader, null, caller);
+      return { header: store.header() };
+    }),
+  };
+}
+
+async function leaderOf(
+  store: EtcdStore,
+  name: Uint8Array,
+  caller: Caller,
+): Promise<messages.KeyValue | undefined> {
+  const prefix = prefixOf(name);
+  const asked = messages.rangeRequest.complete({
+    key: prefix,
+    range_end: prefixEnd(prefix),
+    limit: 1,
+    sort_order: messages.SORT.ascend,
+    sort_target: messages.TARGETS.indexOf('CREATE'),
+  });
+  const { kvs } = await range(store, asked, caller);
+  return kvs?.[0];
+}
+
+/** Puts a value in the place of a leader or, with null, ends it; says whether it was still its own. */
+async function asLeader(
+  store: EtcdStore,
+  leader: messages.LeaderKey | undefined,
+  value: Uint8Array | null,
+  caller: Caller,
+): Promise<boolean> {
+  if (leader === undefined) throw new GrpcError('unknown', '"leader" field must be provided');
+  const { key, rev, lease } = leader;
+  const change = value === null ? { request_delete_range: { key } } : { request_put: { key, value, lease } };
+  const asked = messages.txnRequest.complete({
+    compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: rev }],
+    success: [change],
+  });
+  const { succeeded } = await txn(store, asked, caller);
+  return succeeded === true;
+}

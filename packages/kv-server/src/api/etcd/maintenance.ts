@@ -1,0 +1,124 @@
+import { crc32 } from 'node:zlib';
+
+import type { Outcome } from '@seaworthy/client/wire';
+
+import { stream, unary, type Caller, type Method } from '../../grpc/method.ts';
+import { GrpcError } from '../../grpc/status.ts';
+import type { Backups } from '../../service/backups.ts';
+import type { ServerStatus } from '../http/schemas.ts';
+import type { EtcdMembers } from './cluster.ts';
+import { etcdError } from './errors.ts';
+import { memberIdOf } from './ids.ts';
+import * as messages from './messages.ts';
+import { beginSnapshot, snapshotOf } from './snapshot.ts';
+import { only, type EtcdStore } from './store.ts';
+import { nearestWhole } from './whole-number.ts';
+
+/** The release of etcd that this one behaves as: clients turn features on by it. */
+export const ETCD_VERSION = '3.4.31';
+
+export interface MaintenanceOptions {
+  readonly store: EtcdStore;
+  readonly members: EtcdMembers;
+  readonly backups: Backups;
+  /** Null while the node recovers. */
+  readonly status: () => ServerStatus | null;
+}
+
+const GET = 0;
+const ACTIVATE = 1;
+
+/** The methods of `etcdserverpb.Maintenance`. */
+export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record<string, Method>> {
+  const { store, members, backups } = options;
+  const { machine, service } = store;
+  return {
+    Status: unary(messages.nothing, messages.statusResponse, () => {
+      const status = options.status();
+      if (status === null) throw etcdError('unavailable', 'server stopped');
+      const errors = [
+        ...(status.leader === null ? ['etcdserver: no leader'] : []),
+        ...(machine.store.isFull ? ['alarm:NOSPACE '] : []),
+      ];
+      return Promise.resolve({
+        header: store.header(),
+        version: ETCD_VERSION,
+        dbSize: machine.heldBytes,
+        dbSizeInUse: machine.liveBytes,
+        leader: status.leader === null ? 0 : memberIdOf(status.leader),
+        raftIndex: status.last,
+        raftTerm: status.term,
+        raftAppliedIndex: machine.lastIndex,
+        errors,
+        isLearner: !status.voters.includes(status.node),
+      });
+    }),
+    Alarm: unary(messages.alarmRequest, messages.alarmResponse, async ({ action }, caller) => {
+      if (action !== GET) await members.requireRoot(caller, 'alarm');
+      if (action === ACTIVATE)
+        throw new GrpcError('unimplemented', 'alarms tell what is so, and are not set by hand');
+      const alarm = { memberID: store.memberId, alarm: messages.ALARM.noSpace };
+      return { header: store.header(), alarms: machine.store.isFull ? [alarm] : [] };
+    }),
+    // Memory and files are tidied all the time.
+    Defragment: unary(messages.nothing, messages.onlyHeader, async (_, caller) => {
+      await members.requireRoot(caller, 'defragment');
+      return {};
+    }),
+    Hash: unary(messages.nothing, messages.hashResponse, async (_, caller) => {
+      await members.requireRoot(caller, 'hash');
+      return { header: store.header(), hash: await hashAt(store, machine.revision, caller) };
+    }),
+    HashKV: unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }, caller) => {
+      await members.requireRoot(caller, 'hash');
+      const wanted = revision <= 0 ? machine.revision : nearestWhole(revision) - 1;
+      const hash = await hashAt(store, wanted, caller);
+      return { header: store.header(), hash, compact_revision: machine.store.since + 1 };
+    }),
+    Snapshot: stream(messages.nothing, messages.snapshotResponse, (outgoing, caller) => {
+      let isWanted = true;
+      const send = async (): Promise<void> => {
+        const { cluster } = options.status() ?? { cluster: '' };
+        for await (const blob of snapshotOf(
+          beginSnapshot(store, backups, caller),
+          backups,
+          cluster,
+          store.clock,
+        )) {
+          if (!isWanted) return;
+          outgoing.send({ header: store.header(), blob });
+          // One after the other, as the client takes them.
+          await new Promise<void>((resolve) => caller.inTurn(() => resolve()));
+        }
+        outgoing.end();
+      };
+      send().catch((error: unknown) => outgoing.fail(error));
+      return { onMessage: () => undefined, onEnd: () => undefined, onGone: () => (isWanted = false) };
+    }),
+    MoveLeader: unary(messages.moveLeaderRequest, messages.onlyHeader, async ({ targetID }, caller) => {
+      await members.requireRoot(caller, 'member-lead');
+      if (!service.leads) throw etcdError('failedPrecondition', 'not leader');
+      const heir = await members.find(targetID).catch(() => null);
+      if (heir === null) throw etcdError('failedPrecondition', 'bad leader transferee');
+      await members.change({ type: 'lead', to: heir }, caller);
+      return { header: store.header() };
+    }),
+  };
+}
+
+/** A checksum of all keys at a revision, which all members that have it agree on. */
+async function hashAt(store: EtcdStore, revision: number, caller: Caller): Promise<number> {
+  const all = { do: 'get', limit: 0, revision, reverse: false, want: 'values' } as const;
+  const end = new Uint8Array(0);
+  let hash = 0;
+  for (let key: Uint8Array | null = Buffer.alloc(1); key !== null;) {
+    const { outcomes } = await store.query(only({ ...all, range: { key, end } }), true, caller);
+    const page = outcomes[0] as Extract<Outcome, { did: 'get' }>;
+    for (const item of page.items) {
+      const numbers = [item.key.length, item.createRevision, item.modRevision, item.version, item.lease];
+      hash = crc32(item.value, crc32(item.key, crc32(numbers.join(' '), hash)));
+    }
+    key = page.next;
+  }
+  return hash;
+}

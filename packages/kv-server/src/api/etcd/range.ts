@@ -1,0 +1,283 @@
+import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire';
+
+import { atOnce } from '../../admission/when-writable.ts';
+import type { Caller } from '../../grpc/method.ts';
+import { GrpcError } from '../../grpc/status.ts';
+import { sortInPieces } from '../../machine/keys/sort-in-pieces.ts';
+import { etcdError } from './errors.ts';
+import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
+import { isReversed, only, rangeOf, type EtcdStore } from './store.ts';
+import { nearestWhole } from './whole-number.ts';
+
+type Get = Extract<Action, { do: 'get' }>;
+type Got = Extract<Outcome, { did: 'get' }>;
+
+/** Answers are one message, and take memory until they are sent. */
+const MAX_ANSWER_BYTES = 512 * 1_048_576;
+/** Encoding an answer takes so many times its bytes again, and objects for each key. */
+const ENCODING_FACTOR = 3;
+const ENCODING_BYTES_EACH = 400;
+/** An answer of several pages reserves this much before it begins. It is not refused within that, so that a full node serves reads. */
+const MODEST_BYTES = 16 * 1_048_576;
+const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer';
+const KEYS_PER_TURN = 4_096;
+const NOTHING = new Uint8Array(0);
+
+export function checkRange({ key }: RangeRequest): void {
+  if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
+}
+
+/**
+ * How a range is read. What the store does not do itself, such as to put keys in the order of their values, is done with all of them, as
+ * etcd does it.
+ */
+export class RangePlan {
+  readonly #request: RangeRequest;
+  readonly #limit: number;
+  readonly #isSorted: boolean;
+  readonly #isWhole: boolean;
+  /** Reserves memory for encoding the answer. */
+  #reserve: (bytes: number) => void = () => undefined;
+  /** Whether the transaction of this range has changed keys. */
+  #hasChanged = false;
+  /** What the store is asked first. */
+  readonly action: Get;
+
+  /** `mayChange`: whether what is behind a limit may be another thing after the transaction. */
+  constructor(store: EtcdStore, request: RangeRequest, mayChange = false) {
+    this.#request = request;
+    const { key, range_end, sort_order, sort_target, count_only, keys_only } = request;
+    this.#isSorted = sort_target !== 0 && sort_target < TARGETS.length;
+    this.#isWhole = mayChange || isFiltered(request) || (this.#isSorted && sort_order !== SORT.none);
+    this.#limit = count_only ? 0 : nearestWhole(request.limit);
+    const asked = rangeOf(key, range_end);
+    const revision = nearestWhole(request.revision);
+    // At its first revision, an etcd is empty.
+    const isFirst = revision === 1;
+    const range = isReversed(asked) || isFirst ? { key, end: key } : asked;
+    this.action = {
+      do: 'get',
+      range,
+      // Without an order, etcd sorts only so many.
+      limit: this.#isWhole || this.#limit === 0 ? 0 : this.#limit + (this.#isSorted ? 1 : 0),
+      revision: isFirst ? Math.min(1, store.machine.revision) : Math.max(0, revision - 1),
+      reverse: !this.#isWhole && sort_order === SORT.descend,
+      want: count_only ? 'count' : keys_only && TARGETS[sort_target] !== 'VALUE' ? 'keys' : 'values',
+    };
+  }
+
+  /**
+   * Makes the answer of what the action came to at `revision`, and reads on where that was not all. Where its transaction made that
+   * revision, `written` is what that had changed before this action.
+   */
+  async finish(
+    store: EtcdStore,
+    caller: Caller,
+    first: Outcome,
+    revision: number,
+    written: readonly KeyRange[] | null = null,
+  ): Promise<RangeResponse> {
+    const read = first as Got;
+    if (read.next === null) return await this.#answer(store, read);
+    this.#hasChanged = written !== null;
+    const readRest = async (reserve: (bytes: number) => void): Promise<RangeResponse> => {
+      this.#reserve = reserve;
+      return await this.#answer(store, await this.#complete(store, caller, read, revision, written));
+    };
+    const { want, limit } = this.action;
+    // The remaining keys are only counted, which takes no memory.
+    const isCounting = written === null && (want === 'count' || (limit > 0 && read.items.length >= limit));
+    if (isCounting) return await store.history.during(() => readRest(() => undefined));
+    const answer = await store.history.during(() => store.headroom.inTurn(MODEST_BYTES, readRest));
+    if (answer === null) throw this.#refusal(TOO_LITTLE_MEMORY);
+    return answer;
+  }
+
+  /** A client must not take the refusal of an answer for that of its writes. */
+  #refusal(why: string): GrpcError {
+    const done = this.#hasChanged ? 'the transaction was carried out, but ' : '';
+    return new GrpcError('resourceExhausted', `${done}${why}; set a limit`);
+  }
+
+  async #answer(
+    store: EtcdStore,
+    { items: found, count }: Pick<Got, 'items' | 'count'>,
+  ): Promise<RangeResponse> {
+    const { keys_only, count_only } = this.#request;
+    if (count_only) return { count };
+    const all =
+      this.#isWhole || this.#isSorted
+        ? await sorted(store, filtered(found, this.#request), this.#request)
+        : found;
+    const items = this.#limit > 0 ? all.slice(0, this.#limit) : all;
+    const kvs: KeyValue[] = [];
+    for (const item of items)
+      if (kvs.push(store.keyValue(keys_only ? { ...item, value: NOTHING } : item)) % KEYS_PER_TURN === 0)
+        await store.pause();
+    return {
+      kvs,
+      more: (this.#isWhole ? all.length : count) > items.length,
+      count,
+    };
+  }
+
+  /** A transaction changes each key once: in its middle, each is either as before it or as after it. */
+  async #complete(
+    store: EtcdStore,
+    caller: Caller,
+    first: Got,
+    revision: number,
+    written: readonly KeyRange[] | null,
+  ): Promise<Pick<Got, 'items' | 'count'>> {
+    const { revision: asked, want } = this.action;
+    if (asked !== 0 || written === null)
+      return await this.#readOn(store, caller, first, asked || revision, want);
+    const restAt = async (at: number, isWritten: boolean): Promise<readonly KeyItem[]> => {
+      const { items } = await this.#readOn(
+        store,
+        caller,
+        { ...first, items: [] },
+        at,
+        want === 'count' ? 'keys' : want,
+      );
+      const isInWritten = sweepOf(written);
+      return items.filter(({ key }) => isInWritten(key) === isWritten);
+    };
+    const untouched = revision === 1 ? [] : await restAt(revision - 1, false);
+    const changed = written.length === 0 ? [] : await restAt(revision, true);
+    // They are put in order later.
+    return {
+      items: [...first.items, ...untouched, ...changed],
+      count: first.count + untouched.length + changed.length,
+    };
+  }
+
+  /** Behind the limit, keys are only counted. */
+  async #readOn(
+    store: EtcdStore,
+    caller: Caller,
+    first: Got,
+    revision: number,
+    want: Get['want'],
+  ): Promise<Pick<Got, 'items' | 'count'>> {
+    const { key, end } = this.action.range;
+    const { reverse, limit } = this.action;
+    const items = [...first.items];
+    let { count } = first;
+    let next: Uint8Array | null = first.next;
+    let [bytes, reserved] = [0, MODEST_BYTES];
+    while (next !== null) {
+      const range = reverse ? { key, end: next } : { key: next, end };
+      const left = limit - items.length;
+      const isCounting = limit > 0 && left <= 0;
+      const page = isCounting
+        ? ({ ...this.action, range, limit: 0, revision, want: 'count' } as const)
+        : { ...this.action, range, limit: limit === 0 ? 0 : left, revision, want };
+      const got = await readPage(store, page, caller).catch((error: unknown) => {
+        // A bare "too many requests" would hide that a transaction has changed keys.
+        const isBusy = error instanceof GrpcError && error.reason === 'busy';
+        throw isBusy
+          ? this.#refusal(
+              store.headroom.isExhausted
+                ? TOO_LITTLE_MEMORY
+                : 'the server is too busy for the rest of the answer',
+            )
+          : error;
+      });
+      for (const item of got.items) {
+        bytes += item.key.length + item.value.length;
+        items.push(item);
+      }
+      if (bytes > MAX_ANSWER_BYTES) throw this.#refusal(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
+      const needed = Math.max(MODEST_BYTES, bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH);
+      this.#reserve(needed - reserved);
+      reserved = needed;
+      if (needed > MODEST_BYTES && store.headroom.isExhausted) throw this.#refusal(TOO_LITTLE_MEMORY);
+      count += got.count;
+      next = got.next;
+      caller.onProgress?.();
+      await store.pause();
+    }
+    return { items, count };
+  }
+}
+
+async function readPage(store: EtcdStore, page: Get, caller: Caller): Promise<Got> {
+  try {
+    // This node has that revision, and it is this client's turn.
+    const { outcomes } = await store.query(only(page), true, {
+      ...caller,
+      needsLeader: false,
+      inTurn: atOnce,
+    });
+    return outcomes[0] as Got;
+  } catch (error) {
+    const held = error instanceof GrpcError && error.reason === 'compacted' ? store.history.read(page) : null;
+    if (held === null) throw error;
+    return held as Got;
+  }
+}
+
+/** Tells of keys, which must come in ascending order, whether one of the ranges holds them. It passes each range once. */
+function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
+  const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));
+  let at = 0;
+  return (key) => {
+    while (at < sorted.length && endsBefore(sorted[at] as KeyRange, key)) at++;
+    const range = sorted[at];
+    return range !== undefined && Buffer.compare(range.key, key) <= 0;
+  };
+}
+
+function endsBefore({ key: from, end }: KeyRange, key: Uint8Array): boolean {
+  if (end === null) return Buffer.compare(from, key) < 0;
+  return end.length > 0 && Buffer.compare(end, key) <= 0;
+}
+
+function isFiltered(request: RangeRequest): boolean {
+  const { min_mod_revision, max_mod_revision, min_create_revision, max_create_revision } = request;
+  return [min_mod_revision, max_mod_revision, min_create_revision, max_create_revision].some(
+    (revision) => Number(revision) !== 0,
+  );
+}
+
+function filtered(items: readonly KeyItem[], request: RangeRequest): readonly KeyItem[] {
+  const isWithin = (revision: number, least: unknown, most: unknown): boolean =>
+    (Number(least) === 0 || revision + 1 >= Number(least)) &&
+    (Number(most) === 0 || revision + 1 <= Number(most));
+  const { min_mod_revision, max_mod_revision, min_create_revision, max_create_revision } = request;
+  return items.filter(
+    ({ modRevision, createRevision }) =>
+      isWithin(modRevision, min_mod_revision, max_mod_revision) &&
+      isWithin(createRevision, min_create_revision, max_create_revision),
+  );
+}
+
+/** Below 0 if `a` comes first. */
+type Compare = (a: KeyItem, b: KeyItem) => number;
+
+const ORDERS: Readonly<Record<(typeof TARGETS)[number], Compare>> = {
+  KEY: (a, b) => Buffer.compare(a.key, b.key),
+  VERSION: (a, b) => a.version - b.version,
+  CREATE: (a, b) => a.createRevision - b.createRevision,
+  MOD: (a, b) => a.modRevision - b.modRevision,
+  VALUE: (a, b) => Buffer.compare(a.value, b.value),
+};
+
+async function sorted(
+  store: EtcdStore,
+  items: readonly KeyItem[],
+  { sort_target, sort_order }: RangeRequest,
+): Promise<readonly KeyItem[]> {
+  const compare = ORDERS[TARGETS[sort_target] ?? 'KEY'];
+  const sign = sort_order === SORT.descend ? -1 : 1;
+  if (items.length < KEYS_PER_TURN) return [...items].sort((a, b) => sign * compare(a, b));
+  const at = (place: number): KeyItem => items[place] as KeyItem;
+  const places = new Float64Array(items.length).map((_, place) => place);
+  const work = sortInPieces(places, (a, b) => sign * compare(at(a), at(b)) || a - b);
+  for (;;) {
+    const step = work.next();
+    if (step.done === true) return items.map((_, place) => at(step.value[place] as number));
+    await store.pause();
+  }
+}

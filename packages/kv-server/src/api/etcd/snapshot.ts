@@ -1,0 +1,71 @@
+import { createHash } from 'node:crypto';
+
+import { backupEnd, backupFrame, backupStart } from '@seaworthy/client/backup';
+import type { Clock } from '@seaworthy/core';
+
+import type { Caller } from '../../grpc/method.ts';
+import type { Backups, BegunBackup } from '../../service/backups.ts';
+import { isRefusal } from '../../service/refusals.ts';
+import { VERSION } from '../../version.ts';
+import { asEtcd } from './cluster.ts';
+import { etcdError } from './errors.ts';
+import type { EtcdStore } from './store.ts';
+
+/** Clients of etcd take a file for whole if it has a multiple of this, and the digest of that. */
+const BLOCK_BYTES = 512;
+/** Larger pieces would not be the ones that clients expect. */
+const PIECE_BYTES = 32_768;
+
+/** A current backup where a leader is found in time. Otherwise one of this replica alone, as etcd gives, marked as possibly stale. */
+export async function beginSnapshot(
+  store: EtcdStore,
+  backups: Backups,
+  caller: Caller,
+): Promise<BegunBackup | null> {
+  const { visitor, needsLeader } = caller;
+  const lacksLeader = (error: unknown): boolean =>
+    !needsLeader && isRefusal(error) && error.code === 'not_leader';
+  return await asEtcd(store, caller, async () => {
+    try {
+      return await store.onceLed(() => backups.begin(visitor, false), lacksLeader);
+    } catch (error) {
+      if (!lacksLeader(error)) throw error;
+      return await backups.begin(visitor, true);
+    }
+  });
+}
+
+/** A backup as the command `seaworthy backup` writes it, in pieces, with the end that etcd's clients look for. */
+export async function* snapshotOf(
+  beginning: Promise<BegunBackup | null>,
+  backups: Backups,
+  cluster: string,
+  clock: Clock,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const begun = await beginning;
+  if (begun === null) throw etcdError('resourceExhausted', 'too many requests');
+  const { id, ...about } = begun;
+  const all = createHash('sha256');
+  const states = createHash('sha256');
+  let length = 0;
+  const cut = function* (bytes: Uint8Array): Generator<Uint8Array, void, undefined> {
+    all.update(bytes);
+    length += bytes.length;
+    for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield bytes.subarray(at, at + PIECE_BYTES);
+  };
+  try {
+    yield* cut(backupStart({ cluster, createdAt: clock.wallNow(), ...about, release: VERSION }));
+    for (let number = 0; ; number++) {
+      const state = await backups.read(id, number);
+      if (state === undefined) throw etcdError('unavailable', 'request timed out');
+      if (state === null) break;
+      states.update(state);
+      yield* cut(backupFrame(state));
+    }
+    yield* cut(backupEnd(states.digest()));
+    yield* cut(Buffer.alloc((BLOCK_BYTES - (length % BLOCK_BYTES)) % BLOCK_BYTES));
+    yield all.digest();
+  } finally {
+    backups.end(id);
+  }
+}

@@ -1,0 +1,318 @@
+import type { Clock } from '@seaworthy/core';
+import {
+  commandBytes,
+  decodeOutcomes,
+  encodeCommand,
+  encodeTransaction,
+  NO_SESSION,
+  type Action,
+  type Answer,
+  type ErrorCode,
+  type KeyItem,
+  type KeyRange,
+  type Outcome,
+  type Refusal,
+  type Reply,
+  type Request,
+  type SessionMark,
+  type Transaction,
+} from '@seaworthy/client/wire';
+
+import { Headroom } from '../../admission/headroom.ts';
+import { WriteLine } from '../../admission/write-retry-queue.ts';
+import type { Caller } from '../../grpc/method.ts';
+import type { Int } from '../../grpc/proto-writer.ts';
+import { deadlineExceeded } from '../../grpc/status.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { TOO_MANY_WRITES } from '../../service/refusals.ts';
+import { errorOf, etcdError } from './errors.ts';
+import { HeldHistory } from './history-pins.ts';
+import { idOf, memberIdOf } from './ids.ts';
+import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
+import type { Header, KeyValue } from './messages.ts';
+import { WriteMarks, type MarkedWrite } from './write-deduplicator.ts';
+
+export interface EtcdStoreOptions {
+  readonly service: KvService;
+  readonly machine: KvStateMachine;
+  readonly clock: Clock;
+  readonly whereabouts: () => Whereabouts;
+  readonly headroom?: Headroom;
+}
+
+/** Which server answers, as every answer says. */
+export interface Whereabouts {
+  readonly node: string;
+  readonly cluster: string;
+  readonly term: number;
+}
+
+/** What a transaction came to. */
+export interface Done {
+  readonly succeeded: boolean;
+  /** As this store counts. */
+  readonly revision: number;
+  readonly outcomes: readonly Outcome[];
+}
+
+/** As long as an election takes, writes wait for the new leader. */
+const PATIENCE_MS = 7_000;
+const RETRY_MS = 25;
+/** Some reasons to be busy are over at once: a server that has just started learns that it must ask who writes. */
+const ATTEMPTS = 3;
+/** Refusals of a repeated write that do not tell what became of the first attempt. */
+const TELLS_NOTHING: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  ...(['outcome_unknown', 'busy', 'not_leader', 'upgrade_incomplete', 'shutting_down'] as const),
+  ...(['session_expired', 'permission_denied', 'unauthenticated'] as const),
+]);
+
+/** The store, as etcd's services ask it. A new etcd is at revision 1, a new store of this kind at 0: so revisions differ by one. */
+export class EtcdStore {
+  readonly service: KvService;
+  readonly machine: KvStateMachine;
+  readonly clock: Clock;
+  readonly history: HeldHistory;
+  readonly headroom: Headroom;
+  readonly #whereabouts: () => Whereabouts;
+  readonly #line: WriteLine;
+  readonly #marks = new WriteMarks();
+  readonly #startedAt: number;
+  #firstLeader: Promise<void> | null = null;
+
+  constructor({ service, machine, clock, whereabouts, headroom = new Headroom() }: EtcdStoreOptions) {
+    this.headroom = headroom;
+    this.service = service;
+    this.machine = machine;
+    this.clock = clock;
+    this.#startedAt = clock.monotonicNow();
+    this.history = new HeldHistory(machine);
+    this.#whereabouts = whereabouts;
+    this.#line = new WriteLine(clock, (bytes) => !service.isFull(bytes));
+  }
+
+  get memberId(): bigint {
+    return memberIdOf(this.#whereabouts().node);
+  }
+
+  /** `revision`: as this store counts. */
+  header(revision: number = this.machine.revision): Header {
+    const { node, cluster, term } = this.#whereabouts();
+    return {
+      cluster_id: idOf(`cluster ${cluster}`),
+      member_id: memberIdOf(node),
+      revision: revision + 1,
+      raft_term: term,
+    };
+  }
+
+  /** The number that etcd's clients know a lease by. */
+  leaseId(lease: number): Int {
+    return mayBeLong(lease) ? decodeLeaseId(lease, this.machine.leasedKeys.aliasOf(lease)) : lease;
+  }
+
+  /** A key as etcd's clients know it. */
+  readonly keyValue = ({ key, value, createRevision, modRevision, version, lease }: KeyItem): KeyValue => ({
+    key,
+    value,
+    create_revision: createRevision + 1,
+    mod_revision: modRevision + 1,
+    version,
+    lease: this.leaseId(lease),
+  });
+
+  /** Lets others have their turn. */
+  pause(): Promise<void> {
+    return new Promise((resolve) => this.clock.defer(resolve));
+  }
+
+  /** Throws a `GrpcError` if a caller that needs a leader would find none. */
+  checkLeader({ needsLeader }: Caller): void {
+    if (needsLeader && this.service.leader === null) throw etcdError('unavailable', 'no leader');
+  }
+
+  /**
+   * The wait of a server that has just started for its first leader; null where there is nothing to wait for. Callers share one promise,
+   * so they go on in the order in which they came.
+   */
+  firstLeader(): Promise<void> | null {
+    const mustWait = (): boolean =>
+      this.service.leader === null && this.clock.monotonicNow() < this.#startedAt + PATIENCE_MS;
+    if (this.#firstLeader === null && mustWait())
+      this.#firstLeader = new Promise((resolve) => {
+        const check = (): void => {
+          if (mustWait()) return void this.clock.schedule(RETRY_MS, check);
+          this.#firstLeader = null;
+          resolve();
+        };
+        this.clock.schedule(RETRY_MS, check);
+      });
+    return this.#firstLeader;
+  }
+
+  /** Rejects with a `GrpcError`. */
+  async ask(operation: Request, caller: Caller): Promise<Answer> {
+    this.checkLeader(caller);
+    const write = operation.op === 'query' ? null : await this.#mark(caller);
+    try {
+      return await this.#repeat(operation, caller, write);
+    } finally {
+      write?.finish();
+    }
+  }
+
+  async #mark({ visitor }: Caller): Promise<MarkedWrite | null> {
+    const { service, machine } = this;
+    const user = machine.access.isOn ? await service.privileges.userOf(visitor) : null;
+    return this.#marks.begin(user, async () => {
+      const reply = await new Promise<Reply>((resolve) =>
+        service.handle(encodeCommand({ op: 'open-session' }), resolve, true, true, undefined, visitor),
+      );
+      return reply.ok ? reply.answer.session : null;
+    });
+  }
+
+  async #repeat(operation: Request, caller: Caller, write: MarkedWrite | null): Promise<Answer> {
+    const { clock } = this;
+    const endsAt = clock.monotonicNow() + PATIENCE_MS;
+    const fail = (why: Refusal): never => {
+      throw errorOf(why, caller.visitor.authorization !== undefined);
+    };
+    let mark = write?.mark ?? NO_SESSION;
+    /** Why nobody knows whether it was done. */
+    let unknown: Refusal | null = null;
+    for (let attempts = 1; ; attempts++) {
+      // A write that may have been done is followed to its end: a lock must know whether it has a key to take back.
+      const asking = unknown === null ? caller : pastDeadline(caller);
+      const { result, isFull } = await this.#attempt(operation, mark, asking, endsAt);
+      if (!('code' in result)) return result;
+      const { code } = result;
+      const isLate = clock.monotonicNow() >= endsAt;
+      if (code === 'outcome_unknown' && mark.session !== 0) unknown = result;
+      if (unknown !== null) {
+        // The answer to another attempt is that to the first, if that was done. Other refusals don't tell.
+        if (!TELLS_NOTHING.has(code)) fail(result);
+        if (isLate || caller.needsLeader || code === 'session_expired') fail(unknown);
+      } else if (result === TOO_MANY_WRITES && !isFull) {
+        // Wide transactions have a line of their own, for which other writes need not wait.
+        if (isLate || !this.#line.hasRoomFor(commandBytes(operation))) fail(result);
+      } else if (mark.session !== 0 && (code === 'session_expired' || (code === 'busy' && !isFull))) {
+        if (code === 'session_expired') write?.lose();
+        // Or it keeps too many answers.
+        mark = NO_SESSION;
+        continue;
+      } else if (isFull && !isLate && this.#line.hasRoomFor(commandBytes(operation))) {
+        this.#line.close();
+        continue;
+      } else {
+        const isBriefly = code === 'busy' && !isFull && attempts < ATTEMPTS;
+        if (isLate || !(isBriefly || isPassing(code, caller))) fail(result);
+      }
+      await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve));
+    }
+  }
+
+  /** `isFull`: whether it is refused because others wait, which passes; there are other reasons to be busy. */
+  async #attempt(
+    operation: Request,
+    mark: SessionMark,
+    { visitor, inTurn, hasGivenUp }: Caller,
+    endsAt: number,
+  ): Promise<{ readonly result: Answer | Refusal; readonly isFull: boolean }> {
+    const { service } = this;
+    const isWrite = operation.op !== 'query';
+    const bytes = commandBytes(operation);
+    return await new Promise((resolve, reject) => {
+      const settle = (reply: Reply): void => {
+        if (reply.ok) return resolve({ result: reply.answer, isFull: false });
+        const isFull = isWrite && reply.refusal.code === 'busy' && service.isFull(bytes);
+        resolve({ result: reply.refusal, isFull });
+      };
+      const run = (): void => {
+        // The line of writes calls this from a timer, where an exception would end the process.
+        try {
+          if (hasGivenUp?.() === true) throw deadlineExceeded();
+          service.handle(encodeCommand(operation, mark), settle, true, true, inTurn, visitor);
+        } catch (error) {
+          reject(error instanceof Error ? error : new Error(String(error)));
+        }
+      };
+      const giveUp = (): void => {
+        const result = service.refused(TOO_MANY_WRITES);
+        resolve({ result, isFull: false });
+      };
+      if (isWrite) this.#line.enter({ bytes, endsAt, run, giveUp });
+      else run();
+    });
+  }
+
+  /** Carries out something that is no command, and again while it fails for want of a leader: for as long as an election takes. */
+  async onceLed<Result>(
+    run: () => Promise<Result>,
+    lacksLeader: (error: unknown) => boolean,
+  ): Promise<Result> {
+    const endsAt = this.clock.monotonicNow() + PATIENCE_MS;
+    for (;;) {
+      try {
+        return await run();
+      } catch (error) {
+        if (!lacksLeader(error) || this.clock.monotonicNow() >= endsAt) throw error;
+      }
+      await new Promise<void>((resolve) => this.clock.schedule(RETRY_MS, resolve));
+    }
+  }
+
+  /** Carries out a transaction that may change something. */
+  async transact(transaction: Transaction, caller: Caller): Promise<Done> {
+    return doneOf(await this.ask({ op: 'txn', body: encodeTransaction(transaction) }, caller));
+  }
+
+  /** Carries out one that changes nothing. */
+  async query(transaction: Transaction, serializable: boolean, caller: Caller): Promise<Done> {
+    return doneOf(
+      await this.ask({ op: 'query', body: encodeTransaction(transaction), serializable }, caller),
+    );
+  }
+}
+
+/** Whether it is worth trying again soon: there is no leader, or a new cluster has not told yet what its members know. */
+export function isPassing(code: ErrorCode, { needsLeader }: Caller): boolean {
+  return code === 'upgrade_incomplete' || (code === 'not_leader' && !needsLeader);
+}
+
+/** The caller of something that began with a valid login, or that needs none with etcd: its rights are checked, its age is not. */
+export function pastLogin(caller: Caller): Caller {
+  return { ...caller, visitor: { ...caller.visitor, outlivesLogin: true } };
+}
+
+/** The caller of work that has begun and must be finished, whether or not the client still waits. */
+export function pastDeadline(caller: Caller): Caller {
+  return { ...caller, hasGivenUp: () => false };
+}
+
+function doneOf({ succeeded, revision, result }: Answer): Done {
+  return { succeeded, revision, outcomes: result === undefined ? [] : decodeOutcomes(result) };
+}
+
+export function only(...actions: readonly Action[]): Transaction {
+  return { if: [], then: actions, else: [] };
+}
+
+const EMPTY = new Uint8Array(0);
+
+/** Keys as etcd names them: with an end of one zero byte it is everything from `key` on. */
+export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
+  if (end.length === 0) return { key, end: null };
+  return { key, end: end.length === 1 && end[0] === 0 ? EMPTY : end };
+}
+
+/** Whether there can be nothing in a range, as it ends before it begins. */
+export function isReversed({ key, end }: KeyRange): boolean {
+  return end !== null && end.length > 0 && Buffer.compare(key, end) >= 0;
+}
+
+/** A lease as this store numbers it; 0: none. */
+export function leaseOf(id: Int): number {
+  if (id === 0 || isLeaseId(id)) return numberOfLease(id);
+  throw etcdError('notFound', 'requested lease not found');
+}

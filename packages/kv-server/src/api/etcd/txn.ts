@@ -1,0 +1,279 @@
+import {
+  MAX_ACTIONS,
+  MAX_DEPTH,
+  type Action,
+  type Comparison,
+  type KeyRange,
+  type Outcome,
+  type Relation,
+} from '@seaworthy/client/wire';
+
+import type { Caller } from '../../grpc/method.ts';
+import type { Int } from '../../grpc/proto-writer.ts';
+import { GrpcError } from '../../grpc/status.ts';
+import { checkKeysDiffer } from './distinct-keys.ts';
+import { etcdError } from './errors.ts';
+import { isLeaseId, numberOfLease } from './lease-ids.ts';
+import type {
+  Compare,
+  DeleteRequest,
+  DeleteResponse,
+  PutRequest,
+  PutResponse,
+  RequestOp,
+  ResponseOp,
+  TxnRequest,
+  TxnResponse,
+} from './messages.ts';
+import { COMPARE_TARGETS } from './messages.ts';
+import { checkRange, RangePlan } from './range.ts';
+import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
+
+/** In each list of a transaction. */
+const MAX_OPERATIONS = 128;
+/** What the ranges of a transaction may return beyond twice the store. Only ranges that overlap many times get there. */
+const MAX_REPEATED_BYTES = 64 * 1_048_576;
+/** About what the numbers of a key take in an answer. */
+const KEY_OVERHEAD_BYTES = 64;
+
+export function checkPut({ key, value, lease, ignore_value, ignore_lease }: PutRequest): void {
+  if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
+  if (ignore_value && value.length > 0) throw etcdError('invalidArgument', 'value is provided');
+  if (ignore_lease && lease !== 0) throw etcdError('invalidArgument', 'lease is provided');
+}
+
+export function putAction(request: PutRequest): Action {
+  const { key, value, lease, prev_kv, ignore_value, ignore_lease } = request;
+  return {
+    do: 'put',
+    key,
+    value,
+    lease: leaseOf(lease),
+    previous: prev_kv,
+    ...(ignore_value || ignore_lease ? { keeps: { value: ignore_value, lease: ignore_lease } } : {}),
+  };
+}
+
+export function putResponse(store: EtcdStore, outcome: Outcome | undefined): PutResponse {
+  const previous = outcome?.did === 'put' ? outcome.previous : null;
+  return previous === null ? {} : { prev_kv: store.keyValue(previous) };
+}
+
+export function checkDelete({ key }: DeleteRequest): void {
+  if (key.length === 0) throw etcdError('invalidArgument', 'key is not provided');
+}
+
+export function deleteAction({ key, range_end, prev_kv }: DeleteRequest): Extract<Action, { do: 'delete' }> {
+  return { do: 'delete', range: rangeOf(key, range_end), previous: prev_kv };
+}
+
+export function deleteResponse(store: EtcdStore, outcome: Outcome | undefined): DeleteResponse {
+  if (outcome?.did !== 'delete') return {};
+  return { deleted: outcome.deleted, prev_kvs: outcome.previous.map(store.keyValue) };
+}
+
+/** Throws a `GrpcError` if etcd would refuse a transaction whatever the store holds. */
+export function checkTxn(request: TxnRequest): void {
+  checkParts(request, 1, { count: 0 });
+  checkKeysDiffer(request);
+}
+
+/** Applies the limits of the store too, so that no work is spent on a transaction that the store would refuse. */
+function checkParts(
+  { compare, success, failure }: TxnRequest,
+  depth: number,
+  total: { count: number },
+): void {
+  total.count += compare.length + success.length + failure.length;
+  const longest = Math.max(compare.length, success.length, failure.length);
+  if (longest > MAX_OPERATIONS || total.count > MAX_ACTIONS || depth > MAX_DEPTH)
+    throw etcdError('invalidArgument', 'too many operations in txn request');
+  if (compare.some(({ key }) => key.length === 0)) throw etcdError('invalidArgument', 'key is not provided');
+  for (const { request_range, request_put, request_delete_range, request_txn } of [...success, ...failure]) {
+    if (request_range !== undefined) checkRange(request_range);
+    else if (request_put !== undefined) checkPut(request_put);
+    else if (request_delete_range !== undefined) checkDelete(request_delete_range);
+    else if (request_txn !== undefined) checkParts(request_txn, depth + 1, total);
+    else throw etcdError('invalidArgument', 'key not found');
+  }
+}
+
+/** What an operation is here, and how its answer is made of what that came to. */
+interface Step {
+  readonly action: Action;
+  readonly finish: (outcome: Outcome, at: Finishing) => Promise<ResponseOp>;
+}
+
+interface Finishing {
+  readonly store: EtcdStore;
+  readonly caller: Caller;
+  /** Of the transaction, as this store counts. */
+  readonly revision: number;
+  /** What came before the first change still saw the revision before. */
+  readonly isChanged: boolean;
+  /** Grows by what each operation has written; null where the transaction changed nothing. */
+  readonly written: KeyRange[] | null;
+  /** Grows by what each range returns. */
+  readonly answered: { bytes: number };
+}
+
+/** Whether a transaction may change something. */
+export function isWriting({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].some(
+    ({ request_put, request_delete_range, request_txn }) =>
+      request_put !== undefined ||
+      request_delete_range !== undefined ||
+      (request_txn !== undefined && isWriting(request_txn)),
+  );
+}
+
+/** How a transaction is carried out. */
+export class TxnPlan {
+  readonly #compare: readonly Comparison[];
+  readonly #then: readonly Step[];
+  readonly #else: readonly Step[];
+
+  constructor(store: EtcdStore, { compare, success, failure }: TxnRequest, isWriting: boolean) {
+    this.#compare = compare.map(comparisonOf);
+    this.#then = success.map((operation) => stepOf(store, operation, isWriting));
+    this.#else = failure.map((operation) => stepOf(store, operation, isWriting));
+  }
+
+  get transaction(): {
+    readonly if: readonly Comparison[];
+    readonly then: readonly Action[];
+    readonly else: readonly Action[];
+  } {
+    return {
+      if: this.#compare,
+      then: this.#then.map(({ action }) => action),
+      else: this.#else.map(({ action }) => action),
+    };
+  }
+
+  async finish(succeeded: boolean, outcomes: readonly Outcome[], at: Finishing): Promise<TxnResponse> {
+    const responses: ResponseOp[] = [];
+    let { isChanged } = at;
+    for (const [position, { action, finish }] of (succeeded ? this.#then : this.#else).entries()) {
+      const outcome = outcomes[position] as Outcome;
+      const hasChanged = isChanged || isChange(outcome);
+      // A transaction within begins where this one is.
+      responses.push(
+        await finish(outcome, { ...at, isChanged: outcome.did === 'choose' ? isChanged : hasChanged }),
+      );
+      isChanged = hasChanged;
+      if (action.do === 'put') at.written?.push({ key: action.key, end: null });
+      if (action.do === 'delete') at.written?.push(action.range);
+    }
+    return { succeeded, responses };
+  }
+}
+
+function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step {
+  const { request_range, request_put, request_delete_range, request_txn } = request;
+  if (request_range !== undefined) {
+    const plan = new RangePlan(store, request_range, isWriting);
+    return {
+      action: plan.action,
+      finish: async (outcome, at) => {
+        checkAnswered(at);
+        const found = await plan.finish(at.store, at.caller, outcome, at.revision, at.written);
+        for (const { key, value } of found.kvs ?? [])
+          at.answered.bytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+        return { response_range: { header: headerAt(at), ...found } };
+      },
+    };
+  }
+  if (request_put !== undefined)
+    return {
+      action: putAction(request_put),
+      finish: (outcome, at) =>
+        Promise.resolve({ response_put: { header: headerAt(at), ...putResponse(store, outcome) } }),
+    };
+  if (request_delete_range !== undefined)
+    return {
+      action: deleteAction(request_delete_range),
+      finish: (outcome, at) =>
+        Promise.resolve({
+          response_delete_range: { header: headerAt(at), ...deleteResponse(store, outcome) },
+        }),
+    };
+  const plan = new TxnPlan(store, request_txn ?? { compare: [], success: [], failure: [] }, isWriting);
+  return {
+    action: { do: 'choose', first: true, ...plan.transaction },
+    finish: async (outcome, at) => {
+      const { succeeded, outcomes } = outcome as Extract<Outcome, { did: 'choose' }>;
+      return { response_txn: { header: {}, ...(await plan.finish(succeeded, outcomes, at)) } };
+    },
+  };
+}
+
+/** Without this limit, a request of 10 KB could have the node hold a thousand copies of the store. */
+function checkAnswered({ answered, store }: Finishing): void {
+  if (answered.bytes <= MAX_REPEATED_BYTES) return;
+  const most = MAX_REPEATED_BYTES + 2 * store.machine.heldBytes;
+  if (answered.bytes > most)
+    throw new GrpcError(
+      'resourceExhausted',
+      `the transaction was carried out, but its ranges return more than ${most} bytes; set limits`,
+    );
+}
+
+/** Whether something is other than before. */
+export function isChange(outcome: Outcome): boolean {
+  if (outcome.did === 'choose') return outcome.outcomes.some(isChange);
+  return outcome.did === 'put' || (outcome.did === 'delete' && outcome.deleted > 0);
+}
+
+function headerAt({ revision, isChanged }: Finishing): { readonly revision: number } {
+  return { revision: isChanged ? revision + 1 : revision };
+}
+
+const RELATIONS: readonly Relation[] = ['equal', 'greater', 'less', 'notEqual'];
+/** No revision is as large. */
+const NEVER = Number.MAX_SAFE_INTEGER;
+
+function comparisonOf(compare: Compare): Comparison {
+  const range = rangeOf(compare.key, compare.range_end);
+  const relation = RELATIONS[compare.result] ?? 'equal';
+  switch (COMPARE_TARGETS[compare.target]) {
+    case 'VALUE':
+      return { range, aspect: 'value', relation, operand: compare.value ?? new Uint8Array(0) };
+    case 'CREATE':
+      return {
+        range,
+        aspect: 'createRevision',
+        ...revisionAs(relation, Number(compare.create_revision ?? 0)),
+      };
+    case 'MOD':
+      return { range, aspect: 'modRevision', ...revisionAs(relation, Number(compare.mod_revision ?? 0)) };
+    case 'LEASE':
+      return { range, aspect: 'lease', ...numberAs(relation, leaseNumber(compare.lease ?? 0)) };
+    default:
+      return { range, aspect: 'version', ...numberAs(relation, Number(compare.version ?? 0)) };
+  }
+}
+
+/** What is no id of a lease is that of none, but compares as what it is. */
+function leaseNumber(id: Int): number {
+  return isLeaseId(id) ? numberOfLease(id) : Number(id);
+}
+
+type Measure = Pick<Comparison, 'relation' | 'operand'>;
+
+/** Everything here is 0 or more, and exact. */
+function numberAs(relation: Relation, operand: number): Measure {
+  if (operand >= 0 && operand <= NEVER) return { relation, operand };
+  if (operand > 0) return { relation, operand: NEVER };
+  // Below 0, only "greater" and "not equal" hold.
+  return relation === 'greater' || relation === 'notEqual'
+    ? { relation: 'notEqual', operand: NEVER }
+    : { relation: 'equal', operand: NEVER };
+}
+
+/** Keys that do not exist have revision 0 in both counts, and all others one more in etcd's: so nothing has 1. */
+function revisionAs(relation: Relation, revision: number): Measure {
+  if (revision !== 1) return numberAs(relation, revision > 1 ? revision - 1 : revision);
+  if (relation === 'less') return { relation: 'equal', operand: 0 };
+  return { relation, operand: relation === 'greater' ? 0 : NEVER };
+}

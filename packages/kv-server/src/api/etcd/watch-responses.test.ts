@@ -1,0 +1,18 @@
+import { encodeChange } from '@seaworthy/client/wire';
+import { expect, it } from 'vitest';
+
+import type { EtcdStore } from './store.ts';
+import { ToldChanges } from './watch-responses.ts';
+
+it('cuts changes into fragments by their keys too', () => {
+  const item = {
+    key: new Uint8Array(4_096),
+    value: new Uint8Array(0),
+    createRevision: 0,
+    modRevision: 1,
+    version: 0,
+    lease: 0,
+  };
+  const deletions = Buffer.concat(Array<Uint8Array>(600).fill(encodeChange({ item, previous: null })));
+  expect(new ToldChanges({} as EtcdStore, {}, deletions).parts).toHaveLength(3);
+});

@@ -1,0 +1,293 @@
+import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworthy/client/wire';
+
+import { SharedFields } from '../../grpc/message-type.ts';
+import type { Caller, Incoming, Outgoing } from '../../grpc/method.ts';
+import type { Int } from '../../grpc/proto-writer.ts';
+import { GrpcError, type GrpcCode } from '../../grpc/status.ts';
+import type { OpenWatch } from '../../service/watch/watches.ts';
+import { errorOf, etcdError } from './errors.ts';
+import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
+import { isPassing, isReversed, only, pastLogin, rangeOf, type Done, type EtcdStore } from './store.ts';
+import { ToldChanges } from './watch-responses.ts';
+
+const NO_PUTS = 0;
+const NO_DELETES = 1;
+/** Who asked for it hears at least so often up to where it has heard everything. */
+const PROGRESS_MS = 30_000;
+/** How soon a progress that was asked for is looked for again. */
+const LOOK_MS = 10;
+const DENIALS: ReadonlySet<GrpcCode> = new Set(['unauthenticated', 'permissionDenied']);
+/** How soon a watch begins again that there was no leader for. */
+const RETRY_MS = 500;
+/** After so many refusals in a row the stream fails, so that its client goes on at another server. */
+const MAX_RETRIES = 20;
+/** Of one stream. */
+const MAX_WATCHERS = 16_384;
+/** What a watch has that nobody numbered. */
+const NO_ID = -1;
+
+/** What was answered to watches that asked for the same, all of which get the same bytes. */
+const told = new WeakMap<Uint8Array, ToldChanges>();
+
+/** What a watch keeps of its request. The request itself is a view of a message that may have megabytes. */
+interface WatchOptions extends Pick<
+  WatchCreate,
+  'start_revision' | 'progress_notify' | 'prev_kv' | 'fragment'
+> {
+  readonly skipsPuts: boolean;
+  readonly skipsDeletes: boolean;
+}
+
+interface Watcher {
+  readonly id: Int;
+  /** That id, as all messages for this one have it. */
+  readonly number: SharedFields;
+  readonly request: WatchOptions;
+  readonly range: KeyRange;
+  /** The first revision whose changes are still to come, as this store counts. */
+  since: number;
+  open: OpenWatch | null;
+  /** Refusals since this server last served it. */
+  retries: number;
+}
+
+/** All watches of one stream of `etcdserverpb.Watch`. */
+export class WatchStream implements Incoming<WatchRequest> {
+  readonly #store: EtcdStore;
+  readonly #outgoing: Outgoing<WatchResponse>;
+  readonly #caller: Caller;
+  /** The caller of watches that have begun. */
+  readonly #admitted: Caller;
+  readonly #watchers = new Map<Int, Watcher>();
+  readonly #maxRetries: number;
+  #nextId = 0;
+  #progressWanted = false;
+  #isOver = false;
+
+  constructor(store: EtcdStore, outgoing: Outgoing<WatchResponse>, caller: Caller, maxRetries = MAX_RETRIES) {
+    this.#maxRetries = maxRetries;
+    this.#store = store;
+    this.#outgoing = outgoing;
+    this.#caller = caller;
+    this.#admitted = pastLogin(caller);
+    if (this.#firstLeader() === null) store.checkLeader(caller);
+  }
+
+  onMessage({ create_request, cancel_request, progress_request }: WatchRequest): void {
+    if (create_request !== undefined) this.#create(create_request);
+    else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id);
+    else if (progress_request !== undefined && !this.#progressWanted) {
+      this.#progressWanted = true;
+      // One answer for all requests of a turn: each takes a pass over the watchers, and a frame holds thousands.
+      this.#store.clock.defer(() => this.#tellProgress());
+    }
+  }
+
+  /** The client goes on listening. */
+  onEnd(): void {
+    return undefined;
+  }
+
+  onGone(): void {
+    this.#isOver = true;
+    const all = [...this.#watchers.values()];
+    // First: a watcher that is still known begins anew when its watch ends.
+    this.#watchers.clear();
+    for (const { open } of all) open?.end();
+  }
+
+  #create(request: WatchCreate): void {
+    if (Math.max(request.key.length, request.range_end.length) > this.#store.service.limits.keyBytes)
+      return this.#refuse('etcdserver: request is too large');
+    const key = request.key.length === 0 ? Buffer.alloc(1) : Buffer.from(request.key);
+    const range = rangeOf(key, Buffer.from(request.range_end));
+    if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');
+    if (this.#watchers.has(request.watch_id) && request.watch_id !== 0)
+      return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+    if (this.#watchers.size >= MAX_WATCHERS) return this.#refuse('etcdserver: too many requests');
+    const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
+    const number = new SharedFields(watchResponse, { watch_id: id });
+    const watcher: Watcher = {
+      id,
+      number,
+      request: optionsOf(request),
+      range,
+      since: 0,
+      open: null,
+      retries: 0,
+    };
+    this.#watchers.set(id, watcher);
+    this.#begin(watcher).catch((error: unknown) => {
+      if (!(error instanceof GrpcError)) return this.#outgoing.fail(error);
+      if (!this.#watchers.delete(id)) return;
+      if (error.code === 'unavailable') this.#outgoing.fail(error);
+      else this.#refuse(reasonOf(error));
+    });
+  }
+
+  #chooseId(): number {
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #refuse(reason: string): void {
+    const header = this.#store.header();
+    this.#outgoing.send({ header, watch_id: NO_ID, created: true, canceled: true, cancel_reason: reason });
+  }
+
+  /** The Go client gives its watches up at "no leader", and it connects again as soon as a restarted server listens. */
+  #firstLeader(): Promise<void> | null {
+    return this.#caller.needsLeader ? this.#store.firstLeader() : null;
+  }
+
+  /** Returns the revision of the store. Who may not see the keys hears so now, and not when they change. */
+  async #admit(range: KeyRange): Promise<Done> {
+    const look = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
+    const query = this.#store.machine.access.isOn ? only(look) : only();
+    try {
+      return await this.#store.query(query, true, this.#caller);
+    } catch (error) {
+      if (!(error instanceof GrpcError) || !DENIALS.has(error.code)) throw error;
+      // A follower may not have applied yet the login or the right that another server has just confirmed.
+      return await this.#store.query(query, false, this.#caller);
+    }
+  }
+
+  async #begin(watcher: Watcher): Promise<void> {
+    const { range, request, id } = watcher;
+    const firstLeader = this.#firstLeader();
+    if (firstLeader !== null) await firstLeader;
+    const { revision } = await this.#admit(range);
+    if (this.#watchers.get(id) !== watcher) return;
+    const start = Math.min(Number(request.start_revision), Number.MAX_SAFE_INTEGER);
+    watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
+    const toldUpTo = Math.min(revision, watcher.since - 1);
+    this.#outgoing.send({ header: this.#store.header(toldUpTo), watch_id: id, created: true });
+    if (start < 0) this.#lose(watcher, this.#store.machine.store.changesAfter + 1);
+    else this.#open(watcher);
+  }
+
+  #open(watcher: Watcher): void {
+    const { request, range, since } = watcher;
+    const only = request.skipsPuts ? 'deletes' : request.skipsDeletes ? 'puts' : 'all';
+    const wanted = {
+      range,
+      since,
+      waitMs: PROGRESS_MS,
+      previous: request.prev_kv,
+      only,
+      stays: true,
+    } as const;
+    const encoded = encodeCommand({ op: 'watch', body: encodeWatch(wanted) });
+    const onChanges = (reply: Reply, goesOn: boolean): void => {
+      // The store calls this for all its watchers in a row: an exception would end the process.
+      try {
+        this.#onChanges(watcher, reply, goesOn);
+      } catch (error) {
+        this.#outgoing.fail(error);
+      }
+    };
+    const { inTurn, visitor } = this.#admitted;
+    const { retries } = watcher;
+    watcher.open = this.#store.service.watch(encoded, onChanges, inTurn, visitor);
+    // The stream may have failed at the first answer, before there was a watch to end.
+    if (this.#isOver) watcher.open?.end();
+    if (watcher.retries === retries) watcher.retries = 0;
+  }
+
+  #onChanges(watcher: Watcher, reply: Reply, goesOn: boolean): void {
+    if (this.#watchers.get(watcher.id) !== watcher) return;
+    if (!reply.ok) return this.#onRefusal(watcher, reply);
+    const { revision, result } = reply.answer;
+    watcher.since = Math.max(watcher.since, revision + 1);
+    const { request, id } = watcher;
+    const isMute = request.skipsPuts && request.skipsDeletes;
+    if (result !== undefined && result.length > 0 && !isMute) this.#tell(watcher, result, revision);
+    else if (request.progress_notify)
+      this.#outgoing.send({ header: this.#store.header(revision), watch_id: id });
+    if (!goesOn && !this.#isOver) this.#open(watcher);
+  }
+
+  #tell({ number, request }: Watcher, result: Uint8Array, revision: number): void {
+    let changes = told.get(result);
+    if (changes === undefined) {
+      changes = new ToldChanges(this.#store, this.#store.header(revision), result);
+      told.set(result, changes);
+    }
+    for (const part of request.fragment ? changes.parts : changes.whole)
+      this.#outgoing.sendShared(part, number);
+  }
+
+  #onRefusal(watcher: Watcher, { refusal }: Extract<Reply, { ok: false }>): void {
+    const error = errorOf(refusal, this.#caller.visitor.authorization !== undefined);
+    if (refusal.code === 'compacted') return this.#lose(watcher, refusal.since ?? 0);
+    if (isPassing(refusal.code, this.#caller) || refusal.code === 'busy') {
+      // Not "no leader", at which the Go client gives its watches up.
+      if (++watcher.retries > this.#maxRetries)
+        return this.#outgoing.fail(etcdError('unavailable', 'request timed out'));
+      watcher.open = null;
+      this.#store.clock.schedule(RETRY_MS, () => {
+        if (this.#watchers.get(watcher.id) === watcher) this.#open(watcher);
+      });
+      return;
+    }
+    if (error.code === 'unavailable')
+      return this.#outgoing.fail(
+        refusal.code === 'not_leader' ? etcdError('unavailable', 'no leader') : error,
+      );
+    this.#watchers.delete(watcher.id);
+    const header = this.#store.header();
+    this.#outgoing.send({ header, watch_id: watcher.id, canceled: true, cancel_reason: reasonOf(error) });
+  }
+
+  /** What the watcher wants is forgotten; it can begin again at `since`, as this store counts. */
+  #lose(watcher: Watcher, since: number): void {
+    this.#watchers.delete(watcher.id);
+    const { cluster_id, member_id, raft_term } = this.#store.header();
+    this.#outgoing.send({
+      header: { cluster_id, member_id, raft_term },
+      watch_id: watcher.id,
+      canceled: true,
+      compact_revision: since + 1,
+    });
+  }
+
+  #cancel(id: Int): void {
+    const watcher = this.#watchers.get(id);
+    if (watcher === undefined) return;
+    this.#watchers.delete(id);
+    watcher.open?.end();
+    this.#outgoing.send({ header: this.#store.header(), watch_id: id, canceled: true });
+  }
+
+  /** Tells up to where all watchers have heard everything, once none has more to come. */
+  #tellProgress(): void {
+    if (this.#isOver) return;
+    let revision = this.#store.machine.revision;
+    for (const { open, since } of this.#watchers.values()) {
+      const told = since === 0 ? null : (open?.told ?? null);
+      if (told === null) {
+        this.#store.clock.schedule(LOOK_MS, () => this.#tellProgress());
+        return;
+      }
+      revision = Math.min(revision, told);
+    }
+    this.#progressWanted = false;
+    this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });
+  }
+}
+
+function optionsOf({
+  start_revision,
+  progress_notify,
+  prev_kv,
+  fragment,
+  filters,
+}: WatchCreate): WatchOptions {
+  const [skipsPuts, skipsDeletes] = [filters.includes(NO_PUTS), filters.includes(NO_DELETES)];
+  return { start_revision, progress_notify, prev_kv, fragment, skipsPuts, skipsDeletes };
+}
+
+function reasonOf({ code, message }: GrpcError): string {
+  return code === 'permissionDenied' ? `rpc error: code = PermissionDenied desc = ${message}` : message;
+}

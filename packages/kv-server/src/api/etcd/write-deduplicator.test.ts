@@ -1,0 +1,102 @@
+import { RaftError, type ProposalOutcome } from '@seaworthy/core';
+import { VirtualClock } from '@seaworthy/core/testing';
+import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { describe, expect, it } from 'vitest';
+
+import { atOnce } from '../../admission/when-writable.ts';
+import type { Caller } from '../../grpc/method.ts';
+import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine, type Replies } from '../../machine/kv-state-machine.ts';
+import { FakeNode } from '../../service/fake-node.test.support.ts';
+import { KvService } from '../../service/kv-service.ts';
+import { EtcdStore, only } from './store.ts';
+
+const caller: Caller = { visitor: { door: 'grpc', from: '' }, needsLeader: false, inTurn: atOnce };
+
+/** A leader that dies each time, before or after a write is done, and is there again at once. */
+class DyingNode extends FakeNode {
+  /** What happens to the next writes, one after the other. */
+  fates: ('done' | 'lost')[] = [];
+
+  override propose(command: Uint8Array, settle: (outcome: ProposalOutcome<Replies>) => void): void {
+    const fate = this.fates.shift();
+    if (fate === undefined) return super.propose(command, settle);
+    const error = new RaftError('outcome_unknown', 'leadership was lost');
+    if (fate === 'lost') settle({ ok: false, error });
+    else super.propose(command, () => settle({ ok: false, error }));
+  }
+}
+
+function setUp() {
+  const clock = new VirtualClock();
+  const machine = new KvStateMachine();
+  const node = new DyingNode(machine, clock);
+  node.propose(encodeLevel(NEWEST_LEVEL), () => undefined);
+  const findUrl = (): string => 'http://n1';
+  const settings = INITIAL_SETTINGS;
+  const service = new KvService({ stateMachine: machine, clock, limits: DEFAULT_LIMITS, settings, findUrl });
+  service.attach(node);
+  const whereabouts = () => ({ node: 'n1', cluster: 'c', term: 1 });
+  const store = new EtcdStore({ service, machine, clock, whereabouts });
+  const add = () => store.transact(only({ do: 'add', key: Buffer.from('n'), amount: 1 }), caller);
+  const until = async (promise: Promise<unknown>): Promise<unknown> => {
+    let settled: { readonly value: unknown } | null = null;
+    promise.then(
+      (value) => (settled = { value }),
+      (value: unknown) => (settled = { value }),
+    );
+    while (settled === null) {
+      await Promise.resolve();
+      clock.advance(1);
+    }
+    return (settled as { readonly value: unknown }).value;
+  };
+  const number = (): string => Buffer.from(machine.get(Buffer.from('n')).current?.value ?? []).toString();
+  return { clock, machine, node, add, until, number };
+}
+
+describe('a write of which nobody knows whether it was done', () => {
+  it('is repeated, and done once', async () => {
+    const { node, add, until, number } = setUp();
+    await until(add());
+    node.fates = ['done', 'lost', 'done'];
+    expect(await until(add())).toMatchObject({ outcomes: [{ did: 'add', value: 2 }] });
+    expect(number()).toBe('2');
+  });
+
+  it('is not repeated as long as there is no session: it might be done twice', async () => {
+    const { node, add, until, number } = setUp();
+    // The first is that of the session.
+    node.fates = ['lost', 'done'];
+    expect(await until(add())).toMatchObject({ code: 'unavailable' });
+    expect(number()).toBe('1');
+  });
+
+  it('is given up when an election takes too long', async () => {
+    const { clock, node, add, until, number } = setUp();
+    await until(add());
+    node.fates = ['lost'];
+    const late = add();
+    await Promise.resolve();
+    node.error = new RaftError('not_leader', 'this node is not the leader', { leader: null });
+    const begun = clock.monotonicNow();
+    expect(await until(late)).toMatchObject({
+      code: 'unavailable',
+      message: 'etcdserver: request timed out',
+    });
+    expect(clock.monotonicNow() - begun).toBeGreaterThanOrEqual(7_000);
+    expect(number()).toBe('1');
+  });
+
+  it('is done without a session when the store has forgotten it', async () => {
+    const { machine, node, add, until, number } = setUp();
+    await until(add());
+    machine.succeed(machine.revision, true);
+    expect(await until(add())).toMatchObject({ outcomes: [{ did: 'add', value: 2 }] });
+    await until(add());
+    node.fates = ['lost'];
+    expect(await until(add())).toMatchObject({ outcomes: [{ did: 'add', value: 4 }] });
+    expect(number()).toBe('4');
+  });
+});
