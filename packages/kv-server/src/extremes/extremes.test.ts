@@ -9,7 +9,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { snapshotResponse } from '../api/etcd/messages.ts';
-import { GRPC } from '../grpc/status.ts';
+import { GRPC } from '../api/grpc/status.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { restore } from '../restore/restore.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
 import * as messages from '../api/etcd/messages.ts';
-import type { Field, MessageType } from '../grpc/message-type.ts';
+import type { Field, MessageType } from '../api/grpc/message-type.ts';
 import { ILL_FORMED, KEYS, LEASES, LONG_LEASE, NUMBERS, VALUES } from './native-commands.test.support.ts';
 
 const BAD_JSON = [

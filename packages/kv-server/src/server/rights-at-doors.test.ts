@@ -21,9 +21,9 @@ import { WebSocket } from 'ws';
 
 import { GATEWAY_PATHS } from '../api/etcd/gateway.ts';
 import * as messages from '../api/etcd/messages.ts';
+import { fromJson } from '../api/grpc/message-json.ts';
+import type { Draft, Fields, MessageType } from '../api/grpc/message-type.ts';
 import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
-import { fromJson } from '../grpc/message-json.ts';
-import type { Draft, Fields, MessageType } from '../grpc/message-type.ts';
 import { NEEDS } from '../service/access-needs.test.support.ts';
 import { freePorts } from './free-ports.test.support.ts';
 import { startServer, type KvServer } from './kv-server.ts';

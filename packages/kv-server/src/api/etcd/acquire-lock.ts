@@ -1,6 +1,6 @@
-import type { Caller } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
-import { GrpcError } from '../../grpc/status.ts';
+import type { Caller } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import { grant, renew } from './lease.ts';
 import * as messages from './messages.ts';

@@ -1,9 +1,9 @@
-import type { Message } from '../../grpc/message-type.ts';
-import { unary, type Caller, type Method } from '../../grpc/method.ts';
-import { GrpcError } from '../../grpc/status.ts';
 import { ROOT } from '../../machine/access/access.ts';
 import { isSameRange, type PermissionText, type RangeText } from '../../machine/access/changes.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
+import type { Message } from '../grpc/message-type.ts';
+import { unary, type Caller, type Method } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';

@@ -1,12 +1,12 @@
 import { isAddress } from '@seaworthy/transport-ws';
 
-import { unary, type Caller, type Method } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
-import { deadlineExceeded, GrpcError } from '../../grpc/status.ts';
 import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
 import type { MemberList, MemberStatus } from '../../members/member-list.ts';
 import type { Change } from '../../members/peer-requests.ts';
 import { isRefusal } from '../../service/refusals.ts';
+import { unary, type Caller, type Method } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
+import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';

@@ -1,6 +1,6 @@
 import type { ErrorCode, Refusal } from '@seaworthy/client/wire';
 
-import { GrpcError, type GrpcCode } from '../../grpc/status.ts';
+import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
 /** Clients compare these texts letter by letter. */
 export function etcdError(code: GrpcCode, text: string, reason?: ErrorCode): GrpcError {

@@ -1,12 +1,12 @@
 import type { Clock } from '@seaworthy/core';
 
 import type { Headroom } from '../../admission/headroom.ts';
-import { stream, unary, type Method } from '../../grpc/method.ts';
-import { GrpcError } from '../../grpc/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { stream, unary, type Method } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import type { ServerStatus } from '../http/schemas.ts';
 import { authMethods } from './auth.ts';

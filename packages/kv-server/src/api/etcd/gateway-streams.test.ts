@@ -1,9 +1,9 @@
 import { Hono } from 'hono';
 import { expect, it, vi } from 'vitest';
 
-import { stream, type Outgoing } from '../../grpc/method.ts';
-import { GrpcError } from '../../grpc/status.ts';
 import { startAlone } from '../../testing/etcd-server.ts';
+import { stream, type Outgoing } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { addEtcdRoutes, type GatewayOptions } from './gateway.ts';
 import { leaseKeepAliveResponse, leaseRequest } from './messages.ts';
 

@@ -2,13 +2,13 @@ import type { Context, Hono } from 'hono';
 
 import { QueryTurns } from '../../admission/reply-backpressure.ts';
 import { atOnce } from '../../admission/when-writable.ts';
-import { isLong, longJson } from '../../grpc/long-message.ts';
-import { fromJson, toJson } from '../../grpc/message-json.ts';
-import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../../grpc/message-reader.ts';
-import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../../grpc/method.ts';
-import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../../grpc/status.ts';
 import { withScheme, type Visitor } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { isLong, longJson } from '../grpc/long-message.ts';
+import { fromJson, toJson } from '../grpc/message-json.ts';
+import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
+import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
+import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { turnsOf, visitorIn } from '../http/dispatch.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';

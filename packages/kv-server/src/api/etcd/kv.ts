@@ -1,8 +1,8 @@
 import type { Outcome } from '@seaworthy/client/wire';
 
-import { unary, type Caller, type Method } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
-import { GrpcError } from '../../grpc/status.ts';
+import { unary, type Caller, type Method } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';

@@ -1,6 +1,6 @@
 import { FIRST_LONG_LEASE } from '@seaworthy/client/wire';
 
-import type { Int } from '../../grpc/proto-writer.ts';
+import type { Int } from '../grpc/proto-writer.ts';
 
 const LEAST_ALIAS = BigInt(Number.MAX_SAFE_INTEGER) + 1n;
 const ALIAS_BYTES = 8;

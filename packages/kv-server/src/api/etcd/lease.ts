@@ -1,7 +1,7 @@
 import type { Outcome } from '@seaworthy/client/wire';
 
-import { stream, unary, type Caller, type Incoming, type Method, type Outgoing } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
+import { stream, unary, type Caller, type Incoming, type Method, type Outgoing } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
 import { etcdError } from './errors.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
 import * as messages from './messages.ts';

@@ -3,9 +3,9 @@ import { gzipSync } from 'node:zlib';
 
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { MAX_REQUEST_FIELDS } from '../../grpc/message-type.ts';
-import { ProtoReader } from '../../grpc/proto-reader.ts';
 import { startAlone } from '../../testing/etcd-server.ts';
+import { MAX_REQUEST_FIELDS } from '../grpc/message-type.ts';
+import { ProtoReader } from '../grpc/proto-reader.ts';
 import { JsonReader } from '../shared/json-reader.ts';
 import { putRequest, txnRequest, watchRequest, type TxnRequest } from './messages.ts';
 import { EtcdStore } from './store.ts';

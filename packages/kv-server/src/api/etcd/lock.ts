@@ -1,6 +1,6 @@
-import { stream, unary, type Method } from '../../grpc/method.ts';
-import type { Caller } from '../../grpc/method.ts';
-import { GrpcError } from '../../grpc/status.ts';
+import { stream, unary, type Method } from '../grpc/method.ts';
+import type { Caller } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { prefixEnd, prefixOf, takeTurn } from './acquire-lock.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import * as messages from './messages.ts';

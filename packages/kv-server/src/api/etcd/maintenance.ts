@@ -2,9 +2,9 @@ import { crc32 } from 'node:zlib';
 
 import type { Outcome } from '@seaworthy/client/wire';
 
-import { stream, unary, type Caller, type Method } from '../../grpc/method.ts';
-import { GrpcError } from '../../grpc/status.ts';
 import type { Backups } from '../../service/backups.ts';
+import { stream, unary, type Caller, type Method } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
 import type { ServerStatus } from '../http/schemas.ts';
 import type { EtcdMembers } from './cluster.ts';
 import { etcdError } from './errors.ts';

@@ -17,7 +17,7 @@ import {
   type Draft,
   type Field,
   type Message,
-} from '../../grpc/message-type.ts';
+} from '../grpc/message-type.ts';
 
 export const header = new MessageType({
   cluster_id: uint64(1),

@@ -4,9 +4,9 @@ import { systemClock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { expect, it, onTestFinished } from 'vitest';
 
-import type { Field, MessageType } from '../../grpc/message-type.ts';
-import { GRPC } from '../../grpc/status.ts';
 import { startAlone } from '../../testing/etcd-server.ts';
+import type { Field, MessageType } from '../grpc/message-type.ts';
+import { GRPC } from '../grpc/status.ts';
 import { etcdMethods, type EtcdOptions } from './etcd-api.ts';
 
 /** They would lock the test out, or take long for their passwords. */

@@ -1,9 +1,9 @@
 import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire';
 
 import { atOnce } from '../../admission/when-writable.ts';
-import type { Caller } from '../../grpc/method.ts';
-import { GrpcError } from '../../grpc/status.ts';
 import { sortInPieces } from '../../machine/keys/sort-in-pieces.ts';
+import type { Caller } from '../grpc/method.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
 import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
 import { isReversed, only, rangeOf, type EtcdStore } from './store.ts';

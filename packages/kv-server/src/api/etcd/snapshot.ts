@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { backupEnd, backupFrame, backupStart } from '@seaworthy/client/backup';
 import type { Clock } from '@seaworthy/core';
 
-import type { Caller } from '../../grpc/method.ts';
 import type { Backups, BegunBackup } from '../../service/backups.ts';
 import { isRefusal } from '../../service/refusals.ts';
 import { VERSION } from '../../version.ts';
+import type { Caller } from '../grpc/method.ts';
 import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import type { EtcdStore } from './store.ts';

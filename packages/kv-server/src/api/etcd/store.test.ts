@@ -3,10 +3,10 @@ import { peekOperation, type Reply } from '@seaworthy/client/wire';
 import { expect, it, vi } from 'vitest';
 
 import { atOnce } from '../../admission/when-writable.ts';
-import type { Caller } from '../../grpc/method.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, TOO_MANY_WRITES } from '../../service/refusals.ts';
+import type { Caller } from '../grpc/method.ts';
 import { asEtcd } from './cluster.ts';
 import { EtcdStore } from './store.ts';
 

@@ -20,12 +20,12 @@ import {
 
 import { Headroom } from '../../admission/headroom.ts';
 import { WriteLine } from '../../admission/write-retry-queue.ts';
-import type { Caller } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
-import { deadlineExceeded } from '../../grpc/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { TOO_MANY_WRITES } from '../../service/refusals.ts';
+import type { Caller } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
+import { deadlineExceeded } from '../grpc/status.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { HeldHistory } from './history-pins.ts';
 import { idOf, memberIdOf } from './ids.ts';

@@ -8,9 +8,9 @@ import {
   type Relation,
 } from '@seaworthy/client/wire';
 
-import type { Caller } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
-import { GrpcError } from '../../grpc/status.ts';
+import type { Caller } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
+import { GrpcError } from '../grpc/status.ts';
 import { checkKeysDiffer } from './distinct-keys.ts';
 import { etcdError } from './errors.ts';
 import { isLeaseId, numberOfLease } from './lease-ids.ts';

@@ -1,7 +1,7 @@
 import { decodeChanges, type KeyChange } from '@seaworthy/client/wire';
 
-import { SharedFields } from '../../grpc/message-type.ts';
 import { itemBytes } from '../../machine/transactions/ranges.ts';
+import { SharedFields } from '../grpc/message-type.ts';
 import { watchResponse, type Event, type Header } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 

@@ -4,7 +4,6 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
 import { atOnce } from '../../admission/when-writable.ts';
-import type { Caller, Outgoing } from '../../grpc/method.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
@@ -12,6 +11,7 @@ import { hashOfSecret } from '../../service/auth/authenticator.ts';
 import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
 import { refusal } from '../../service/refusals.ts';
+import type { Caller, Outgoing } from '../grpc/method.ts';
 import { authMethods } from './auth.ts';
 import { etcdError } from './errors.ts';
 import { leaseMethods } from './lease.ts';

@@ -1,10 +1,10 @@
 import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworthy/client/wire';
 
-import { SharedFields } from '../../grpc/message-type.ts';
-import type { Caller, Incoming, Outgoing } from '../../grpc/method.ts';
-import type { Int } from '../../grpc/proto-writer.ts';
-import { GrpcError, type GrpcCode } from '../../grpc/status.ts';
 import type { OpenWatch } from '../../service/watch/watches.ts';
+import { SharedFields } from '../grpc/message-type.ts';
+import type { Caller, Incoming, Outgoing } from '../grpc/method.ts';
+import type { Int } from '../grpc/proto-writer.ts';
+import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
 import { isPassing, isReversed, only, pastLogin, rangeOf, type Done, type EtcdStore } from './store.ts';

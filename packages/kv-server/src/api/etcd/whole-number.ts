@@ -1,4 +1,4 @@
-import type { Int } from '../../grpc/proto-writer.ts';
+import type { Int } from '../grpc/proto-writer.ts';
 
 /** The nearest number that the store can hold. Clients of etcd send any 64 bits, such as the highest as a limit that means none. */
 export function nearestWhole(value: Int): number {

@@ -4,12 +4,12 @@ import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
 import { atOnce } from '../../admission/when-writable.ts';
-import type { Caller } from '../../grpc/method.ts';
 import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine, type Replies } from '../../machine/kv-state-machine.ts';
 import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
+import type { Caller } from '../grpc/method.ts';
 import { EtcdStore, only } from './store.ts';
 
 const caller: Caller = { visitor: { door: 'grpc', from: '' }, needsLeader: false, inTurn: atOnce };

@@ -1,7 +1,6 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
 import { systemClock, type Clock } from '@seaworthy/core';
 
-import type { Method } from '../../grpc/method.ts';
 import type { LiveFeed, Sight } from '../../live/live-feed.ts';
 import { addLiveRoutes } from '../../live/live-routes.ts';
 import type { Look } from '../../live/look.ts';
@@ -10,6 +9,7 @@ import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { VERSION } from '../../version.ts';
 import { addEtcdRoutes } from '../etcd/gateway.ts';
+import type { Method } from '../grpc/method.ts';
 import { addAccessRoutes } from '../http/access-routes.ts';
 import { addBackupRoutes } from '../http/backup-routes.ts';
 import { addKvRoutes } from '../http/kv-routes.ts';

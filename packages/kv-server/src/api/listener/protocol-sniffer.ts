@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import { PREFACE } from '../../http2/frames.ts';
+import { PREFACE } from '../grpc/http2/frames.ts';
 
 /** A method of HTTP/1.1 may begin with the first two as well. */
 const TELLING_BYTES = 3;

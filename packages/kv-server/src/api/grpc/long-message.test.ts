@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { txnResponse } from '../api/etcd/messages.ts';
+import { txnResponse } from '../etcd/messages.ts';
 import { encodeLong, isLong, longJson } from './long-message.ts';
 import { toJson } from './message-json.ts';
 

@@ -5,8 +5,10 @@ import { gzipSync } from 'node:zlib';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { RateLimiter } from '../admission/rate-limiter.ts';
-import { HTTP2_CODES, type Http2Code } from '../http2/errors.ts';
+import { RateLimiter } from '../../admission/rate-limiter.ts';
+import { closeDoors, openDoors, until, type OpenDoors } from '../../server/doors.test.support.ts';
+import { GrpcDoor } from './grpc-api.ts';
+import { HTTP2_CODES, type Http2Code } from './http2/errors.ts';
 import {
   encodeFrame,
   encodeSettings,
@@ -16,10 +18,8 @@ import {
   numbers,
   PREFACE,
   type Frame,
-} from '../http2/frames.ts';
-import { encodeHeaders } from '../http2/hpack.ts';
-import { closeDoors, openDoors, until, type OpenDoors } from '../server/doors.test.support.ts';
-import { GrpcDoor } from './grpc-door.ts';
+} from './http2/frames.ts';
+import { encodeHeaders } from './http2/hpack.ts';
 import { MAX_MESSAGE_BYTES } from './message-reader.ts';
 import { bytes, MessageType } from './message-type.ts';
 import { stream, unary, type Caller, type Method } from './method.ts';

@@ -1,5 +1,5 @@
-import type { InTurn } from '../admission/when-writable.ts';
-import type { Visitor } from '../service/auth/caller.ts';
+import type { InTurn } from '../../admission/when-writable.ts';
+import type { Visitor } from '../../service/auth/caller.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
 
 /** Whoever makes a call. */

@@ -3,10 +3,10 @@ import { Duplex } from 'node:stream';
 
 import { VirtualClock } from '@seaworthy/core/testing';
 
-import { encodeFrame, encodeSettings, FLAG, FRAME, FrameReader, PREFACE, type Frame } from './frames.ts';
-import { encodeHeaders, type Header } from './hpack.ts';
-import { Http2Session } from './session.ts';
-import type { Http2Stream } from './stream.ts';
+import { encodeFrame, encodeSettings, FLAG, FRAME, FrameReader, PREFACE, type Frame } from '../api/grpc/http2/frames.ts';
+import { encodeHeaders, type Header } from '../api/grpc/http2/hpack.ts';
+import { Http2Session } from '../api/grpc/http2/session.ts';
+import type { Http2Stream } from '../api/grpc/http2/stream.ts';
 
 const ANSWER = encodeFrame(FRAME.ping, FLAG.ack, 0, Buffer.alloc(8));
 

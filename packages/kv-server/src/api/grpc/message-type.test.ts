@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import * as messages from '../api/etcd/messages.ts';
+import * as messages from '../etcd/messages.ts';
 import { fromJson, toJson } from './message-json.ts';
 import {
   bool,

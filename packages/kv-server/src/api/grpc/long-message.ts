@@ -1,4 +1,4 @@
-import { lengthOf } from '../machine/bytes.ts';
+import { lengthOf } from '../../machine/bytes.ts';
 import { toJson } from './message-json.ts';
 import type { MessageType } from './message-type.ts';
 import { ProtoWriter } from './proto-writer.ts';

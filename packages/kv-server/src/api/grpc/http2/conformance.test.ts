@@ -4,10 +4,10 @@
  */
 import { describe, expect, it, vi } from 'vitest';
 
+import { connect, fields, headersFrame, REQUEST } from '../../../testing/http2-session.ts';
 import { HTTP2_CODES } from './errors.ts';
 import { encodeFrame, encodeSettings, FLAG, FRAME, numbers, PREFACE, SETTING, type Frame } from './frames.ts';
 import { encodeHeaders, HeaderDecoder, type Header } from './hpack.ts';
-import { connect, fields, headersFrame, REQUEST } from './session.test.support.ts';
 import type { Http2Stream } from './stream.ts';
 
 const { endStream: END, endHeaders: WHOLE, padded: PADDED } = FLAG;

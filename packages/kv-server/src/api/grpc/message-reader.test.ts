@@ -4,7 +4,7 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { RequestMemory } from '../admission/request-memory.ts';
+import { RequestMemory } from '../../admission/request-memory.ts';
 import { MAX_MESSAGE_BYTES, MessageReader } from './message-reader.ts';
 
 function framed(message: Buffer, flag = 0): Buffer {

@@ -2,16 +2,16 @@ import type { Socket } from 'node:net';
 
 import type { Cancel } from '@seaworthy/core';
 
-import type { Guest } from '../admission/connection-limiter.ts';
-import { QueryTurns, type RunQuery } from '../admission/reply-backpressure.ts';
-import type { Header } from '../http2/hpack.ts';
-import { encodeHeaders } from '../http2/hpack.ts';
-import type { Http2Session } from '../http2/session.ts';
-import type { Http2Stream, StreamListener } from '../http2/stream.ts';
-import { visitorAt, withScheme, type Visitor } from '../service/auth/caller.ts';
+import type { Guest } from '../../admission/connection-limiter.ts';
+import { QueryTurns, type RunQuery } from '../../admission/reply-backpressure.ts';
+import { visitorAt, withScheme, type Visitor } from '../../service/auth/caller.ts';
+import type { Header } from './http2/hpack.ts';
+import { encodeHeaders } from './http2/hpack.ts';
+import type { Http2Session } from './http2/session.ts';
+import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
+import type { GrpcDoorOptions } from './grpc-api.ts';
 import { DEAF, GrpcCall, refuse } from './grpc-call.ts';
-import type { GrpcDoorOptions } from './grpc-door.ts';
 import { GrpcError } from './status.ts';
 
 /** Answers wait while the client has so much to take. */

@@ -3,11 +3,11 @@ import { TLSSocket } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { Guest } from '../admission/connection-limiter.ts';
-import type { Http2Error } from '../http2/errors.ts';
-import { Http2Session } from '../http2/session.ts';
-import type { KvService } from '../service/kv-service.ts';
+import type { Guest } from '../../admission/connection-limiter.ts';
+import type { KvService } from '../../service/kv-service.ts';
 import { GrpcConnection } from './grpc-connection.ts';
+import type { Http2Error } from './http2/errors.ts';
+import { Http2Session } from './http2/session.ts';
 import type { Method } from './method.ts';
 
 export interface GrpcDoorOptions {

@@ -1,7 +1,7 @@
-import { encodeHeaders } from '../http2/hpack.ts';
-import type { Http2Stream, StreamListener } from '../http2/stream.ts';
+import type { GrpcDoorOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
-import type { GrpcDoorOptions } from './grpc-door.ts';
+import { encodeHeaders } from './http2/hpack.ts';
+import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { encodeLong, isLong } from './long-message.ts';
 import { MessageReader, noMemory, UNCOUNTED_BYTES } from './message-reader.ts';
 import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
+import { connect } from '../../../testing/http2-session.ts';
 import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
-import { connect } from './session.test.support.ts';
 
 describe('a client that says nothing', () => {
   it('stays as long as it answers pings', async () => {

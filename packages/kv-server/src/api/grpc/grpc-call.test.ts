@@ -1,7 +1,7 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { RequestMemory } from '../admission/request-memory.ts';
+import { RequestMemory } from '../../admission/request-memory.ts';
 import { GrpcCall, type GrpcCallOptions } from './grpc-call.ts';
 
 it.each([

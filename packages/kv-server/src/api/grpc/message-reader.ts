@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 
-import type { RequestMemory, Room } from '../admission/request-memory.ts';
+import type { RequestMemory, Room } from '../../admission/request-memory.ts';
 import { GrpcError } from './status.ts';
 
 /** What a message may have, its length before it not counted. */
