@@ -9,8 +9,8 @@ export { createHttpDoor, type HttpDoorOptions } from './api/listener/http-api.ts
 export { HttpError, type HttpErrorCode } from './api/http/http-error.ts';
 export type { Check, Operations } from './api/http/operations-routes.ts';
 export type { ServerStatus } from './api/http/schemas.ts';
-export type { ClientSocket, ClientSocketHandlers } from './native/client-socket.ts';
-export { NativeDoor, type NativeDoorOptions, type Offence } from './native/native-door.ts';
+export type { ClientSocket, ClientSocketHandlers } from './api/native/client-socket.ts';
+export { NativeDoor, type NativeDoorOptions, type Offence } from './api/native/native-api.ts';
 export {
   ClientListener,
   listenForClients,

@@ -5,8 +5,8 @@ import { Registry, type Metric, type RegistryContentType } from 'prom-client';
 
 import { ETCD_VERSION } from '../api/etcd/maintenance.ts';
 import type { ClientDoors } from '../api/listener/client-listener.ts';
+import type { NativeDoor } from '../api/native/native-api.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { NativeDoor } from '../native/native-door.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { usedBytes } from '../util/used-bytes.ts';

@@ -6,10 +6,10 @@ import { VirtualClock } from '@seaworthy/core/testing';
 
 import { listenForClients, type ClientListener, type ClientListenerOptions } from '../api/listener/client-listener.ts';
 import { createHttpDoor } from '../api/listener/http-api.ts';
+import { NativeDoor } from '../api/native/native-api.ts';
 import { Watchers } from '../api/shared/watch-feed.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { NativeDoor } from '../native/native-door.ts';
 import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { KvServiceOptions } from '../service/service-options.ts';

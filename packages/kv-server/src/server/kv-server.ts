@@ -10,6 +10,7 @@ import {
 
 import type { ServerStatus } from '../api/http/schemas.ts';
 import type { ClientDoors } from '../api/listener/client-listener.ts';
+import { NativeDoor } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
 import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
 import { overheard } from '../health/message-ring.ts';
@@ -28,7 +29,6 @@ import { Membership } from '../members/membership.ts';
 import type { Change } from '../members/peer-requests.ts';
 import { isPeerNetwork, type PeerNetwork } from '../members/peers.ts';
 import { lookAtStored } from '../members/stored-state.ts';
-import { NativeDoor } from '../native/native-door.ts';
 import { Accounts } from '../service/auth/accounts.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';

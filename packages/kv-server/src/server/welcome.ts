@@ -1,6 +1,6 @@
-import type { Membership } from '../members/membership.ts';
+import type { NativeDoorOptions } from '../api/native/native-api.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { NativeDoorOptions } from '../native/native-door.ts';
+import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
 import type { CompleteOptions } from './server-options.ts';

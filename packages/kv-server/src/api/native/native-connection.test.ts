@@ -11,11 +11,11 @@ import {
 } from '@seaworthy/client/wire';
 import { expect, it, vi } from 'vitest';
 
-import { Pace } from '../admission/tick-budget.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
-import { KvService } from '../service/kv-service.ts';
+import { Pace } from '../../admission/tick-budget.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { FakeNode } from '../../service/fake-node.test.support.ts';
+import { KvService } from '../../service/kv-service.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
 import { NativeConnection } from './native-connection.ts';
 

@@ -20,14 +20,14 @@ import {
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { listenForClients, type ClientListener } from '../api/listener/client-listener.ts';
-import { createHttpDoor } from '../api/listener/http-api.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
-import { KvService } from '../service/kv-service.ts';
-import type { FindUrl } from '../service/refusals.ts';
-import { NativeDoor, type Offence } from './native-door.ts';
+import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { FakeNode } from '../../service/fake-node.test.support.ts';
+import { KvService } from '../../service/kv-service.ts';
+import type { FindUrl } from '../../service/refusals.ts';
+import { listenForClients, type ClientListener } from '../listener/client-listener.ts';
+import { createHttpDoor } from '../listener/http-api.ts';
+import { NativeDoor, type Offence } from './native-api.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const put = (key: string, value: string): Request => ({ op: 'put', key: text(key), value: text(value) });

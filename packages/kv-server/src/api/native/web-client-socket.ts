@@ -3,9 +3,9 @@ import type { Duplex } from 'node:stream';
 import { encodeReplies } from '@seaworthy/client/wire';
 import type { WebSocket } from 'ws';
 
-import type { Backlog } from '../admission/bulk-throttle.ts';
-import { FrameMemory } from '../admission/frame-memory.ts';
-import type { RequestMemory } from '../admission/request-memory.ts';
+import type { Backlog } from '../../admission/bulk-throttle.ts';
+import { FrameMemory } from '../../admission/frame-memory.ts';
+import type { RequestMemory } from '../../admission/request-memory.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
 import { FramePool } from './frame-pool.ts';
 

@@ -5,16 +5,16 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { NATIVE_PATH, NATIVE_PROTOCOL, type Welcome } from '@seaworthy/client/wire';
 import { WebSocketServer } from 'ws';
 
-import { usageOf } from '../admission/client-credit.ts';
-import { Pace } from '../admission/tick-budget.ts';
-import { isForeign } from '../api/http/browsers.ts';
-import { HttpError } from '../api/http/http-error.ts';
-import { rawAnswer } from '../api/http/raw-response.ts';
-import { visitorOf, type Visitor } from '../service/auth/caller.ts';
-import type { KvService } from '../service/kv-service.ts';
+import { usageOf } from '../../admission/client-credit.ts';
+import { Pace } from '../../admission/tick-budget.ts';
+import { visitorOf, type Visitor } from '../../service/auth/caller.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { isForeign } from '../http/browsers.ts';
+import { HttpError } from '../http/http-error.ts';
+import { rawAnswer } from '../http/raw-response.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { CLOSE, NativeConnection, REQUESTS_PER_TURN } from './native-connection.ts';
-import { SentAway } from './sent-away.ts';
+import { SentAway } from './recent-redirects.ts';
 import { webClientSocket } from './web-client-socket.ts';
 
 const CHECK_MS = 10_000;

@@ -1,4 +1,4 @@
-import type { OpenWatch } from '../service/watch/watches.ts';
+import type { OpenWatch } from '../../service/watch/watches.ts';
 
 /** The watches of one client that are under way, by the ids of their requests. */
 export class OpenWatches {

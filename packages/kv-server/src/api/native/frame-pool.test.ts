@@ -1,7 +1,7 @@
 import { encodeRefusal, encodeReplies, type OutgoingReply } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { refusal } from '../service/refusals.ts';
+import { refusal } from '../../service/refusals.ts';
 import { FramePool } from './frame-pool.ts';
 
 describe('memory for frames', () => {

@@ -20,12 +20,12 @@ import {
   type Welcome,
 } from '@seaworthy/client/wire';
 
-import { QueryTurns } from '../admission/reply-backpressure.ts';
-import type { Pace } from '../admission/tick-budget.ts';
-import type { Visitor } from '../service/auth/caller.ts';
-import type { KvService } from '../service/kv-service.ts';
-import { refusal, tooFast } from '../service/refusals.ts';
-import type { Settle } from '../service/service-options.ts';
+import { QueryTurns } from '../../admission/reply-backpressure.ts';
+import type { Pace } from '../../admission/tick-budget.ts';
+import type { Visitor } from '../../service/auth/caller.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import { refusal, tooFast } from '../../service/refusals.ts';
+import type { Settle } from '../../service/service-options.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';

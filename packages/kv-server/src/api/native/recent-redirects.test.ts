@@ -1,7 +1,7 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { SentAway } from './sent-away.ts';
+import { SentAway } from './recent-redirects.ts';
 
 it('who was sent away a moment ago is remembered, and then forgotten', () => {
   const clock = new VirtualClock();
