@@ -17,10 +17,10 @@ export {
   type ClientDoors,
   type ClientListenerOptions,
 } from './api/listener/client-listener.ts';
-export { LiveFeed, type LiveFeedOptions, type LiveLine, type Sight, type Viewer } from './live/live-feed.ts';
-export { LiveSockets } from './live/live-sockets.ts';
-export { livePage, type PageParts } from './live/live-page.ts';
-export type { Look } from './live/look.ts';
+export { LiveFeed, type LiveFeedOptions, type LiveLine, type Sight, type Viewer } from './api/live/live-feed.ts';
+export { LiveSockets } from './api/live/live-sockets.ts';
+export { livePage, type PageParts } from './api/live/live-page.ts';
+export type { Look } from './api/live/node-probes.ts';
 export type { SeenEvent } from './health/event-ring.ts';
 export { MembershipError, type ChangeRefusal, type PlaceRefusal } from './members/errors.ts';
 export { recoverBest } from './recover/recover-best.ts';

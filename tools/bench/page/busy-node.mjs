@@ -3,7 +3,7 @@
 import { systemClock } from '@seaworthy/core';
 import { KvStateMachine } from '@seaworthy/kv-server';
 
-import { lookAround } from '../../../packages/kv-server/dist/live/look.js';
+import { lookAround } from '../../../packages/kv-server/dist/api/live/node-probes.js';
 import { Observer } from '../../../packages/kv-server/dist/health/node-monitor.js';
 
 /** So many puts share an entry of the log, and so many entries a message, about. */

@@ -1,5 +1,5 @@
+import type { LiveLine } from '../api/live/live-feed.ts';
 import { isOfElection, type SeenMessage } from '../health/message-ring.ts';
-import type { LiveLine } from '../live/live-feed.ts';
 import { firstAfter } from './first-after.ts';
 
 export interface Sent extends SeenMessage {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import type { LiveLine, State } from '../live/live-feed.ts';
+import type { LiveLine, State } from '../api/live/live-feed.ts';
 import { compareLines } from './compare.ts';
 import { headlineOf } from './headline.ts';
 import { readLine, typed } from './prompt-line.ts';

@@ -1,5 +1,5 @@
+import type { LiveLine, State } from '../api/live/live-feed.ts';
 import type { SeenEvent } from '../health/event-ring.ts';
-import type { LiveLine, State } from '../live/live-feed.ts';
 import { EventTeller } from './event-formatter.ts';
 import { firstAfter } from './first-after.ts';
 import { MessageLog } from './message-log.ts';

@@ -1,6 +1,6 @@
 import { computed, signal } from '@preact/signals';
 
-import type { LiveLine } from '../live/live-feed.ts';
+import type { LiveLine } from '../api/live/live-feed.ts';
 import { linesOf } from './api.ts';
 import { Recording, type Frame } from './recording.ts';
 

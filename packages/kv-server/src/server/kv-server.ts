@@ -10,6 +10,7 @@ import {
 
 import type { ServerStatus } from '../api/http/schemas.ts';
 import type { ClientDoors } from '../api/listener/client-listener.ts';
+import { lookAround } from '../api/live/node-probes.ts';
 import { NativeDoor } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
 import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
@@ -18,7 +19,6 @@ import { Metrics } from '../health/metrics.ts';
 import { WatchedLogStore } from '../health/monitored-log-store.ts';
 import { Observer } from '../health/node-monitor.ts';
 import { startScrubber } from '../health/scrubber.ts';
-import { lookAround } from '../live/look.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { commonLevel } from '../members/common-level.ts';
 import { MembershipError } from '../members/errors.ts';

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi';
 
-import type { Sight } from '../../live/live-feed.ts';
+import type { Sight } from '../live/live-feed.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
 import type { Api } from './router.ts';

@@ -1,9 +1,6 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
 import { systemClock, type Clock } from '@seaworthy/core';
 
-import type { LiveFeed, Sight } from '../../live/live-feed.ts';
-import { addLiveRoutes } from '../../live/live-routes.ts';
-import type { Look } from '../../live/look.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -21,6 +18,9 @@ import { Api } from '../http/router.ts';
 import { addSessionRoutes } from '../http/session-routes.ts';
 import { addStoreRoutes } from '../http/store-routes.ts';
 import { addWatchRoutes } from '../http/watch-routes.ts';
+import type { LiveFeed, Sight } from '../live/live-feed.ts';
+import { addLiveRoutes } from '../live/live-routes.ts';
+import type { Look } from '../live/node-probes.ts';
 import { Watchers } from '../shared/watch-feed.ts';
 
 export interface HttpDoorOptions {

@@ -4,10 +4,10 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '@seaworthy/core';
 import { WebSocketServer, type WebSocket } from 'ws';
 
-import type { Guest } from '../admission/connection-limiter.ts';
-import { isForeign } from '../api/http/browsers.ts';
-import { HttpError } from '../api/http/http-error.ts';
-import { rawAnswer } from '../api/http/raw-response.ts';
+import type { Guest } from '../../admission/connection-limiter.ts';
+import { isForeign } from '../http/browsers.ts';
+import { HttpError } from '../http/http-error.ts';
+import { rawAnswer } from '../http/raw-response.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 
 const PATH = '/v1/live';

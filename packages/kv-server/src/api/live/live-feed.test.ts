@@ -2,7 +2,7 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import { LiveFeed, type LiveLine } from './live-feed.ts';
-import type { Look } from './look.ts';
+import type { Look } from './node-probes.ts';
 
 const lookOf = (boot: number, numbers: readonly number[]): Look =>
   ({ boot, events: numbers.map((number) => ({ number })), messages: [] }) as unknown as Look;

@@ -1,15 +1,15 @@
 import type { NodeId, RaftNode } from '@seaworthy/core';
 
-import { HttpError } from '../api/http/http-error.ts';
-import type { ServerStatus } from '../api/http/schemas.ts';
-import type { Condition } from '../health/conditions.ts';
-import type { SeenEvent } from '../health/event-ring.ts';
-import type { SeenMessage } from '../health/message-ring.ts';
-import type { Observer } from '../health/node-monitor.ts';
-import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { membersOf } from '../members/member-reconciler.ts';
-import type { KvService } from '../service/kv-service.ts';
-import type { WritesDone } from '../service/proposer.ts';
+import type { Condition } from '../../health/conditions.ts';
+import type { SeenEvent } from '../../health/event-ring.ts';
+import type { SeenMessage } from '../../health/message-ring.ts';
+import type { Observer } from '../../health/node-monitor.ts';
+import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { membersOf } from '../../members/member-reconciler.ts';
+import type { KvService } from '../../service/kv-service.ts';
+import type { WritesDone } from '../../service/proposer.ts';
+import { HttpError } from '../http/http-error.ts';
+import type { ServerStatus } from '../http/schemas.ts';
 import type { Sight } from './live-feed.ts';
 
 /** A node as it is now, and what happened there since somebody looked last. */

@@ -1,8 +1,8 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import type { SeenEvent } from '../health/event-ring.ts';
-import { isOfElection, type SeenMessage } from '../health/message-ring.ts';
-import type { Look } from './look.ts';
+import type { SeenEvent } from '../../health/event-ring.ts';
+import { isOfElection, type SeenMessage } from '../../health/message-ring.ts';
+import type { Look } from './node-probes.ts';
 
 /** A node of the cluster, and how to look at it. */
 export interface Sight {
