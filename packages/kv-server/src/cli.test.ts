@@ -10,8 +10,8 @@ import { WebSocket } from 'ws';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../bundle.mjs';
-import { Program } from './daemon/process.test.support.ts';
 import { freeBasePort } from './server/free-ports.test.support.ts';
+import { Program } from './testing/server-process.ts';
 import { VERSION } from './version.ts';
 
 const NOBODY = 65_534;

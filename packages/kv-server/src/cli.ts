@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { EXIT } from './daemon/exit-codes.ts';
+import { EXIT } from './commands/exit-codes.ts';
 
 const USAGE = `Usage: seaworthy-server [run] [flags]     one node of a cluster
        seaworthy-server up [flags]        a local cluster, each node a process
@@ -12,12 +12,12 @@ const USAGE = `Usage: seaworthy-server [run] [flags]     one node of a cluster
 
 /** Each command loads only what it needs: to read all of it takes longer than to start. */
 async function main([command = 'run', ...rest]: readonly string[]): Promise<number> {
-  if (command === 'run') return await (await import('./daemon/run.ts')).run(rest);
-  if (command === 'up') return await (await import('./up/up.ts')).up(rest);
-  if (command === 'inspect') return await (await import('./inspect.ts')).inspect(rest);
-  if (command === 'recover') return await (await import('./recover/recover.ts')).recover(rest);
-  if (command === 'restore') return await (await import('./restore/restore.ts')).restore(rest);
-  if (command === 'certs') return (await import('./certs/certs.ts')).certs(rest);
+  if (command === 'run') return await (await import('./commands/run/run.ts')).run(rest);
+  if (command === 'up') return await (await import('./commands/up/up.ts')).up(rest);
+  if (command === 'inspect') return await (await import('./commands/inspect.ts')).inspect(rest);
+  if (command === 'recover') return await (await import('./commands/recover/recover.ts')).recover(rest);
+  if (command === 'restore') return await (await import('./commands/restore/restore.ts')).restore(rest);
+  if (command === 'certs') return (await import('./commands/certs/certs.ts')).certs(rest);
   if (command === 'help') {
     process.stdout.write(USAGE);
     return EXIT.ok;

@@ -10,7 +10,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'recover-keeps-numbers',
     what: 'a recovered cluster goes on with the revisions, leases and sessions of its survivor',
     edits: [
-      { file: 'kv-server/src/recover/recover-best.ts', find: 'floorAt(clock.wallNow())', replace: '1' },
+      { file: 'kv-server/src/commands/recover/recover-best.ts', find: 'floorAt(clock.wallNow())', replace: '1' },
       {
         file: STATE_MACHINE,
         find: 'if (succession !== null) return',

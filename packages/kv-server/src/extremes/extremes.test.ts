@@ -10,8 +10,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { snapshotResponse } from '../api/etcd/messages.ts';
 import { GRPC } from '../api/grpc/status.ts';
+import { restore } from '../commands/restore/restore.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { restore } from '../restore/restore.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer } from '../server/kv-server.ts';
 import { Apis, first, gatewayJson } from './apis.test.support.ts';

@@ -3,7 +3,7 @@ import type { LogWrite } from '@seaworthy/core';
 import { StorageError } from '@seaworthy/storage-fs';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { EXIT, exitCodeOf } from '../daemon/exit-codes.ts';
+import { EXIT, exitCodeOf } from '../commands/exit-codes.ts';
 import { WatchedLogStore } from '../health/monitored-log-store.ts';
 import { Observer } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';

@@ -8,7 +8,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
-import { createAuthority, createCertificate, type Issued } from '../certs/certificate.ts';
+import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
 import { Certificates } from './certificates.ts';
 import { followCertificates, serverTls } from './client-port.ts';
 import { transportTls } from './credentials.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { Issued } from '../certs/certificate.ts';
+import type { Issued } from '../commands/certs/certificate.ts';
 
 export const hasOpenssl: boolean = spawnSync('openssl', ['version']).status === 0;
 

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Address } from '../util/address.ts';
 
-import { createAuthority, createCertificate, type Issued } from '../certs/certificate.ts';
+import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';

@@ -1,0 +1,75 @@
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+
+import { EXIT } from '../exit-codes.ts';
+import { certs } from './certs.ts';
+
+let directory: string;
+let printed = '';
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'seaworthy-certs-'));
+  printed = '';
+  const print = (text: string | Uint8Array): boolean => {
+    printed += String(text);
+    return true;
+  };
+  vi.spyOn(process.stdout, 'write').mockImplementation(print);
+  vi.spyOn(process.stderr, 'write').mockImplementation(print);
+});
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  rmSync(directory, { recursive: true });
+});
+
+const read = (...path: string[]): X509Certificate =>
+  new X509Certificate(readFileSync(join(directory, ...path)));
+
+it('makes certificates for nodes and clients, which one authority signs', () => {
+  expect(certs([directory, 'n1=10.0.0.1,*.db.example,fd00::7', 'n2', '--client', 'alice'])).toBe(EXIT.ok);
+  const [authority, n1, alice] = [read('ca.crt'), read('n1', 'tls.crt'), read('alice', 'tls.crt')];
+  for (const each of [authority, n1, read('n2', 'tls.crt'), alice])
+    expect([each.verify(authority.publicKey), each.checkIssued(authority)]).toEqual([true, true]);
+  for (const host of ['n1', 'x.db.example', 'localhost']) expect(n1.checkHost(host)).toBeDefined();
+  for (const address of ['10.0.0.1', 'fd00::7', '127.0.0.1']) expect(n1.checkIP(address)).toBeDefined();
+  expect([n1.checkHost('n2'), n1.ca, authority.ca]).toEqual([undefined, false, true]);
+  expect(n1.keyUsage).toHaveLength(2);
+  expect([alice.subject, alice.keyUsage]).toEqual(['CN=alice', ['1.3.6.1.5.5.7.3.2']]);
+  expect(statSync(join(directory, 'n1', 'tls.key')).mode & 0o777).toBe(0o600);
+  const days = (Date.parse(alice.validTo) - Date.now()) / 86_400_000;
+  expect(Math.round(days)).toBe(398);
+});
+
+it('renews with the authority that is there', () => {
+  certs([directory, 'n1']);
+  const [authority, before] = [read('ca.crt'), read('n1', 'tls.crt')];
+  expect(certs([directory, 'n1', '--days', '9999'])).toBe(EXIT.configuration);
+  expect(certs([directory, 'n1', '--days', '3650'])).toBe(EXIT.ok);
+  const after = read('n1', 'tls.crt');
+  expect(read('ca.crt').fingerprint256).toBe(authority.fingerprint256);
+  expect(after.fingerprint256).not.toBe(before.fingerprint256);
+  expect(Date.parse(after.validTo)).toBeLessThanOrEqual(Date.parse(authority.validTo));
+});
+
+it('refuses to replace an authority that is in use', () => {
+  certs([directory]);
+  rmSync(join(directory, 'ca.key'));
+  expect(certs([directory, 'n1'])).toBe(EXIT.configuration);
+  expect(printed).toMatch(/ca\.key is missing/);
+});
+
+it.each([
+  [[], /expected a directory/],
+  [['DIR', '../x'], /expected a name/],
+  [['DIR', 'n1=a b'], /expected a host name/],
+  [['DIR', 'n1', '--client', 'n1'], /n1 was given twice/],
+  [['DIR', '--frobnicate'], /--frobnicate/],
+])('explains what is wrong with %j', (words, reason) => {
+  expect(certs(words.map((word) => word.replace('DIR', directory)))).toBe(EXIT.configuration);
+  expect(printed).toMatch(reason);
+});

@@ -1,0 +1,147 @@
+import { X509Certificate } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+
+import { systemClock } from '@seaworthy/core';
+
+import { EXIT } from '../exit-codes.ts';
+import { createAuthority, createCertificate, type Issued, type Subject } from './certificate.ts';
+
+const USAGE = `Usage: seaworthy-server certs DIR [NODE[=HOST,…]]… [--client USER]… [--days N]
+
+Makes certificates for a cluster: DIR/NODE for --tls-dir of each node, and DIR/USER for a client that is known as USER.
+A node's certificate is valid for its name, localhost and every HOST, which may be an address or begin with "*.".
+The authority that signs them is DIR/ca.crt with its key, and is made at the first time. Further calls add certificates or
+renew them; running servers take the new ones by themselves.
+
+  --client USER   common name of a client certificate
+  --days N        days until the certificates expire (default: 398; the authority: 3650)
+`;
+
+const DAY_MS = 86_400_000;
+const AUTHORITY_DAYS = 3650;
+const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i;
+const HOST = /^(?:\*\.)?[a-z0-9_](?:[a-z0-9._-]{0,251}[a-z0-9])?$|^[0-9a-f:]*:[0-9a-f:.]*$/i;
+const LOCAL = ['localhost', '127.0.0.1', '::1'];
+
+/** A mistake in the arguments, or in the files that are there. */
+class Mistake extends Error {}
+
+interface Wishes {
+  readonly directory: string;
+  readonly subjects: readonly Subject[];
+  readonly days: number;
+}
+
+/** `seaworthy-server certs`: returns an exit code. */
+export function certs(argv: readonly string[]): number {
+  if (argv.includes('--help')) {
+    process.stdout.write(USAGE);
+    return EXIT.ok;
+  }
+  try {
+    const { directory, subjects, days } = readArguments(argv);
+    const now = systemClock.wallNow();
+    const authority = authorityIn(directory, now);
+    const to = Math.min(now + days * DAY_MS, endOf(authority));
+    for (const subject of subjects) {
+      const { certificate, key } = createCertificate(subject, { from: now, to }, authority);
+      const folder = join(directory, subject.name);
+      // The key first: servers that look in between take neither, as they do not fit.
+      save(folder, 'tls.key', key);
+      save(folder, 'tls.crt', certificate);
+      save(folder, 'ca.crt', authority.certificate);
+      const who = subject.hosts.length === 0 ? `client ${subject.name}` : subject.hosts.join(', ');
+      say(`${folder}: for ${who}, until ${new Date(to).toISOString().slice(0, 10)}`);
+    }
+    return EXIT.ok;
+  } catch (error) {
+    const isMistake = error instanceof Mistake;
+    if (!isMistake && !(error instanceof Error && 'syscall' in error)) throw error;
+    process.stderr.write(`seaworthy-server certs: ${error.message}\n`);
+    return isMistake ? EXIT.configuration : EXIT.directory;
+  }
+}
+
+function readArguments(argv: readonly string[]): Wishes {
+  const options = {
+    client: { type: 'string', multiple: true },
+    days: { type: 'string', default: '398' },
+  } as const;
+  let given;
+  try {
+    given = parseArgs({ args: [...argv], options, allowPositionals: true });
+  } catch (error) {
+    throw new Mistake((error as Error).message);
+  }
+  const [directory, ...nodes] = given.positionals;
+  if (directory === undefined) throw new Mistake('expected a directory for the certificates; see --help');
+  const days = Number(given.values.days);
+  if (!Number.isInteger(days) || days < 1 || days > AUTHORITY_DAYS)
+    throw new Mistake(`expected --days from 1 to ${AUTHORITY_DAYS}, got ${given.values.days}`);
+  const subjects = [
+    ...nodes.map(readNode),
+    ...(given.values.client ?? []).map((name) => ({ name: checkName(name), hosts: [] })),
+  ];
+  const twice = subjects.find(({ name }, at) => subjects.findIndex((other) => other.name === name) < at);
+  if (twice !== undefined) throw new Mistake(`${twice.name} was given twice`);
+  return { directory, subjects, days };
+}
+
+function readNode(text: string): Subject {
+  const cut = text.indexOf('=');
+  const name = checkName(cut < 0 ? text : text.slice(0, cut));
+  const hosts = cut < 0 ? [] : text.slice(cut + 1).split(',');
+  const wrong = hosts.find((host) => !HOST.test(host));
+  if (wrong !== undefined) throw new Mistake(`expected a host name or address, got ${JSON.stringify(wrong)}`);
+  return { name, hosts: [...new Set([name, ...hosts, ...LOCAL])] };
+}
+
+function checkName(name: string): string {
+  if (NAME.test(name)) return name;
+  throw new Mistake(
+    `expected a name of letters, digits, dots, underscores and hyphens, got ${JSON.stringify(name)}`,
+  );
+}
+
+/** The authority whose files are there, or a new one. */
+function authorityIn(directory: string, now: number): Issued {
+  const [certificateFile, keyFile] = [join(directory, 'ca.crt'), join(directory, 'ca.key')];
+  const [hasCertificate, hasKey] = [existsSync(certificateFile), existsSync(keyFile)];
+  if (!hasCertificate && !hasKey) {
+    const made = createAuthority('Seaworthy CA', { from: now, to: now + AUTHORITY_DAYS * DAY_MS });
+    save(directory, 'ca.key', made.key);
+    save(directory, 'ca.crt', made.certificate);
+    say(`${directory}: a new authority; keep ca.key secret, and off the servers`);
+    return made;
+  }
+  // Another one would make all certificates worthless that are in use.
+  if (!hasCertificate || !hasKey)
+    throw new Mistake(
+      `${hasKey ? certificateFile : keyFile} is missing; put it back to sign more certificates`,
+    );
+  const found = { certificate: readFileSync(certificateFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
+  if (endOf(found) <= now) throw new Mistake(`${certificateFile} has expired; use a new directory`);
+  return found;
+}
+
+function endOf({ certificate }: Issued): number {
+  try {
+    return Date.parse(new X509Certificate(certificate).validTo);
+  } catch (error) {
+    throw new Mistake(`ca.crt is no certificate: ${(error as Error).message}`);
+  }
+}
+
+/** A reader finds the old file or the new one, and keys are nobody else's. */
+function save(folder: string, name: string, text: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const path = join(folder, name);
+  writeFileSync(`${path}.new`, text, { mode: name.endsWith('.key') ? 0o600 : 0o644 });
+  renameSync(`${path}.new`, path);
+}
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

@@ -1,0 +1,36 @@
+import { nameOf } from '../../members/member-id.ts';
+import type { Survivor } from './survivor.ts';
+
+const DEFAULT_CLUSTER = 'seaworthy';
+
+/** What to type to let the others join a cluster that was made of `best`, a line each; what they had is moved away first. */
+export function commandsToJoin(best: Survivor, survivors: readonly Survivor[]): readonly string[] {
+  const address = best.members?.addresses[best.member] ?? best.place?.addresses[best.member] ?? 'HOST:PORT';
+  const { voters = [], learners = [] } = best.members ?? {};
+  const names = new Set([...survivors.map(({ name }) => name), ...[...voters, ...learners].map(nameOf)]);
+  names.delete(best.name);
+  return [...names].flatMap((name) => {
+    const directory = survivors.find((other) => other.name === name)?.directory;
+    const start = commandToStart(name, best.cluster, directory);
+    const join = `${start} --join ${address}`;
+    return directory === undefined ? [join] : [`mv ${quoted(directory)} ${quoted(`${directory}.old`)}`, join];
+  });
+}
+
+export function commandToStart(name: string, cluster: string, directory?: string): string {
+  const flags = [
+    `--node-id ${name}`,
+    ...(cluster === DEFAULT_CLUSTER ? [] : [`--cluster-id ${quoted(cluster)}`]),
+    ...(directory === undefined ? [] : [`--data-dir ${quoted(directory)}`]),
+  ];
+  return `seaworthy-server ${flags.join(' ')}`;
+}
+
+export function commandToRecover(directories: readonly string[]): string {
+  return `seaworthy-server recover ${directories.map(quoted).join(' ')} --yes`;
+}
+
+/** A word as a shell reads it back. */
+function quoted(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}

@@ -1,0 +1,48 @@
+import { systemClock, systemRandom } from '@seaworthy/core';
+import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
+
+import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
+import { EXIT, exitCodeOf } from '../exit-codes.ts';
+import { describeReport } from './describe.ts';
+import { lookAtAll, recoverBest } from './recover-best.ts';
+import { Refusal } from './recovery-error.ts';
+
+const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--json]
+
+Recovers a cluster that has lost most of its voters for good. Shows the contents of the remaining data directories and which one
+is the most complete. With --yes it creates a new cluster from that one, with a single voter; otherwise it changes nothing.
+
+  --disable-access  the new cluster has access control off, for when no root can log in; users, roles and tokens stay
+`;
+const FLAGS: ReadonlySet<string> = new Set(['--yes', '--disable-access', '--json', '--help']);
+
+/** `seaworthy-server recover`: resolves with an exit code. */
+export async function recover(argv: readonly string[]): Promise<number> {
+  if (argv.includes('--help')) {
+    process.stdout.write(USAGE);
+    return EXIT.ok;
+  }
+  const directories = argv.filter((word) => !word.startsWith('-'));
+  const strange = argv.find((word) => word.startsWith('-') && !FLAGS.has(word));
+  if (strange !== undefined || directories.length === 0) {
+    const what = strange === undefined ? 'expected a data directory' : `unknown flag ${strange}`;
+    process.stderr.write(`seaworthy-server recover: ${what}\n${USAGE}`);
+    return EXIT.configuration;
+  }
+  try {
+    const disablesAccess = argv.includes('--disable-access');
+    const report = argv.includes('--yes')
+      ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock, disablesAccess)
+      : await lookAtAll(directories, new NodeFileSystem(), disablesAccess);
+    if (report.recovered?.isAheadOfClock === true)
+      process.stderr.write(`seaworthy-server recover: ${AHEAD_OF_CLOCK}\n`);
+    process.stdout.write(
+      argv.includes('--json') ? `${JSON.stringify(report, null, 2)}\n` : describeReport(report),
+    );
+    return EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof Refusal || error instanceof StorageError)) throw error;
+    process.stderr.write(`seaworthy-server recover: ${error.message}\n`);
+    return error instanceof Refusal ? error.exitCode : exitCodeOf(error);
+  }
+}

@@ -1,0 +1,161 @@
+import { mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { BackupWriter } from '@seaworthy/client/backup';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+
+import { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { startServer, type KvServer } from '../../server/kv-server.ts';
+import { EXIT } from '../exit-codes.ts';
+import { restore } from './restore.ts';
+
+let directory: string;
+const running = new Set<KvServer>();
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'seaworthy-restore-'));
+});
+
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await Promise.all([...running].map((server) => server.stop()));
+  running.clear();
+  await rm(directory, { recursive: true });
+});
+
+async function start(nodeId: string): Promise<KvServer> {
+  const server = await startServer({
+    nodeId,
+    dataDirectory: join(directory, nodeId),
+    heartbeatMs: 20,
+    electionTimeoutMs: 150,
+  });
+  running.add(server);
+  await server.ready();
+  return server;
+}
+
+/** Repeats what is refused as long as the cluster is not at its newest level. */
+async function call(
+  server: KvServer,
+  method: string,
+  path: string,
+  body?: unknown,
+): Promise<Record<string, unknown>> {
+  for (;;) {
+    const response = await fetch(`${server.clientUrl}/v1/${path}`, {
+      method,
+      headers: { 'content-type': 'application/json' },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    });
+    if (response.status !== 503) return (await response.json()) as Record<string, unknown>;
+  }
+}
+
+async function run(...argv: readonly string[]): Promise<{ code: number; told: string }> {
+  let told = '';
+  const spies = [process.stdout, process.stderr].map((stream) =>
+    vi.spyOn(stream, 'write').mockImplementation((text) => {
+      told += String(text);
+      return true;
+    }),
+  );
+  const code = await restore(argv);
+  for (const spy of spies) spy.mockRestore();
+  return { code, told };
+}
+
+it('makes a new cluster of a backup, with everything that was there at its revision', async () => {
+  const old = await start('old');
+  const { lease } = await call(old, 'POST', 'leases', { ttlMs: 60_000 });
+  await call(old, 'PUT', 'kv/a', { value: '1' });
+  await call(old, 'PUT', `kv/b?lease=${Number(lease)}`, { value: '2' });
+  await call(old, 'DELETE', 'kv/a');
+  await call(old, 'PUT', 'kv/a', { value: '3' });
+  await call(old, 'POST', 'users', { name: 'root', password: 'correct horse', roles: ['root'] });
+
+  const { id, revision, keys } = await call(old, 'POST', 'backups');
+  await call(old, 'PUT', 'kv/a', { value: 'later' });
+  const file = join(directory, 'backup');
+  const about = {
+    cluster: 'seaworthy',
+    createdAt: 0,
+    revision: Number(revision),
+    keys: Number(keys),
+    release: '',
+  };
+  const writer = await BackupWriter.create(file, about, null);
+  for (;;) {
+    const path = `backups/${String(id)}/${writer.count}`;
+    const piece = await call(old, 'GET', path);
+    expect(await call(old, 'GET', path)).toEqual(piece);
+    if (piece['isLast'] === true) break;
+    await writer.add(Buffer.from(String(piece['data']), 'base64'));
+  }
+  await writer.finish();
+  expect(await call(old, 'GET', `backups/${String(id)}/${writer.count + 7}`)).toMatchObject({
+    code: 'not_found',
+  });
+
+  expect(await run(file, '--verify')).toMatchObject({ code: EXIT.ok });
+  await mkdir(join(directory, 'volume/lost+found'), { recursive: true });
+  await symlink('volume', join(directory, 'new'));
+  const earliest = Date.now() * 1_000;
+  const made = await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'));
+  expect(made).toMatchObject({ code: EXIT.ok });
+  expect(await readdir(join(directory, 'volume'))).toContain('identity');
+  expect(made.told).toMatch(/2 keys at revision 4/);
+  expect(await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'))).toMatchObject({
+    code: EXIT.configuration,
+  });
+  const floor = Number(/go on at (\d+)/.exec(made.told)?.[1]);
+  expect(floor).toBeGreaterThanOrEqual(earliest);
+  const renewed = await start('new');
+  expect(await call(renewed, 'GET', 'kv/a')).toMatchObject({
+    value: '3',
+    modRevision: 4,
+    revision: floor,
+  });
+  expect(await call(renewed, 'GET', `leases/${Number(lease)}`)).toMatchObject({ ttlMs: 60_000 });
+  expect(await call(renewed, 'GET', 'users')).toMatchObject({ users: [{ name: 'root', hasPassword: true }] });
+  expect(await call(renewed, 'PUT', 'kv/c', { value: '4' })).toMatchObject({ revision: floor + 1 });
+  const { identity } = await call(renewed, 'GET', 'members');
+  expect(identity).not.toBe((await call(old, 'GET', 'members'))['identity']);
+});
+
+it('writes nothing of a backup that is not whole', async () => {
+  const file = join(directory, 'backup');
+  const writer = await BackupWriter.create(
+    file,
+    { cluster: 'c', createdAt: 0, revision: 1, keys: 1, release: '' },
+    null,
+  );
+  await writer.add(Buffer.from('nonsense'));
+  await writer.finish();
+  for (const path of [file, join(directory, 'none')]) {
+    const { code } = await run(path, '--node-id', 'n', '--data-dir', join(directory, 'n'));
+    expect(code).toBe(path === file ? EXIT.data : EXIT.directory);
+  }
+  expect(await run(file)).toMatchObject({
+    code: EXIT.configuration,
+    told: expect.stringMatching(/--node-id/) as string,
+  });
+  expect(await readdir(directory)).toEqual(['backup']);
+});
+
+it.each([
+  ['whose header names another revision', 5, 7, EXIT.data],
+  ['whose revisions would soon stop being exact', 2 ** 53 - 9, 2 ** 53 - 9, EXIT.configuration],
+])('refuses a backup %s', async (_, actual, revision, code) => {
+  const [file, machine] = [join(directory, 'backup'), new KvStateMachine()];
+  machine.store.skipTo(actual);
+  const writer = await BackupWriter.create(
+    file,
+    { cluster: 'c', createdAt: 0, revision, keys: 0, release: '' },
+    null,
+  );
+  for await (const chunk of machine.snapshot()) await writer.add(chunk);
+  await writer.finish();
+  expect(await run(file, '--verify')).toMatchObject({ code });
+});

@@ -1,0 +1,141 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import { closeSync, fstatSync, openSync } from 'node:fs';
+
+import type { Clock } from '@seaworthy/core';
+
+import type { ServerStatus } from '../../api/http/schemas.ts';
+import { readFrom } from './log-file.ts';
+
+const ASK_MS = 500;
+const TAIL_LINES = 5;
+
+export interface ChildNodeOptions {
+  readonly id: string;
+  readonly url: string;
+  readonly logFile: string;
+  /** What runs a server, as words for Node.js. */
+  readonly program: readonly string[];
+  readonly flags: readonly string[];
+  readonly clock: Clock;
+}
+
+/** What is known about a node at one moment. */
+export type Sight =
+  | { readonly kind: 'status'; readonly status: ServerStatus }
+  /** It has not served anybody yet. */
+  | { readonly kind: 'starting' }
+  /** It has no data, and looks for its place in a cluster. */
+  | { readonly kind: 'waiting' }
+  | { readonly kind: 'silent' }
+  | { readonly kind: 'stopping' }
+  /** `exitCode`: null when a signal ended it. */
+  | { readonly kind: 'ended'; readonly exitCode: number | null };
+
+/** A process that runs one node of a local cluster. */
+export class ChildNode {
+  readonly id: string;
+  readonly url: string;
+  /** Resolves with its exit code, or with null when a signal ended it. */
+  readonly ended: Promise<number | null>;
+  /** How long the log was when it started. */
+  readonly logStart: number;
+  readonly #options: ChildNodeOptions;
+  readonly #process: ChildProcess;
+  #exitCode: number | null | undefined;
+  #isServing = false;
+  #isStopping = false;
+
+  constructor(options: ChildNodeOptions) {
+    this.id = options.id;
+    this.url = options.url;
+    this.#options = options;
+    const log = openSync(options.logFile, 'a');
+    this.logStart = fstatSync(log).size;
+    // In a session of its own, so that Ctrl-C reaches this process alone, which then stops the nodes in an orderly way.
+    // The channel tells the node when this process is gone.
+    this.#process = spawn(process.execPath, [...options.program, 'run', ...options.flags], {
+      detached: true,
+      stdio: ['ignore', log, log, 'ipc'],
+      env: withoutOptions(process.env),
+    });
+    closeSync(log);
+    this.#process.once('message', () => (this.#isServing = true));
+    this.ended = new Promise((resolve) => {
+      const end = (code: number | null): void => {
+        this.#exitCode = code;
+        resolve(code);
+      };
+      this.#process.once('exit', end);
+      this.#process.once('error', () => end(-1));
+    });
+  }
+
+  get pid(): number | undefined {
+    return this.#process.pid;
+  }
+
+  get hasEnded(): boolean {
+    return this.#exitCode !== undefined;
+  }
+
+  /** Null as long as it runs, or when a signal ended it. */
+  get exitCode(): number | null {
+    return this.#exitCode ?? null;
+  }
+
+  /** Whether it was asked to end. */
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
+  /** Resolves with true when it serves, or with false when it has ended. */
+  async serves(): Promise<boolean> {
+    // It tells over the channel: at its address, some other program might answer.
+    const told = new Promise<true>((resolve) => this.#process.once('message', () => resolve(true)));
+    return this.#isServing || (await Promise.race([told, this.ended.then(() => false)]));
+  }
+
+  async look(): Promise<Sight> {
+    const answer = this.hasEnded || !this.#isServing ? null : await this.#ask('/v1/status');
+    if (this.#exitCode !== undefined) return { kind: 'ended', exitCode: this.#exitCode };
+    if (this.#isStopping) return { kind: 'stopping' };
+    if (!this.#isServing) return { kind: 'starting' };
+    if (answer === null) return { kind: 'silent' };
+    return answer.ok ? { kind: 'status', status: answer.body as ServerStatus } : { kind: 'waiting' };
+  }
+
+  /** Asks it to stop, and resolves with its exit code; kills it when it takes longer than `patienceMs`. */
+  async stop(patienceMs: number): Promise<number | null> {
+    this.#isStopping = true;
+    if (!this.hasEnded) this.#process.kill('SIGTERM');
+    const cancel = this.#options.clock.schedule(patienceMs, () => this.kill());
+    const exitCode = await this.ended;
+    cancel();
+    return exitCode;
+  }
+
+  kill(): void {
+    this.#isStopping = true;
+    if (!this.hasEnded) this.#process.kill('SIGKILL');
+  }
+
+  /** The end of its log, for people who wonder why it ended. */
+  logTail(): string {
+    const text = readFrom(this.#options.logFile, this.logStart).text.trimEnd();
+    return text.split('\n').slice(-TAIL_LINES).join('\n');
+  }
+
+  async #ask(path: string): Promise<{ readonly ok: boolean; readonly body: unknown } | null> {
+    try {
+      const response = await fetch(this.url + path, { signal: AbortSignal.timeout(ASK_MS) });
+      return { ok: response.ok, body: await response.json() };
+    } catch {
+      return null;
+    }
+  }
+}
+
+/** The nodes get all their options by flags; those of this process are not meant for them. */
+function withoutOptions(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('SEAWORTHY_')));
+}

@@ -1,0 +1,232 @@
+import { readFileSync } from 'node:fs';
+
+import type { Clock } from '@seaworthy/core';
+
+import { EXIT } from '../exit-codes.ts';
+import type { ChildNode } from './child-node.ts';
+import { News } from './cluster-logs.ts';
+import { Display } from './display.ts';
+import type { Action } from './keys.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { Teller } from './log-formatter.ts';
+import { Screen } from './screen.ts';
+import { describe, leaderAmong, type Row } from './table.ts';
+import { Terminal } from './terminal.ts';
+import type { Site } from './topology.ts';
+
+const TERMINAL_MS = 250;
+const LINES_MS = 1000;
+const INTERRUPTED = 130;
+
+export interface LiveClusterOptions {
+  readonly site: Site;
+  /** So many nodes are added as soon as somebody leads. */
+  readonly missing: number;
+  readonly directory: string;
+  readonly program: readonly string[];
+  readonly clock: Clock;
+}
+
+/** A local cluster that is shown as it changes, until somebody asks to stop. */
+export class LiveCluster {
+  readonly #options: LiveClusterOptions;
+  readonly #cluster: LocalCluster;
+  readonly #news = new News();
+  readonly #screen: Screen | null;
+  readonly #display = new Display((text) => process.stdout.write(text));
+  #missing: number;
+  /** Whether a node has been seen that belongs to a cluster. */
+  #hasBegun = false;
+  #failed: ChildNode | null = null;
+  #interrupted = false;
+  #wake: () => void = () => undefined;
+
+  constructor(options: LiveClusterOptions) {
+    this.#options = options;
+    this.#missing = options.missing;
+    this.#cluster = new LocalCluster({ ...options, onStart: (child) => this.#onStart(child) });
+    this.#screen = this.#createScreen();
+  }
+
+  async run(): Promise<number> {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+      process.on(signal, () => this.#interrupt());
+    // Whoever looked on is gone; that is told at every attempt to write, and is no reason to hurry.
+    for (const stream of [process.stdin, process.stdout])
+      stream.on('error', () => {
+        if (!this.#interrupted) this.#interrupt();
+      });
+    process.on('exit', () => this.#screen?.close());
+    this.#screen?.open();
+    // All at once: together they need less time, and they wait for each other anyway.
+    for (const name of this.#cluster.names) this.#cluster.start(name);
+    const exitCode = await this.#watch();
+    const isOrderly = await this.#stop();
+    return exitCode === EXIT.ok && !isOrderly ? EXIT.internal : exitCode;
+  }
+
+  #createScreen(): Screen | null {
+    const { stdin, stdout, env } = process;
+    if (!stdout.isTTY || env['TERM'] === 'dumb' || isInBackground()) return null;
+    return new Screen({
+      terminal: new Terminal(stdout, stdin),
+      news: this.#news,
+      hasKeys: stdin.isTTY,
+      perform: (action, node) => this.#perform(action, node),
+      describe: (node) => this.#describe(node),
+    });
+  }
+
+  /** Shows the cluster until somebody asks to stop, or nothing is left to show. */
+  async #watch(): Promise<number> {
+    while (!this.#interrupted) {
+      const rows = await this.#look();
+      if (!this.#hasBegun && rows.some(({ sight }) => sight.kind === 'status')) {
+        this.#hasBegun = true;
+        this.#cluster.remember();
+        const url = rows[0]?.url ?? '';
+        this.#say(this.#failed === null ? `In a browser: ${url}` : whyEnded(this.#failed));
+      }
+      if (leaderAmong(rows) !== null) await this.#addMissing();
+      const isIdle = rows.every(({ sight }) => sight.kind === 'ended' || sight.kind === 'waiting');
+      if (this.#failed !== null && !this.#hasBegun && isIdle) return this.#giveUp(this.#failed);
+      if (this.#screen === null && rows.every(({ sight }) => sight.kind === 'ended')) return EXIT.internal;
+      await this.#pause();
+    }
+    return EXIT.ok;
+  }
+
+  async #look(): Promise<readonly Row[]> {
+    const rows = await this.#cluster.look();
+    this.#readNews();
+    (this.#screen ?? this.#display).show(rows);
+    return rows;
+  }
+
+  #readNews(): void {
+    if (this.#screen === null) return;
+    for (const name of this.#cluster.names) {
+      const child = this.#cluster.child(name);
+      if (child !== undefined) this.#news.follow(name, this.#cluster.logFile(name), child.logStart);
+    }
+  }
+
+  async #addMissing(): Promise<void> {
+    for (; this.#missing > 0; this.#missing--) this.#say(await this.#cluster.add());
+  }
+
+  /** A cluster cannot begin without all of its nodes. */
+  #giveUp(child: ChildNode): number {
+    this.#screen?.close();
+    process.stderr.write(`${whyEnded(child)}\n`);
+    return child.exitCode !== null && child.exitCode > 0 ? child.exitCode : EXIT.internal;
+  }
+
+  async #stop(): Promise<boolean> {
+    this.#say('stopping');
+    const stopped = this.#cluster.stop();
+    let isOver = false;
+    void stopped.then(() => {
+      isOver = true;
+      this.#wake();
+    });
+    while (this.#screen !== null && !isOver) {
+      await this.#look();
+      await this.#pause();
+    }
+    const isOrderly = await stopped;
+    this.#screen?.close();
+    this.#display.say('stopped');
+    return isOrderly;
+  }
+
+  #onStart(child: ChildNode): void {
+    void child.serves().then((serves) => {
+      if (!serves || this.#screen !== null) return;
+      const { id, url, pid } = child;
+      this.#say(`${id} runs: ${url}, process ${pid}, log ${this.#cluster.logFile(id)}`);
+    });
+    void child.ended.then(() => {
+      this.#wake();
+      if (child.isStopping) return;
+      // Its own data say so, which outlive whoever removed it.
+      if (/was removed from its cluster/.test(child.logTail())) this.#say(this.#cluster.forget(child));
+      else if (this.#hasBegun) this.#say(whyEnded(child));
+      else this.#failed ??= child;
+    });
+  }
+
+  async #perform(action: Action, node: string): Promise<string> {
+    switch (action) {
+      case 'add':
+        return await this.#cluster.add();
+      case 'stop/start':
+        return await this.#cluster.startOrStop(node);
+      case 'kill':
+        return await this.#cluster.kill(node);
+      case 'lead':
+        return await this.#cluster.lead(node);
+      case 'remove':
+        return await this.#cluster.remove(node);
+      case 'empty':
+        return await this.#cluster.empty(node);
+      case 'quit':
+        this.#interrupt();
+        return 'stopping';
+      case 'log':
+      case 'help':
+        return '';
+    }
+  }
+
+  #describe(node: string): string {
+    const child = this.#cluster.child(node);
+    return child === undefined
+      ? ''
+      : `${node}: ${child.url}  process ${child.pid}  ${this.#cluster.logFile(node)}`;
+  }
+
+  #say(text: string): void {
+    (this.#screen ?? this.#display).say(text);
+  }
+
+  /** The second time, nobody wants to wait any more. */
+  #interrupt(): void {
+    if (this.#interrupted) {
+      this.#cluster.killAll();
+      process.exit(INTERRUPTED);
+    }
+    this.#interrupted = true;
+    this.#wake();
+  }
+
+  async #pause(): Promise<void> {
+    await new Promise<void>((wake) => {
+      this.#wake = wake;
+      this.#options.clock.schedule(this.#screen === null ? LINES_MS : TERMINAL_MS, wake);
+    });
+  }
+}
+
+/** In plain words where its last line is one of a server, else as the log ends. */
+function whyEnded(child: ChildNode): string {
+  const { id, exitCode } = child;
+  const end = `${id} ${describe({ kind: 'ended', exitCode })}`;
+  // Somebody else asked it to.
+  if (exitCode === null || exitCode === 0) return end;
+  const tail = child.logTail();
+  const told = new Teller().tell(id, tail.split('\n').at(-1) ?? '');
+  return told === null ? `${end}; its log ends with\n${tail}` : `${end}: ${told.text}`;
+}
+
+/** Whoever sets up a terminal from its background is stopped by the system. */
+function isInBackground(): boolean {
+  try {
+    // After the name of the program: state, parent, process group, session, terminal, and the group in its foreground.
+    const [, , group, , , foreground] =
+      readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+    return Number(foreground) > 0 && group !== foreground;
+  } catch {
+    return false;
+  }
+}

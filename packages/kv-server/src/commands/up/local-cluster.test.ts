@@ -1,0 +1,105 @@
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { systemClock } from '@seaworthy/core';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+
+// @ts-expect-error: a plain script without types
+import { bundleServer } from '../../../bundle.mjs';
+import { freeBasePort } from '../../server/free-ports.test.support.ts';
+import type { ChildNode } from './child-node.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { formatTable, leaderAmong, type Row } from './table.ts';
+import { PEER_PORT_OFFSET } from './topology.ts';
+
+let directory: string;
+let program: string;
+let cluster: LocalCluster;
+let lastTable = '';
+const started: string[] = [];
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'seaworthy-local-'));
+  program = join(directory, 'server.mjs');
+  await (bundleServer as (outfile: string) => Promise<void>)(program);
+  const basePort = await freeBasePort(4, PEER_PORT_OFFSET);
+  cluster = new LocalCluster({
+    site: { nodes: 3, basePort, joined: [], removed: [] },
+    directory,
+    program: [program],
+    clock: systemClock,
+    onStart: ({ id }: ChildNode) => started.push(id),
+  });
+});
+
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail')
+    process.stderr.write(`after starts of ${started.join()}:\n${lastTable}\n`);
+  cluster.killAll();
+  await rm(directory, { recursive: true });
+});
+
+/** Looks on until the table of the nodes is as wanted. */
+async function until(isWanted: (table: string, rows: readonly Row[]) => boolean): Promise<readonly Row[]> {
+  for (;;) {
+    const rows = await cluster.look();
+    lastTable = formatTable(rows, 200).join('\n');
+    if (isWanted(lastTable, rows)) return rows;
+    for (const child of cluster.names.flatMap((name) => cluster.child(name) ?? []))
+      if (child.hasEnded && !child.isStopping)
+        throw new Error(`${child.id} ended by itself:\n${child.logTail()}`);
+    await new Promise((resolve) => systemClock.schedule(20, () => resolve(null)));
+  }
+}
+
+/** Everybody votes, and follows the same leader. */
+const allVote = (count: number) => (_: string, rows: readonly Row[]) => {
+  const leader = leaderAmong(rows);
+  const voters = rows.filter(
+    ({ sight }) =>
+      sight.kind === 'status' &&
+      sight.status.leader === leader?.node &&
+      leader?.voters.includes(sight.status.node),
+  );
+  return leader?.voters.length === count && voters.length === count;
+};
+
+it('adds, stops, starts, kills, empties and removes nodes, and knows the rest the next time', async () => {
+  for (const name of cluster.names) cluster.start(name);
+  await expect(cluster.add()).rejects.toThrow(/requires a leader/);
+  await until(allVote(3));
+
+  expect(await cluster.add()).toMatch(/^n4 /);
+  await until(allVote(4));
+
+  // On a busy machine, another one may be elected before anybody has looked.
+  do await cluster.lead('n2');
+  while (leaderAmong(await until(allVote(4)))?.node !== 'n2');
+  await cluster.startOrStop('n2');
+  await until((table) => /n2 +stopped/.test(table) && /n[134] +leader/.test(table));
+  await cluster.startOrStop('n2');
+  await until(allVote(4));
+
+  await cluster.kill('n3');
+  await expect(cluster.kill('n3')).rejects.toThrow('n3 is not running');
+  // Three of four have to be left.
+  await cluster.kill('n4');
+  await expect(cluster.empty('n3')).rejects.toThrow(/requires 3 other/);
+  await cluster.startOrStop('n4');
+  await until((table) => /n4 +(follower|leader)/.test(table) && /n\d +leader/.test(table));
+  await cluster.empty('n3');
+  const rows = await until(allVote(4));
+  expect(leaderAmong(rows)?.voters.join()).toMatch(/n3\.\.\w{8}/);
+
+  expect(await cluster.remove('n1')).toMatch(/n1 was removed .*n1\.old$/);
+  await until(allVote(3));
+  expect(await cluster.stop()).toBe(true);
+  expect(cluster.names).toEqual(['n2', 'n3', 'n4']);
+  expect(started).toEqual(['n1', 'n2', 'n3', 'n4', 'n2', 'n4', 'n3']);
+  expect(JSON.parse(await readFile(join(directory, 'cluster.json'), 'utf8'))).toMatchObject({
+    joined: ['n4'],
+    removed: ['n1'],
+  });
+  expect(await readdir(directory)).toEqual(expect.arrayContaining(['n1.old', 'n2', 'n3', 'n3.old', 'n4']));
+});

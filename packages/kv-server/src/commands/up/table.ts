@@ -1,0 +1,104 @@
+import type { ServerStatus } from '../../api/http/schemas.ts';
+import { nameOf } from '../../members/member-id.ts';
+import type { Sight } from './child-node.ts';
+
+/** One node as it was seen. */
+export interface Row {
+  readonly id: string;
+  readonly url: string;
+  readonly sight: Sight;
+}
+
+interface Column {
+  readonly heading: string;
+  /** Numbers stand to the right. */
+  readonly isNumber: boolean;
+  readonly cell: (status: ServerStatus, row: Row, leader: ServerStatus | null) => string | number;
+}
+
+/** The first ones matter most: what does not fit into the window is left out from the end. */
+const COLUMNS: readonly Column[] = [
+  { heading: 'role', isNumber: false, cell: (status, _, leader) => roleOf(status, leader) },
+  { heading: 'term', isNumber: true, cell: ({ term }) => term },
+  { heading: 'leader', isNumber: false, cell: ({ leader }) => (leader === null ? '?' : nameOf(leader)) },
+  { heading: 'last', isNumber: true, cell: ({ last }) => last },
+  { heading: 'commit', isNumber: true, cell: ({ commit }) => commit },
+  { heading: 'applied', isNumber: true, cell: ({ applied }) => applied },
+  { heading: 'snapshot', isNumber: true, cell: ({ snapshot }) => snapshot },
+  { heading: 'keys', isNumber: true, cell: ({ keys }) => keys },
+  { heading: 'clients', isNumber: false, cell: (_, { url }) => url },
+];
+const GAP = '  ';
+
+/** The cluster as a table: a line of headings and one for each node, none longer than `width`. */
+export function formatTable(rows: readonly Row[], width: number): string[] {
+  const leader = leaderAmong(rows);
+  const names = columnOf(false, ['node', ...rows.map(({ id }) => id)]);
+  const columns = COLUMNS.map(({ heading, isNumber, cell }) =>
+    columnOf(isNumber, [
+      heading,
+      ...rows.map((row) => (row.sight.kind === 'status' ? String(cell(row.sight.status, row, leader)) : '')),
+    ]),
+  );
+  let room = width - (names[0]?.length ?? 0);
+  const end = columns.findIndex(([heading = '']) => (room -= GAP.length + heading.length) < 0);
+  const shown = end === -1 ? columns : columns.slice(0, end);
+  return names.map((name, line) => {
+    const sight = rows[line - 1]?.sight;
+    const cells =
+      sight === undefined || sight.kind === 'status'
+        ? shown.map((column) => column[line] ?? '')
+        : [describe(sight)];
+    return [name, ...cells].join(GAP).trimEnd().slice(0, width);
+  });
+}
+
+/** The cluster in one line, for output that is not a terminal. */
+export function formatLine(rows: readonly Row[]): string {
+  const leader = leaderAmong(rows);
+  return rows
+    .map(({ id, sight }) => {
+      if (sight.kind !== 'status') return `${id} ${describe(sight)}`;
+      const { term, last, commit, applied } = sight.status;
+      return `${id} ${roleOf(sight.status, leader)} term=${term} last=${last} commit=${commit} applied=${applied}`;
+    })
+    .join(' | ');
+}
+
+/** Who leads, as far as can be seen: one who was left behind may still think that it does. */
+export function leaderAmong(rows: readonly Row[]): ServerStatus | null {
+  const leaders = rows.flatMap(({ sight }) =>
+    sight.kind === 'status' && sight.status.role === 'leader' ? [sight.status] : [],
+  );
+  return leaders.sort((a, b) => b.term - a.term)[0] ?? null;
+}
+
+/** One who does not vote yet has to catch up first. */
+function roleOf({ node, role }: ServerStatus, leader: ServerStatus | null): string {
+  if (leader === null || leader.voters.includes(node)) return role;
+  const peer = leader.peers.find(({ id }) => id === node);
+  if (peer === undefined) return 'no member';
+  if (peer.state === 'snapshot') return 'gets a snapshot';
+  return `learner ${Math.floor((100 * peer.match) / Math.max(1, leader.last))} %`;
+}
+
+export function describe(sight: Exclude<Sight, { kind: 'status' }>): string {
+  switch (sight.kind) {
+    case 'starting':
+      return 'starts';
+    case 'waiting':
+      return 'waits for the others';
+    case 'silent':
+      return 'no response';
+    case 'stopping':
+      return 'stops';
+    case 'ended':
+      if (sight.exitCode === null) return 'killed';
+      return sight.exitCode === 0 ? 'stopped' : `exited with code ${sight.exitCode}`;
+  }
+}
+
+function columnOf(isNumber: boolean, cells: readonly string[]): string[] {
+  const width = Math.max(...cells.map((cell) => cell.length));
+  return cells.map((cell) => (isNumber ? cell.padStart(width) : cell.padEnd(width)));
+}

@@ -1,0 +1,70 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+
+import { systemClock } from '@seaworthy/core';
+
+import { EXIT } from '../exit-codes.ts';
+import { LiveCluster } from './live-cluster.ts';
+import { parseSite, planFor, type Plan } from './topology.ts';
+import { readUpOptions, upHelp, type UpOptions } from './up-options.ts';
+
+/** `seaworthy-server up`: a local cluster of processes, shown live. Resolves with an exit code. */
+export async function up(argv: readonly string[]): Promise<number> {
+  if (argv.includes('--help')) {
+    process.stdout.write(upHelp());
+    return EXIT.ok;
+  }
+  const read = readUpOptions(argv);
+  if (!read.ok) return refuse(read.mistakes, EXIT.configuration);
+  const { options } = read;
+  let directory: string;
+  let plan: Plan;
+  try {
+    directory = prepareDirectory(options);
+    plan = planIn(directory, options);
+  } catch (error) {
+    return refuse([error instanceof Error ? error.message : String(error)], EXIT.directory);
+  }
+  if (!plan.ok) return refuse([plan.why], EXIT.configuration);
+  try {
+    const program = [...process.execArgv, process.argv[1] ?? ''];
+    return await new LiveCluster({ ...plan, directory, program, clock: systemClock }).run();
+  } finally {
+    if (options.ephemeral) rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+function refuse(mistakes: readonly string[], exitCode: number): number {
+  process.stderr.write(`seaworthy-server up: invalid options\n${mistakes.map((it) => `  ${it}\n`).join('')}`);
+  return exitCode;
+}
+
+function prepareDirectory({ ephemeral, dataDirectory }: UpOptions): string {
+  if (ephemeral) return mkdtempSync(join(tmpdir(), 'seaworthy-up-'));
+  const directory = resolve(dataDirectory);
+  mkdirSync(directory, { recursive: true });
+  return directory;
+}
+
+/** What there is counts for more than what was asked for. */
+function planIn(directory: string, options: UpOptions): Plan {
+  const file = join(directory, 'cluster.json');
+  const text = tryRead(file);
+  const found = text === null ? null : parseSite(text);
+  if (text !== null && found === null)
+    return {
+      ok: false,
+      why: `data-dir: expected a list of nodes in ${file}, found ${text.trim()}`,
+    };
+  return planFor(found, options);
+}
+
+function tryRead(file: string): string | null {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
+    throw error;
+  }
+}

@@ -1,0 +1,33 @@
+import type { ServerStatus } from '../api/http/schemas.ts';
+import type { Sight } from '../commands/up/child-node.ts';
+import type { Row } from '../commands/up/table.ts';
+
+export function row(id: string, sight: Sight): Row {
+  return { id, url: `http://127.0.0.1:${7399 + Number(id.slice(1))}`, sight };
+}
+
+/** A node of a cluster that n1 leads. */
+export function running(id: string, last: number, more: Partial<ServerStatus> = {}): Row {
+  const status: ServerStatus = {
+    node: id,
+    cluster: 'local',
+    version: '0.1.0',
+    role: id === 'n1' ? 'leader' : 'follower',
+    term: 2,
+    leader: 'n1',
+    leaderUrl: null,
+    snapshot: 0,
+    applied: last,
+    commit: last,
+    last,
+    lost: null,
+    voters: ['n1', 'n2', 'n3'],
+    peers: [],
+    revision: last,
+    keys: 1,
+    sessions: 0,
+    clock: { wallMs: 0, monotonicMs: 0 },
+    ...more,
+  };
+  return row(id, { kind: 'status', status });
+}
