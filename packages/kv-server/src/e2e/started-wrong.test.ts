@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { nameOf } from '../members/member-id.ts';
-import { change, cluster, findLeader, Site, until, untilVoters } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { change, cluster, findLeader, Site, until, untilVoters } from '../testing/process-cluster.ts';
 
 let site: Site;
 

@@ -1,8 +1,8 @@
 import type { SeededRandom } from '@seaworthy/core/testing';
 
-import * as messages from '../api/etcd/messages.ts';
-import type { Field, MessageType } from '../api/grpc/message-type.ts';
-import { ILL_FORMED, KEYS, LEASES, LONG_LEASE, NUMBERS, VALUES } from './native-commands.test.support.ts';
+import * as messages from '../../api/etcd/messages.ts';
+import type { Field, MessageType } from '../../api/grpc/message-type.ts';
+import { ILL_FORMED, KEYS, LEASES, LONG_LEASE, NUMBERS, VALUES } from './native-commands.ts';
 
 const BAD_JSON = [
   '1e999',

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { change, cluster, membersOf, Site, until, untilVoters } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { change, cluster, membersOf, Site, until, untilVoters } from '../testing/process-cluster.ts';
 
 let site: Site;
 

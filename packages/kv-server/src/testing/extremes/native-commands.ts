@@ -1,7 +1,7 @@
 import { COMMAND_HEADER_BYTES, OPERATION_NUMBERS } from '@seaworthy/client/wire';
 import type { SeededRandom } from '@seaworthy/core/testing';
 
-import { encodeLeaseId, numberOfLease } from '../api/etcd/lease-ids.ts';
+import { encodeLeaseId, numberOfLease } from '../../api/etcd/lease-ids.ts';
 
 export const LONG_LEASE: bigint = 2n ** 63n - 1n;
 /** Few, so that commands meet the keys and leases of other commands, through other APIs too. */

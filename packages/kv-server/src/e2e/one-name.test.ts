@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url';
 
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { ask, Site, untilVoters, type Machine } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { ask, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 const BY_NAME = ['--cluster', '_peers._tcp.seaworthy.invalid', '--expect', '3'];
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'] as const;

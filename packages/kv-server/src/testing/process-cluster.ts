@@ -7,7 +7,7 @@ import { bundleServer } from '../../bundle.mjs';
 import type { ServerStatus } from '../api/http/schemas.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
 import { freePorts } from '../server/free-ports.test.support.ts';
-import { Program } from '../testing/server-process.ts';
+import { Program } from './server-process.ts';
 
 /** Short, yet nothing that a busy machine could not keep. */
 const PACE = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];

@@ -1,4 +1,4 @@
-import { ask, until, type Machine } from './site.test.support.ts';
+import { ask, until, type Machine } from './process-cluster.ts';
 
 let writers = 0;
 

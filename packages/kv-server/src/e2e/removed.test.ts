@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
+import { Writer } from '../testing/background-writer.ts';
 import {
   change,
   cluster,
@@ -8,8 +9,7 @@ import {
   Site,
   untilVoters,
   type Machine,
-} from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+} from '../testing/process-cluster.ts';
 
 let site: Site;
 let nodes: readonly [Machine, Machine, Machine];

@@ -4,8 +4,8 @@ import { gunzipSync } from 'node:zlib';
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { cluster, Site, untilVoters, type Machine } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { cluster, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 /**
  * What release 0fd5ceb stored, by paths: n1 led and took old-0 to old-9, was killed, n2 and n3 took the rest, led by n3. No log

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import type { NodeEvent } from '@seaworthy/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import { freePorts } from '../server/free-ports.test.support.ts';
+import { startServer, type KvServer } from '../server/kv-server.ts';
+import type { KvServerOptions } from '../server/server-options.ts';
 import type { Address } from '../util/address.ts';
-import { freePorts } from './free-ports.test.support.ts';
-import { startServer, type KvServer } from './kv-server.ts';
-import type { KvServerOptions } from './server-options.ts';
 
 let directory: string;
 const running = new Set<KvServer>();

@@ -7,10 +7,10 @@ import {
   type Reply,
 } from '@seaworthy/client/wire';
 
-import { numberOfLease } from '../api/etcd/lease-ids.ts';
-import * as messages from '../api/etcd/messages.ts';
-import { bodyOf } from '../machine/replica.test.support.ts';
-import { first, gatewayJson, type Apis } from './apis.test.support.ts';
+import { numberOfLease } from '../../api/etcd/lease-ids.ts';
+import * as messages from '../../api/etcd/messages.ts';
+import { bodyOf } from '../../machine/replica.test.support.ts';
+import { first, gatewayJson, type Apis } from './apis.ts';
 
 /** What every API tells of a key or a change: key, modRevision, and unless it was deleted value, createRevision, version and lease. */
 export type Row = readonly [key: string, modRevision: number, ...rest: readonly (string | number)[]];

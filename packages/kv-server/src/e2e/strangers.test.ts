@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, it } from 'vitest';
 
-import { cluster, Site, untilVoters } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { cluster, Site, untilVoters } from '../testing/process-cluster.ts';
 
 let site: Site;
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { cluster, findLeader, Site, untilVoters, type Machine } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { cluster, findLeader, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 let site: Site;
 /** A cluster that the tests leave as they found it. */

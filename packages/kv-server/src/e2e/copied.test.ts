@@ -2,8 +2,8 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { cluster, findLeader, Site, untilVoters, type Machine } from './site.test.support.ts';
-import { Writer } from './writer.test.support.ts';
+import { Writer } from '../testing/background-writer.ts';
+import { cluster, findLeader, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 let site: Site;
 let copy: string;
