@@ -10,7 +10,7 @@ import { WebSocket } from 'ws';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../bundle.mjs';
-import { freeBasePort } from './server/free-ports.test.support.ts';
+import { freeBasePort } from './testing/free-ports.ts';
 import { Program } from './testing/server-process.ts';
 import { VERSION } from './version.ts';
 

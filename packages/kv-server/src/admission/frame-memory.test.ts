@@ -14,7 +14,7 @@ import {
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { closeDoors, openDoors, until, type OpenDoors } from '../server/doors.test.support.ts';
+import { closeDoors, openDoors, until, type OpenDoors } from '../testing/apis.ts';
 
 afterEach(closeDoors);
 

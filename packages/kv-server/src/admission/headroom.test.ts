@@ -5,8 +5,8 @@ import { expect, it } from 'vitest';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { Backups } from '../service/backups.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { Headroom } from './headroom.ts';
 
 const MIB = 1_048_576;

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 
 import { describe, expect, it } from 'vitest';
 
+import { referenceTable } from '../testing/option-reference.ts';
 import { configurationHelp, readConfiguration, type Configuration } from './configuration.ts';
-import { referenceTable } from './reference.test.support.ts';
 import { configurationSchema } from './schema.ts';
 
 interface Given {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { NodeEvent } from '@seaworthy/core';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
+import { freePorts } from '../testing/free-ports.ts';
 import type { Address } from '../util/address.ts';
 
 let directory: string;

@@ -8,8 +8,8 @@ import { WatchedLogStore } from '../health/monitored-log-store.ts';
 import { Observer } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
-import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
+import { freePorts } from '../testing/free-ports.ts';
 import { within } from '../util/deadline.ts';
 
 /** A disk that syncs until a test says otherwise. */

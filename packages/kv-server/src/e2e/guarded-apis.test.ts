@@ -17,8 +17,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
 import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
-import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
+import { freePorts } from '../testing/free-ports.ts';
 
 /** What is told to everybody: nothing of the keys is in it. */
 const OPEN = [

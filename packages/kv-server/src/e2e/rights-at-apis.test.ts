@@ -24,9 +24,9 @@ import * as messages from '../api/etcd/messages.ts';
 import { fromJson } from '../api/grpc/message-json.ts';
 import type { Draft, Fields, MessageType } from '../api/grpc/message-type.ts';
 import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
-import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
-import { NEEDS } from '../service/access-needs.test.support.ts';
+import { NEEDS } from '../testing/access-needs.ts';
+import { freePorts } from '../testing/free-ports.ts';
 
 /** Rights on the key `a`, which is on the lease 7. `root`: all of them do not help. */
 type Needs = readonly ('read' | 'write')[] | 'root';

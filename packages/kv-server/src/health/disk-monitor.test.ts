@@ -3,8 +3,8 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
 import type { KvNode } from '../service/kv-node.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { DiskWatch, tellingOfDisk, type Disk } from './disk-monitor.ts';
 
 const FINE: Disk = { isFull: false, syncMs: 2 };

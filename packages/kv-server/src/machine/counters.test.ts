@@ -7,12 +7,12 @@ import {
 } from '@seaworthy/client/wire';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { bodyOf, bytes, editedSnapshot, put, Replica } from '../testing/replica.ts';
 import { encodeLevel } from './entries/level.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
 import { bornAt, MAX_VERSION } from './keys/record-page.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { KvStateMachine } from './kv-state-machine.ts';
-import { bodyOf, bytes, editedSnapshot, put, Replica } from './replica.test.support.ts';
 import { RECORD } from './snapshot/snapshot-records.ts';
 
 const KEY = bytes('k');

@@ -3,7 +3,7 @@ import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { Changes, type ChangesOptions } from './member-changes.ts';
 import { drawLife } from './member-id.ts';
 

@@ -37,10 +37,11 @@ import { Tracer } from '../tracing/tracer.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
+import { welcomeOf } from './handshake.ts';
 import { membershipOptions, membersIn } from './membership-options.ts';
+import { openDoors } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
 import { openDirectory } from './open-directory.ts';
-import { openDoors } from './open-doors.ts';
 import { createPeerTransport } from './peer-transport.ts';
 import {
   completeOptions,
@@ -48,7 +49,6 @@ import {
   type KvServerOptions,
   type OpenStorage,
 } from './server-options.ts';
-import { welcomeOf } from './welcome.ts';
 
 /** What the parts of a stop may take at most, in milliseconds: less than 8 s together. */
 const TRANSFER_MS = 2000;

@@ -18,7 +18,7 @@ import { encodeAccess } from '../machine/access/changes.ts';
 import { encodeLevel } from '../machine/entries/level.ts';
 import { encodeSettings, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from './fake-node.test.support.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { KvService } from './kv-service.ts';
 
 /*

@@ -13,12 +13,12 @@ import {
 } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
-import { FakeNode, notLeader } from './fake-node.test.support.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { FakeNode, notLeader } from '../testing/fake-node.ts';
 import { KvService } from './kv-service.ts';
-import type { KvServiceOptions } from './service-options.ts';
 import { refusal } from './refusals.ts';
+import type { KvServiceOptions } from './service-options.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const put = (key: string, value: string): Request => ({ op: 'put', key: text(key), value: text(value) });

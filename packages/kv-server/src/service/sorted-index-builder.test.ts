@@ -13,7 +13,7 @@ import { Usage } from '../admission/client-credit.ts';
 import type { InTurn } from '../admission/when-writable.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from './fake-node.test.support.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { KvService } from './kv-service.ts';
 
 const KEYS = 20_000;

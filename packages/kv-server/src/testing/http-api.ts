@@ -6,8 +6,8 @@ import { createHttpDoor } from '../api/listener/http-api.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
+import { FakeNode } from './fake-node.ts';
 
 export const RAW = 'application/octet-stream';
 

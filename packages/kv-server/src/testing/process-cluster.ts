@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { bundleServer } from '../../bundle.mjs';
 import type { ServerStatus } from '../api/http/schemas.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
-import { freePorts } from '../server/free-ports.test.support.ts';
+import { freePorts } from './free-ports.ts';
 import { Program } from './server-process.ts';
 
 /** Short, yet nothing that a busy machine could not keep. */

@@ -9,11 +9,11 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
+import { AUTHORITY, CLIENT, hasOpenssl, issue, NODE, revoke } from '../testing/openssl.ts';
 import { Certificates } from './certificates.ts';
 import { followCertificates, serverTls } from './client-port.ts';
 import { transportTls } from './credentials.ts';
 import { readCertificates, type CertificateFiles } from './files.ts';
-import { AUTHORITY, CLIENT, hasOpenssl, issue, NODE, revoke } from './openssl.test.support.ts';
 import { tryForClients, tryForPeers } from './test-handshake.ts';
 
 const DAY_MS = 86_400_000;

@@ -13,11 +13,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Address } from '../util/address.ts';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
-import { freePorts } from '../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
+import { freePorts } from '../testing/free-ports.ts';
+import { AUTHORITY, CLIENT, hasOpenssl, issue, revoke } from '../testing/openssl.ts';
 import type { CertificateFiles } from './files.ts';
-import { AUTHORITY, CLIENT, hasOpenssl, issue, revoke } from './openssl.test.support.ts';
 
 const CLI = fileURLToPath(new URL('../../../client/bin/seaworthy.js', import.meta.url));
 const DAY_MS = 86_400_000;

@@ -2,11 +2,11 @@ import { DEFAULT_LIMITS, encodeCommand, traceIn, type Reply } from '@seaworthy/c
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { tracesIn } from '../machine/entries/traces.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
+import { tracesIn } from '../machine/entries/traces.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
 import { KvService } from '../service/kv-service.ts';
+import { FakeNode } from '../testing/fake-node.ts';
 import { Tracer } from './tracer.ts';
 
 const PARENT = traceIn('00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01');

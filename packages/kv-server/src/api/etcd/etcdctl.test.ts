@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import { openBackup } from '@seaworthy/client/backup';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { freePorts } from '../../server/free-ports.test.support.ts';
 import { startAlone } from '../../testing/etcd-server.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 
 const run = promisify(execFile);
 /** Debian: `etcd-client`. */

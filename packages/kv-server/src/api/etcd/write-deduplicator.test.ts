@@ -7,8 +7,8 @@ import { atOnce } from '../../admission/when-writable.ts';
 import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine, type Replies } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import type { Caller } from '../grpc/method.ts';
 import { EtcdStore, only } from './store.ts';
 

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { RateLimiter } from '../../admission/rate-limiter.ts';
-import { closeDoors, openDoors, until, type OpenDoors } from '../../server/doors.test.support.ts';
+import { closeDoors, openDoors, until, type OpenDoors } from '../../testing/apis.ts';
 import { GrpcDoor } from './grpc-api.ts';
 import { HTTP2_CODES, type Http2Code } from './http2/errors.ts';
 import {

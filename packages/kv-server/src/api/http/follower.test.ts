@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import { addKvRoutes } from './kv-routes.ts';
 import { Api } from './router.ts';
 import { addSessionRoutes } from './session-routes.ts';

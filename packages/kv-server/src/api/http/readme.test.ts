@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 
 import { expect, it } from 'vitest';
 
-import { freePorts } from '../../server/free-ports.test.support.ts';
 import { startServer } from '../../server/kv-server.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 
 /** Not every machine has `nc`. */
 const NC = `nc() { node -e '

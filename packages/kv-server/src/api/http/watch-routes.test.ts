@@ -9,7 +9,7 @@ import { afterEach, expect, it } from 'vitest';
 
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
-import { closeDoors, openDoors, Peer, until, type OpenDoors } from '../../server/doors.test.support.ts';
+import { closeDoors, openDoors, Peer, until, type OpenDoors } from '../../testing/apis.ts';
 import { Watchers } from '../shared/watch-feed.ts';
 
 afterEach(closeDoors);

@@ -8,9 +8,9 @@ import { Places } from '../../admission/connection-limiter.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
 import type { KvServiceOptions } from '../../service/service-options.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import { Watchers } from '../shared/watch-feed.ts';
 import { LineDoor } from './line-api.ts';
 

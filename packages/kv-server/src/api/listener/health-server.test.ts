@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
-import { freePorts } from '../../server/free-ports.test.support.ts';
 import { startServer } from '../../server/kv-server.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 
 let dataDirectory: string;
 

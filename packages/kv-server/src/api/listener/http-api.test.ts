@@ -2,7 +2,7 @@ import { RaftError } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { notLeader } from '../../service/fake-node.test.support.ts';
+import { notLeader } from '../../testing/fake-node.ts';
 import { RAW, setUp } from '../../testing/http-api.ts';
 
 describe('keys over HTTP', () => {

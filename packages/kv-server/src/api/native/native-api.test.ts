@@ -22,9 +22,9 @@ import { WebSocket } from 'ws';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
 import type { FindUrl } from '../../service/refusals.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import { listenForClients, type ClientListener } from '../listener/client-listener.ts';
 import { createHttpDoor } from '../listener/http-api.ts';
 import { NativeDoor, type Offence } from './native-api.ts';

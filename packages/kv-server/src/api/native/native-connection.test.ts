@@ -14,8 +14,8 @@ import { expect, it, vi } from 'vitest';
 import { Pace } from '../../admission/tick-budget.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../../service/fake-node.test.support.ts';
 import { KvService } from '../../service/kv-service.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
 import { NativeConnection } from './native-connection.ts';
 

@@ -6,9 +6,9 @@ import { systemClock } from '@seaworthy/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
-import { freePorts } from '../../server/free-ports.test.support.ts';
 import { startServer, type KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 import type { Address } from '../../util/address.ts';
 import { EXIT } from '../exit-codes.ts';
 import { recover } from './recover.ts';

@@ -9,8 +9,8 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { bytes, editedSnapshot, put, Replica, type EditableRecord } from '../../machine/replica.test.support.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
+import { bytes, editedSnapshot, put, Replica, type EditableRecord } from '../../testing/replica.ts';
 
 type Edit = (records: EditableRecord[]) => void;
 

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../../../bundle.mjs';
-import { freeBasePort } from '../../server/free-ports.test.support.ts';
+import { freeBasePort } from '../../testing/free-ports.ts';
 import type { ChildNode } from './child-node.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { formatTable, leaderAmong, type Row } from './table.ts';

@@ -12,12 +12,12 @@ import { snapshotResponse } from '../../api/etcd/messages.ts';
 import { GRPC } from '../../api/grpc/status.ts';
 import { restore } from '../../commands/restore/restore.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { freePorts } from '../../server/free-ports.test.support.ts';
 import { startServer } from '../../server/kv-server.ts';
 import { Apis, first, gatewayJson } from '../../testing/extremes/apis.ts';
 import { NativeCommands } from '../../testing/extremes/native-commands.ts';
 import { etcdCall, jsonTransaction } from '../../testing/extremes/other-commands.ts';
 import { queryOfAll, rowsIn, VIEWS, type Row } from '../../testing/extremes/views.ts';
+import { freePorts } from '../../testing/free-ports.ts';
 
 /*
  * Commands with extreme and ill-formed fields go to a server through each API. Each is refused, or else the state can be applied by

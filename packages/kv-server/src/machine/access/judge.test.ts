@@ -8,7 +8,7 @@ import {
 import { logIndex, term } from '@seaworthy/core';
 import { describe, expect, it, vi } from 'vitest';
 
-import { txn } from '../../service/access-needs.test.support.ts';
+import { txn } from '../../testing/access-needs.ts';
 import { encodeBatch } from '../entries/batch.ts';
 import { encodeLevel } from '../entries/level.ts';
 import { KvStateMachine } from '../kv-state-machine.ts';

@@ -2,10 +2,10 @@ import { decodeOutcomes, encodeOutcomes } from '@seaworthy/client/wire';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
+import { recordOf } from '../../testing/record-of.ts';
 import { keyToString } from '../bytes.ts';
 import { readRange } from '../transactions/ranges.ts';
 import { KeyValueStore } from './key-value-store.ts';
-import { recordOf } from './record-of.test.support.ts';
 import { RecordPages } from './record-pages.ts';
 
 const NAMES = Array.from({ length: 30 }, (_, number) => `key ${number % 7}/${number}`);

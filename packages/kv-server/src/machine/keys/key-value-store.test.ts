@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
+import { recordOf } from '../../testing/record-of.ts';
 import { keyToString } from '../bytes.ts';
 import { KeyValueStore } from './key-value-store.ts';
-import { recordOf } from './record-of.test.support.ts';
 import { keyOf, type KeyRecord } from './record-page.ts';
 import { RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 
+import { recordOf } from '../../testing/record-of.ts';
 import { KeyValueStore } from './key-value-store.ts';
-import { recordOf } from './record-of.test.support.ts';
 import type { RecordLocation } from './record-pages.ts';
 
 const KEYS = Array.from({ length: 200 }, (_, number) => Buffer.from(`key ${number}`));

@@ -2,11 +2,11 @@ import { encodeCommand, type Action, type KeyRange } from '@seaworthy/client/wir
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
+import { bodyOf, bytes, put, Replica } from '../../testing/replica.ts';
 import { encodeBatch } from '../entries/batch.ts';
 import { encodeSettings, INITIAL_SETTINGS } from '../entries/settings.ts';
 import { RecordPages } from '../keys/record-pages.ts';
 import { Leases } from '../leases/leases.ts';
-import { bodyOf, bytes, put, Replica } from '../replica.test.support.ts';
 import { MAX_LEASES, whyTooMuchWork } from './limits.ts';
 import { breadthOf } from './scan-cost.ts';
 

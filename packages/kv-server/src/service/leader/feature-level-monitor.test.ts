@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { encodeLevel, NEWEST_LEVEL, UnreadableEntryError } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../fake-node.test.support.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import { KvService } from '../kv-service.ts';
 
 it('a cluster uses what is new once all of its members know it, and with it the settings that came with that', () => {

@@ -14,7 +14,7 @@ import { describe, expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { FakeNode } from '../fake-node.test.support.ts';
+import { FakeNode } from '../../testing/fake-node.ts';
 import { KvService } from '../kv-service.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));

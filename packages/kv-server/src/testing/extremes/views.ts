@@ -9,7 +9,7 @@ import {
 
 import { numberOfLease } from '../../api/etcd/lease-ids.ts';
 import * as messages from '../../api/etcd/messages.ts';
-import { bodyOf } from '../../machine/replica.test.support.ts';
+import { bodyOf } from '../replica.ts';
 import { first, gatewayJson, type Apis } from './apis.ts';
 
 /** What every API tells of a key or a change: key, modRevision, and unless it was deleted value, createRevision, version and lease. */

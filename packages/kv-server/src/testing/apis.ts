@@ -10,10 +10,10 @@ import { NativeDoor } from '../api/native/native-api.ts';
 import { Watchers } from '../api/shared/watch-feed.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { FakeNode } from '../service/fake-node.test.support.ts';
+import { whyUnread } from '../server/open-apis.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { KvServiceOptions } from '../service/service-options.ts';
-import { whyUnread } from './open-doors.ts';
+import { FakeNode } from './fake-node.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];
 

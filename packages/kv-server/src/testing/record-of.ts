@@ -1,5 +1,5 @@
-import type { KeyRecord } from './record-page.ts';
-import { placeOf, type CapturedRecords, type RecordLocation } from './record-pages.ts';
+import type { KeyRecord } from '../machine/keys/record-page.ts';
+import { placeOf, type CapturedRecords, type RecordLocation } from '../machine/keys/record-pages.ts';
 
 /** A captured record as stores take it in. */
 export function recordOf(captured: CapturedRecords, location: RecordLocation): KeyRecord {

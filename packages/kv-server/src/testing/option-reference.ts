@@ -1,5 +1,5 @@
-import { factsOf } from './option-reader.ts';
-import { configurationSchema } from './schema.ts';
+import { factsOf } from '../config/option-reader.ts';
+import { configurationSchema } from '../config/schema.ts';
 
 /** The table of options as the README has it. */
 export function referenceTable(): string {

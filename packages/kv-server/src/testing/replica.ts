@@ -9,9 +9,9 @@ import {
 } from '@seaworthy/client/wire';
 import { logIndex, term } from '@seaworthy/core';
 
-import { encodeLevel } from './entries/level.ts';
-import { KvStateMachine } from './kv-state-machine.ts';
-import { RECORD, RecordReader, RecordWriter } from './snapshot/snapshot-records.ts';
+import { encodeLevel } from '../machine/entries/level.ts';
+import { KvStateMachine } from '../machine/kv-state-machine.ts';
+import { RECORD, RecordReader, RecordWriter } from '../machine/snapshot/snapshot-records.ts';
 
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 

@@ -13,7 +13,7 @@ import {
 } from '@seaworthy/core';
 
 import type { KvStateMachine, Replies } from '../machine/kv-state-machine.ts';
-import type { KvNode } from './kv-node.ts';
+import type { KvNode } from '../service/kv-node.ts';
 
 /** A node that replicates to nobody: what is proposed is applied in the next turn, unless a test holds or refuses it. */
 export class FakeNode implements KvNode {
