@@ -3,6 +3,8 @@ import { fileURLToPath } from 'node:url';
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
+import { layersRule } from './layers.js';
+
 /** Which packages of the workspace a package may import; the table that README shows. */
 const MAY_IMPORT = {
   core: [],
@@ -13,6 +15,9 @@ const MAY_IMPORT = {
   'kv-server': ['core', 'transport-ws', 'storage-fs', 'client/wire'],
   chaos: ['core', 'transport-ws', 'storage-fs', 'client', 'kv-server', 'porcupine'],
 };
+
+/** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
+const LAYERS = {};
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**', '**/*.teeth.ts'];
 
@@ -62,6 +67,17 @@ const perPackage = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({
   rules: boundaries(name, allowed),
 }));
 
+const layered = Object.entries(LAYERS).map(([name, layers]) => ({
+  files: [`packages/${name}/src/**/*.ts`],
+  ignores: [...TESTS, '**/e2e/**'],
+  rules: {
+    'seaworthy/layers': [
+      'error',
+      { root: fileURLToPath(new URL(`../packages/${name}/src`, import.meta.url)), layers },
+    ],
+  },
+}));
+
 /** Code that runs on a node, and the adapters that make up its ports. */
 const onNode = [
   { name: 'core', files: ['packages/core/src/**/*.ts'], adapters: ['packages/core/src/system/**'] },
@@ -77,7 +93,10 @@ const onNode = [
   },
   {
     name: 'kv-server',
-    files: ['packages/kv-server/src/{machine,service,http,native,lines}/**/*.ts'],
+    files: [
+      'packages/kv-server/src/{machine,service,admission,api/{shared,http,native,lines}}/**/*.ts',
+      'packages/kv-server/src/{api/listener/http-api,health/status}.ts',
+    ],
     modules: ['ws', 'node:http', 'node:net'],
   },
 ].map(({ name, files, adapters = [], modules = [] }) => ({
@@ -131,8 +150,13 @@ export default tseslint.config(
     },
   },
   ...perPackage,
+  { plugins: { seaworthy: { rules: { layers: layersRule } } } },
+  ...layered,
   // Its script is bundled, with what it is made of.
-  { files: ['packages/{kv-server,chaos}/src/live/page/**/*.ts'], rules: { 'no-restricted-imports': 'off' } },
+  {
+    files: ['packages/kv-server/src/page/**/*.ts', 'packages/chaos/src/live/page/**/*.ts'],
+    rules: { 'no-restricted-imports': 'off' },
+  },
   ...onNode,
   {
     files: ['packages/core/src/raft/**/*.ts'],
@@ -168,7 +192,7 @@ export default tseslint.config(
           patterns: [
             {
               regex:
-                '^(?!\\.\\.?/|@seaworthy/(core|client/wire)$|zod$)|^(\\.\\./)+(server|service|http|native|members|daemon|config)/',
+                '^(?!\\.\\.?/|@seaworthy/(core|client/wire)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|members|admission)/',
               message: `${PURE}; the state machine imports only itself and what its entries look like`,
             },
           ],

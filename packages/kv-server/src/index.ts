@@ -17,7 +17,13 @@ export {
   type ClientDoors,
   type ClientListenerOptions,
 } from './api/listener/client-listener.ts';
-export { LiveFeed, type LiveFeedOptions, type LiveLine, type Sight, type Viewer } from './api/live/live-feed.ts';
+export {
+  LiveFeed,
+  type LiveFeedOptions,
+  type LiveLine,
+  type Sight,
+  type Viewer,
+} from './api/live/live-feed.ts';
 export { LiveSockets } from './api/live/live-sockets.ts';
 export { livePage, type PageParts } from './api/live/live-page.ts';
 export type { Look } from './api/live/node-probes.ts';

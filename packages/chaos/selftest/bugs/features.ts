@@ -10,7 +10,11 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'recover-keeps-numbers',
     what: 'a recovered cluster goes on with the revisions, leases and sessions of its survivor',
     edits: [
-      { file: 'kv-server/src/commands/recover/recover-best.ts', find: 'floorAt(clock.wallNow())', replace: '1' },
+      {
+        file: 'kv-server/src/commands/recover/recover-best.ts',
+        find: 'floorAt(clock.wallNow())',
+        replace: '1',
+      },
       {
         file: STATE_MACHINE,
         find: 'if (succession !== null) return',
@@ -107,7 +111,11 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'watch-tied-to-endpoint',
     what: 'a watch waits for its only configured endpoint, although the client knows other members',
     edits: [
-      { file: 'client/src/connection/leader-finder.ts', find: 'if (!anyMember) return [];', replace: 'return [];' },
+      {
+        file: 'client/src/connection/leader-finder.ts',
+        find: 'if (!anyMember) return [];',
+        replace: 'return [];',
+      },
     ],
   },
   {
@@ -125,7 +133,11 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'denied-watch-stays-silent',
     what: 'a watch that is denied the changes that waited for it does not end',
     edits: [
-      { file: 'kv-server/src/service/watch/guard-watch.ts', find: 'if (why !== null) open.end();', replace: '' },
+      {
+        file: 'kv-server/src/service/watch/guard-watch.ts',
+        find: 'if (why !== null) open.end();',
+        replace: '',
+      },
     ],
   },
   {
@@ -153,7 +165,9 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
   {
     id: 'renewal-ends-with-login',
     what: "the lease renewals of etcd's clients end when their login expires",
-    edits: [{ file: 'kv-server/src/api/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' }],
+    edits: [
+      { file: 'kv-server/src/api/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' },
+    ],
   },
   {
     id: 'client-refuses-empty-cluster',

@@ -3,7 +3,14 @@ import type { NodeId } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
 import { descends, type Lineage } from './incarnation-history.ts';
-import { parseMemory, parseWho, unlessRefused, type Memory, type Question, type Who } from './peer-requests.ts';
+import {
+  parseMemory,
+  parseWho,
+  unlessRefused,
+  type Memory,
+  type Question,
+  type Who,
+} from './peer-requests.ts';
 
 export interface RollCallOptions {
   readonly id: NodeId;

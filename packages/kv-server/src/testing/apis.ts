@@ -4,7 +4,11 @@ import { nodeId, systemClock, term } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { VirtualClock } from '@seaworthy/core/testing';
 
-import { listenForClients, type ClientListener, type ClientListenerOptions } from '../api/listener/client-listener.ts';
+import {
+  listenForClients,
+  type ClientListener,
+  type ClientListenerOptions,
+} from '../api/listener/client-listener.ts';
 import { createHttpDoor } from '../api/listener/http-api.ts';
 import { NativeDoor } from '../api/native/native-api.ts';
 import { Watchers } from '../api/shared/watch-feed.ts';

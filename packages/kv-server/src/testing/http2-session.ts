@@ -3,7 +3,15 @@ import { Duplex } from 'node:stream';
 
 import { VirtualClock } from '@seaworthy/core/testing';
 
-import { encodeFrame, encodeSettings, FLAG, FRAME, FrameReader, PREFACE, type Frame } from '../api/grpc/http2/frames.ts';
+import {
+  encodeFrame,
+  encodeSettings,
+  FLAG,
+  FRAME,
+  FrameReader,
+  PREFACE,
+  type Frame,
+} from '../api/grpc/http2/frames.ts';
 import { encodeHeaders, type Header } from '../api/grpc/http2/hpack.ts';
 import { Http2Session } from '../api/grpc/http2/session.ts';
 import type { Http2Stream } from '../api/grpc/http2/stream.ts';

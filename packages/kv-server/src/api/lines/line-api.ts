@@ -7,7 +7,12 @@ import { acceptPlainToo } from '@seaworthy/transport-ws';
 import type { Places } from '../../admission/connection-limiter.ts';
 import { Pace } from '../../admission/tick-budget.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../../tls/client-port.ts';
+import {
+  followCertificates,
+  HANDSHAKE_TIMEOUT_MS,
+  serverTls,
+  type ListenerTls,
+} from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { Watchers } from '../shared/watch-feed.ts';

@@ -21,7 +21,12 @@ import { Pipelines } from '../../admission/pipelines.ts';
 import { ReadingTurns } from '../../admission/read-throttle.ts';
 import { Turns } from '../../admission/tick-queue.ts';
 import { continueOnceRead, UnreadBodies } from '../../admission/unread-bodies.ts';
-import { followCertificates, HANDSHAKE_TIMEOUT_MS, serverTls, type ListenerTls } from '../../tls/client-port.ts';
+import {
+  followCertificates,
+  HANDSHAKE_TIMEOUT_MS,
+  serverTls,
+  type ListenerTls,
+} from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
 import type { GrpcDoor } from '../grpc/grpc-api.ts';
 import { HttpError } from '../http/http-error.ts';

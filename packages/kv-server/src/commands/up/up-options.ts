@@ -1,6 +1,13 @@
 import { z } from 'zod';
 
-import { check, commandFor, described, factsOf, readFlags, type Mistake } from '../../config/option-reader.ts';
+import {
+  check,
+  commandFor,
+  described,
+  factsOf,
+  readFlags,
+  type Mistake,
+} from '../../config/option-reader.ts';
 import { path, truth, wholeNumber } from '../../config/option-types.ts';
 import { MAX_NODES, PEER_PORT_OFFSET } from './topology.ts';
 
