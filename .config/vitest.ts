@@ -2,21 +2,27 @@ import { fileURLToPath } from 'node:url';
 
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 
+type TestConfig = NonNullable<ViteUserConfig['test']>;
+
 /** Tests read the sources of sibling packages, so no build is needed to run them. */
 const conditions = ['@seaworthy/source', 'node'];
-const seeded = fileURLToPath(new URL('./seeded-fast-check.ts', import.meta.url));
 
-/** The settings all packages share; `test` adds to them. */
-export function vitestConfig(test: NonNullable<ViteUserConfig['test']> = {}): ViteUserConfig {
+/** Gives `fast-check` the same seed in every run. */
+export const alias = [
+  { find: /^fast-check$/, replacement: fileURLToPath(new URL('./seeded-fast-check.ts', import.meta.url)) },
+];
+
+/**
+ * Ends a test that hangs. It is longer than the deadline of `until`, whose message says more, and leaves a test of 25 seconds
+ * enough time on a busy machine. A longer test names its own timeout.
+ */
+export const timeouts: TestConfig = { testTimeout: 180_000, hookTimeout: 180_000 };
+
+/** The tests of one package, run from the sources; `test` adds to the settings. The tiers are in `vitest.tiers.config.ts`. */
+export function vitestConfig(test: TestConfig = {}): ViteUserConfig {
   return defineConfig({
-    resolve: { conditions, alias: [{ find: /^fast-check$/, replacement: seeded }] },
+    resolve: { conditions, alias },
     ssr: { resolve: { conditions } },
-    test: {
-      include: ['{src,selftest}/**/*.test.ts'],
-      // Ends what hangs, never what is slow: beside sixteen busy processes some tests take minutes.
-      testTimeout: 1_200_000,
-      hookTimeout: 1_200_000,
-      ...test,
-    },
+    test: { include: ['{src,selftest}/**/*.test.ts'], ...timeouts, ...test },
   });
 }

@@ -1,14 +1,13 @@
-import { fileURLToPath } from 'node:url';
-import { TestProcess } from '@seaworthy/test-support';
+import { programArgs, TestProcess } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { FakeServer } from './testing/fake-server.test.support.ts';
 import { listen } from './testing/web-socket-server.test.support.ts';
 
-const CLI = fileURLToPath(new URL('./cli.ts', import.meta.url));
+const CLI = programArgs(new URL('./cli.ts', import.meta.url));
 
 /** Starts `seaworthy` as a process of its own; `feed` is written to it, and its input is ended unless `keepOpen`. */
 function start(endpoint: string, args: readonly string[], feed = '', keepOpen = false) {
-  const command = new TestProcess(process.execPath, ['--import', 'tsx', CLI, ...args], {
+  const command = new TestProcess(process.execPath, [...CLI, ...args], {
     env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint, NODE_OPTIONS: '' },
     stdio: 'pipe',
   });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { TestProcess } from '@seaworthy/test-support';
+import { moduleOf, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { event, run } from './cli/run.test.support.ts';
 import { builtInModels } from './models/built-in.ts';
@@ -271,7 +271,7 @@ describe('porcupine check', () => {
 
 /** Every order of operations leads to a state of its own, and none is right. Says when the search has begun. */
 const ENDLESS = `
-import { ILLEGAL } from ${JSON.stringify(new URL('./index.ts', import.meta.url).href)};
+import { ILLEGAL } from ${JSON.stringify(moduleOf(new URL('./index.ts', import.meta.url)).href)};
 let begun = false;
 export default {
   name: 'endless',
@@ -287,7 +287,7 @@ export default {
 `;
 /** Throws at the first read. */
 const BROKEN = `
-import { register } from ${JSON.stringify(new URL('./index.ts', import.meta.url).href)};
+import { register } from ${JSON.stringify(moduleOf(new URL('./index.ts', import.meta.url)).href)};
 export default {
   ...register,
   name: 'broken',
@@ -304,9 +304,9 @@ describe('the command', () => {
   beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'porcupine-'))));
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  const program = fileURLToPath(new URL('./cli.ts', import.meta.url));
+  const program = fileURLToPath(moduleOf(new URL('./cli.ts', import.meta.url)));
   const start = (script: string, ...args: string[]) =>
-    new TestProcess(process.execPath, ['--import', import.meta.resolve('tsx'), script, ...args], {
+    new TestProcess(process.execPath, [...NODE_FLAGS, script, ...args], {
       stdio: 'pipe',
     });
   const file = (name: string, text: string) => {

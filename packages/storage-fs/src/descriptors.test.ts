@@ -4,18 +4,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { programArgs } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { openStorage } from './storage.ts';
 
-const PROGRAM = new URL('./testing/crowded-process.test.support.ts', import.meta.url).pathname;
+const PROGRAM = programArgs(new URL('./testing/crowded-process.test.support.ts', import.meta.url));
 
 it.skipIf(process.platform === 'win32')(
   'a store goes on while others take every descriptor that the process has left',
   async () => {
     const top = await mkdtemp(join(tmpdir(), 'seaworthy-crowded-'));
     const directory = join(top, 'data');
-    const args = ['--conditions=@seaworthy/source', '--import', 'tsx', PROGRAM, directory];
+    const args = [...PROGRAM, directory];
     const limited = ['-c', 'ulimit -n 200 && exec "$0" "$@"', process.execPath, ...args];
     const { stdout } = await promisify(execFile)('sh', limited);
     expect(JSON.parse(stdout)).toEqual({ read: 50, warnings: [] });

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { TestProcess } from '@seaworthy/test-support';
+import { programArgs, TestProcess } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { openStorage, type Storage } from './storage.ts';
@@ -12,11 +12,10 @@ import { dataFor } from './testing/writer-process.test.support.ts';
 /** How often to kill; the target `kill` does it more often. */
 const ROUNDS = Number(process.env['SEAWORTHY_KILLS'] ?? 3);
 
-const PROGRAM = new URL('./testing/writer-process.test.support.ts', import.meta.url).pathname;
+const PROGRAM = programArgs(new URL('./testing/writer-process.test.support.ts', import.meta.url));
 
 function startWriter(directory: string): TestProcess {
-  const args = ['--conditions=@seaworthy/source', '--import', 'tsx', PROGRAM, directory];
-  return new TestProcess(process.execPath, args);
+  return new TestProcess(process.execPath, [...PROGRAM, directory]);
 }
 
 async function untilLines(writer: TestProcess, count: number): Promise<void> {

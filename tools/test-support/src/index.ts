@@ -1,4 +1,5 @@
 export { freeBasePort, freePort, freePorts } from './free-ports.ts';
+export { moduleOf, NODE_FLAGS, programArgs } from './program-args.ts';
 export { TestProcess } from './test-process.ts';
 export { until } from './until.ts';
 export { withDeadline } from './with-deadline.ts';

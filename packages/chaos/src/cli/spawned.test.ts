@@ -5,17 +5,17 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
+import { programArgs } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-const CLI = fileURLToPath(new URL('../cli.ts', import.meta.url));
+const CLI = programArgs(new URL('../cli.ts', import.meta.url));
 
-/** The command as a process of its own, from the sources. */
+/** The command as a process of its own. */
 function start(...args: string[]): ChildProcessByStdio<null, Readable, Readable> {
-  const child = spawn(
-    process.execPath,
-    ['--conditions', '@seaworthy/source', '--import', 'tsx', CLI, ...args],
-    { cwd: fileURLToPath(new URL('../..', import.meta.url)), stdio: ['ignore', 'pipe', 'pipe'] },
-  );
+  const child = spawn(process.execPath, [...CLI, ...args], {
+    cwd: fileURLToPath(new URL('../..', import.meta.url)),
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   onTestFinished(() => void child.kill('SIGKILL'));
   return child;
 }
@@ -56,7 +56,7 @@ describe('seaworthy-chaos as a process', () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-orphan-'));
     onTestFinished(() => rm(store, { recursive: true, force: true }));
     const args = ['run', '--env', 'sim', '--seeds', '1..1000000', '--duration', '2s', '--store', store];
-    const command = [process.execPath, '--conditions', '@seaworthy/source', '--import', 'tsx', CLI, ...args];
+    const command = [process.execPath, ...CLI, ...args];
     const program = `
       const { spawn } = require('node:child_process');
       const [command, ...args] = ${JSON.stringify(command)};

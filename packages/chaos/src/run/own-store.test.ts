@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { NODE_FLAGS } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/own-store/test.mjs', import.meta.url));
-const SOURCE = ['--conditions', '@seaworthy/source', '--import', import.meta.resolve('tsx')];
 
 it('the example of a system of one’s own runs, and loses what its first node knew', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-own-'));
   try {
-    const run = promisify(execFile)(process.execPath, [...SOURCE, EXAMPLE, '10'], { cwd: folder });
+    const run = promisify(execFile)(process.execPath, [...NODE_FLAGS, EXAMPLE, '10'], { cwd: folder });
     expect((await run).stdout).toMatch(/^invalid: .*\n.*index\.html\n$/);
   } finally {
     await rm(folder, { recursive: true });

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { programArgs } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { WorkerPool } from './pool/worker-pool.ts';
@@ -13,6 +14,7 @@ import { choosePlan } from './world/choose-plan.ts';
 import { simulate } from './world/simulate.ts';
 
 const PACKAGE = fileURLToPath(new URL('../..', import.meta.url));
+const CLI = programArgs(new URL('../cli.ts', import.meta.url));
 const SEEDS = [3, 4, 5, 6];
 const DURATION_MS = 8_000;
 
@@ -28,8 +30,7 @@ afterAll(async () => {
 
 /** The command in a process of its own. */
 async function seaworthyChaos(...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
-  const node = ['--conditions', '@seaworthy/source', '--import', 'tsx', 'src/cli.ts'];
-  const all = [...node, 'run', '--env', 'sim', '--store', store, '--duration', `${DURATION_MS}ms`, ...args];
+  const all = [...CLI, 'run', '--env', 'sim', '--store', store, '--duration', `${DURATION_MS}ms`, ...args];
   const child = spawn(process.execPath, all, { cwd: PACKAGE, stdio: ['ignore', 'pipe', 'pipe'] });
   let out = '';
   let err = '';

@@ -1,3 +1,4 @@
+import { moduleOf } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { randomHistory } from '../random-history.test.support.ts';
 import { Rng } from '../rng.test.support.ts';
@@ -9,7 +10,7 @@ import { checkParallel } from './check-parallel.ts';
 import { deal } from './share.ts';
 import { overlapping, slow } from './slow-model.test.support.ts';
 
-const MODULE = new URL('./slow-model.test.support.ts', import.meta.url);
+const MODULE = moduleOf(new URL('./slow-model.test.support.ts', import.meta.url));
 const model = (name: string) => ({ module: MODULE, export: name });
 const ENDLESS = [...Array(60).keys(), -1];
 

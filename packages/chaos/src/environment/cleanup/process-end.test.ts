@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 
+import { moduleOf, NODE_FLAGS } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-const MODULE = fileURLToPath(new URL('process-end.ts', import.meta.url));
-const SOURCE = ['--conditions', '@seaworthy/source', '--import', import.meta.resolve('tsx')];
+const MODULE = moduleOf(new URL('process-end.ts', import.meta.url)).href;
 
 /** Runs a program that has something to tidy up, and sends it `signal` when it is ready. */
 async function end(program: string, signal?: NodeJS.Signals): Promise<{ said: string; how: unknown[] }> {
@@ -15,7 +14,7 @@ async function end(program: string, signal?: NodeJS.Signals): Promise<{ said: st
     const cancel = atProcessEnd(() => writeSync(1, 'tidied up;'));
     ${program}
     writeSync(1, 'ready;');`;
-  const child = spawn(process.execPath, [...SOURCE, '--input-type=module', '-e', text]);
+  const child = spawn(process.execPath, [...NODE_FLAGS, '--input-type=module', '-e', text]);
   let said = '';
   child.stdout.on('data', (chunk: Buffer) => {
     said += chunk.toString();

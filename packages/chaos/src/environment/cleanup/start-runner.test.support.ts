@@ -4,16 +4,15 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 
+import { programArgs } from '@seaworthy/test-support';
 import { expect, onTestFinished } from 'vitest';
 
 import { readProcessTable, readProcFile } from '../processes/process-table.ts';
 import { stateOf } from '../testing/process-state.test.support.ts';
 import { until } from '../testing/stand-in.test.support.ts';
 
-const RUNNER = fileURLToPath(new URL('runner.test.support.ts', import.meta.url));
-const SOURCE = ['--conditions', '@seaworthy/source', '--import', import.meta.resolve('tsx')];
+const RUNNER = programArgs(new URL('runner.test.support.ts', import.meta.url));
 
 export interface Runner {
   readonly pid: number;
@@ -28,7 +27,7 @@ export interface Runner {
 export async function startRunner(environment: 'local' | 'docker'): Promise<Runner> {
   const runId = `test-${randomUUID()}`;
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-watchdog-'));
-  const child = spawn(process.execPath, [...SOURCE, RUNNER, environment, runId, directory], {
+  const child = spawn(process.execPath, [...RUNNER, environment, runId, directory], {
     stdio: ['ignore', 'pipe', 'inherit'],
     detached: true,
   });

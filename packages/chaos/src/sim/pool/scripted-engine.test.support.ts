@@ -1,10 +1,13 @@
 import { fileURLToPath } from 'node:url';
 
+import { moduleOf } from '@seaworthy/test-support';
 import type { Exercised, Fault, Plan, RunResult, Violation } from '../plan.ts';
 import type { Engine } from './protocol.ts';
 
 /** The program of workers that do as their seeds say. */
-export const SCRIPTED_WORKER = fileURLToPath(new URL('./scripted-worker.test.support.ts', import.meta.url));
+export const SCRIPTED_WORKER = fileURLToPath(
+  moduleOf(new URL('./scripted-worker.test.support.ts', import.meta.url)),
+);
 
 /** What the scripted engine makes of a seed that is none of these is a valid run. */
 export const SEEDS = {

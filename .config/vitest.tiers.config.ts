@@ -1,0 +1,64 @@
+import { availableParallelism } from 'node:os';
+import { fileURLToPath } from 'node:url';
+
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+import { compiledCode } from './compiled-code.ts';
+import { alias, timeouts } from './vitest.ts';
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+const cores = availableParallelism();
+
+/** Files that take longest, mostly by waiting for processes. Started last, they would keep the run waiting with idle cores. */
+const LONG =
+  /\/e2e\/|\/(?:cli|simulation|found|run-hostile|own-store|local-environment|balancer|conformance)\.test\./;
+
+class LongFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (LONG.test(moduleId) ? 0 : 1);
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
+  }
+}
+
+/** The test files of all workspaces whose name, before `.test`, matches the glob `name`. */
+function named(name: string): string[] {
+  return [`packages/*/{src,selftest}/**/${name}.test.ts`, `tools/**/${name}.test.{ts,mjs}`];
+}
+
+function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
+  return { root, plugins: [compiledCode()], resolve: { alias }, test: { ...timeouts, ...test } };
+}
+
+/** All tests of the repository, run against the build: `x.test.ts` is in the first tier, `x.KIND.test.ts` in the second. */
+export default defineConfig({
+  root,
+  test: {
+    sequence: { sequencer: LongFirst },
+    projects: [
+      project({
+        name: 'quick',
+        include: named('*'),
+        exclude: ['**/node_modules/**', ...named('*.*')],
+        // A worker runs many files, and so loads and optimizes the packages once.
+        isolate: false,
+        // Many files mostly wait for timers and other processes.
+        maxWorkers: 2 * cores,
+        sequence: { groupOrder: 1 },
+      }),
+      project({
+        name: 'slow',
+        include: named('*.{browser,docker,external,self,sweep}'),
+        maxWorkers: cores,
+        sequence: { groupOrder: 2 },
+      }),
+      // Packing builds the packages anew, and chaos runs would disturb each other's timing.
+      project({
+        name: 'serial',
+        include: named('*.{package,teeth,examples}'),
+        maxWorkers: 1,
+        sequence: { groupOrder: 3 },
+      }),
+    ],
+  },
+});
