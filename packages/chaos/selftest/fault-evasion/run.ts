@@ -2,8 +2,9 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
+
 import { freePorts } from '../../src/environment/local/free-ports.ts';
-import { until } from '../../src/environment/testing/stand-in.test.support.ts';
 import {
   chooseEnvironment,
   plannedNemesis,
@@ -24,6 +25,9 @@ import {
   startService,
   type Behaviour,
 } from './system.ts';
+
+/** A node that is starting, or is hit by a fault, does not answer. */
+const RETRY = { retryOnError: true };
 
 /** One run of the register store. */
 export interface Scenario extends Behaviour {
@@ -69,10 +73,14 @@ export async function runScenario(
     environment.start = async () => {
       await start();
       for (const { id, clientUrl } of environment.nodes.slice(0, serving))
-        await until(`${id} hears its peers`, async () => {
-          const { heard } = await system.status(clientUrl, AbortSignal.timeout(PATIENCE_MS));
-          return heard === serving - 1;
-        });
+        await until(
+          `${id} to hear its peers`,
+          async () => {
+            const { heard } = await system.status(clientUrl, AbortSignal.timeout(PATIENCE_MS));
+            return heard === serving - 1;
+          },
+          RETRY,
+        );
     };
     return environment;
   };
@@ -124,18 +132,25 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
     action,
   }));
   const run = async ({ environment, recorder, leader }: NemesisContext): Promise<void> => {
-    await until('every kind of operation succeeds, and many keys are written', async () => {
-      const done = succeeded(recorder.events);
-      const written = new Set(done.filter(({ f }) => f === 'write').map(({ key }) => key));
-      return written.size >= 12 && new Set(done.map(({ f }) => f)).size === 3;
-    });
+    await until(
+      'a success of every kind of operation, and many written keys',
+      async () => {
+        const done = succeeded(recorder.events);
+        const written = new Set(done.filter(({ f }) => f === 'write').map(({ key }) => key));
+        return written.size >= 12 && new Set(done.map(({ f }) => f)).size === 3;
+      },
+      RETRY,
+    );
     for (const fault of plan) {
-      await until('all nodes answer', () =>
-        Promise.all(
-          environment.nodes.map(({ clientUrl }) =>
-            environment.system.status(clientUrl, AbortSignal.timeout(PATIENCE_MS)),
+      await until(
+        'all nodes to answer',
+        () =>
+          Promise.all(
+            environment.nodes.map(({ clientUrl }) =>
+              environment.system.status(clientUrl, AbortSignal.timeout(PATIENCE_MS)),
+            ),
           ),
-        ),
+        RETRY,
       );
       const end = new AbortController();
       const hasLasted = async (): Promise<boolean> => {
@@ -154,7 +169,7 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
       const context = { environment: view, recorder, leader, elapsedMs: () => 0, signal: end.signal };
       await Promise.all([
         plannedNemesis([fault], { repeats: 0 }).run(context),
-        until(`${fault.action.kind} has lasted long enough`, hasLasted).finally(() => end.abort()),
+        until(`${fault.action.kind} to last long enough`, hasLasted, RETRY).finally(() => end.abort()),
       ]);
     }
   };

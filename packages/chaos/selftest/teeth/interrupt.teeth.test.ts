@@ -1,4 +1,3 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, readlink, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
@@ -6,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { TestProcess, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { readHistoryFile } from '../../src/history/reader.ts';
@@ -26,36 +26,8 @@ afterEach(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-interface Running {
-  readonly child: ChildProcess;
-  readonly ended: Promise<number | null>;
-  text(): string;
-  /** Resolves when the output contains it. */
-  sees(words: RegExp): Promise<void>;
-}
-
-function start(...args: string[]): Running {
-  const child = spawn(process.execPath, [CLI, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  let text = '';
-  const waiting = new Set<() => void>();
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => {
-      text += chunk.toString();
-      for (const look of waiting) look();
-    });
-  }
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
-  const sees = async (words: RegExp): Promise<void> => {
-    await new Promise<void>((resolve, reject) => {
-      const look = (): void => {
-        if (words.test(text)) resolve();
-      };
-      waiting.add(look);
-      look();
-      void ended.then(() => reject(new Error(`it ended without ${words.source}:\n${text}`)));
-    });
-  };
-  return { child, ended, text: () => text, sees };
+function start(...args: string[]): TestProcess {
+  return new TestProcess(process.execPath, [CLI, ...args]);
 }
 
 /** Where the nodes serve clients, by their own words. */
@@ -89,11 +61,11 @@ const flags = (): string[] => [
 describe('Ctrl-C', () => {
   it('ends a run in the middle of a fault, and leaves its record but no process', async () => {
     const running = start(...flags());
-    await running.sees(/\d+\/60 s .*\| n\d paused/);
+    await running.printed(/\d+\/60 s .*\| n\d paused/);
     running.child.kill('SIGINT');
-    expect(await running.ended).toBe(2);
-    expect(running.text()).toContain('UNKNOWN');
-    expect(running.text()).toContain('the run was interrupted');
+    expect(await running.exited()).toBe(2);
+    expect(running.output).toContain('UNKNOWN');
+    expect(running.output).toContain('the run was interrupted');
     const run = join(store, await readlink(join(store, 'latest')));
     const history = await readHistoryFile(join(run, 'history.jsonl'));
     expect(history.filter(({ f }) => f === 'start')).toHaveLength(1);
@@ -107,15 +79,14 @@ describe('Ctrl-C', () => {
 
   it('a second time ends it at once, and leaves no process either', async () => {
     const running = start(...flags());
-    await running.sees(/3 nodes are running/);
+    await running.printed(/3 nodes are running/);
     running.child.kill('SIGINT');
-    await running.sees(/Repeat to exit immediately/);
+    await running.printed(/Repeat to exit immediately/);
     running.child.kill('SIGINT');
-    expect([255, 2]).toContain(await running.ended);
+    expect([255, 2]).toContain(await running.exited());
     const run = join(store, await readlink(join(store, 'latest')));
     const ports = await portsOf(run);
     expect(ports).toHaveLength(3);
-    for (const port of ports)
-      while (await isServed(port)) await new Promise((resolve) => setTimeout(resolve, 10));
+    for (const port of ports) await until(`port ${port} to be closed`, async () => !(await isServed(port)));
   });
 });

@@ -1,33 +1,25 @@
-import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
-import { programArgs } from '@seaworthy/test-support';
+import { programArgs, TestProcess, until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 const CLI = programArgs(new URL('../cli.ts', import.meta.url));
 
 /** The command as a process of its own. */
-function start(...args: string[]): ChildProcessByStdio<null, Readable, Readable> {
-  const child = spawn(process.execPath, [...CLI, ...args], {
+function start(...args: string[]): TestProcess {
+  const command = new TestProcess(process.execPath, [...CLI, ...args], {
     cwd: fileURLToPath(new URL('../..', import.meta.url)),
-    stdio: ['ignore', 'pipe', 'pipe'],
   });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  return child;
+  onTestFinished(() => void command.child.kill('SIGKILL'));
+  return command;
 }
 
 async function seaworthyChaos(...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
-  const child = start(...args);
-  let out = '';
-  let err = '';
-  child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (err += chunk.toString()));
-  const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
-  return { code, out, err };
+  const command = start(...args);
+  return { code: await command.exited(), out: command.stdout, err: command.stderr };
 }
 
 function isAlive(pid: number): boolean {
@@ -62,29 +54,23 @@ describe('seaworthy-chaos as a process', () => {
       const [command, ...args] = ${JSON.stringify(command)};
       const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'ignore'] });
       child.stdout.once('data', () => process.stdout.write(String(child.pid), () => process.exit()));`;
-    const parent = spawn(process.execPath, ['-e', program], {
+    const parent = new TestProcess(process.execPath, ['-e', program], {
       cwd: fileURLToPath(new URL('../..', import.meta.url)),
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    let text = '';
-    parent.stdout.on('data', (chunk: Buffer) => (text += chunk.toString()));
-    await new Promise((resolve) => parent.once('close', resolve));
-    const pid = Number(text);
+    await parent.exited();
+    const pid = Number(parent.stdout);
     onTestFinished(() => void (isAlive(pid) && process.kill(pid, 'SIGKILL')));
-    await expect.poll(() => isAlive(pid), { timeout: 600_000 }).toBe(false);
+    await until('the orphaned simulation to end', () => !isAlive(pid));
   });
 
   it('ends a simulation by Ctrl-C with what was found so far', async () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-interrupt-'));
     const args = ['run', '--env', 'sim', '--seeds', '1..1000000', '--duration', '2s', '--store', store];
-    const child = start(...args);
-    let out = '';
-    child.stdout.on('data', (chunk: Buffer) => {
-      const isFirst = !out.includes('seeds |');
-      out += chunk.toString();
-      if (isFirst && out.includes('seeds |')) child.kill('SIGINT');
-    });
-    const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
+    const command = start(...args);
+    await command.until('a progress line', ({ stdout }) => stdout.includes('seeds |'));
+    const code = await command.stop('SIGINT');
+    const out = command.stdout;
     await rm(store, { recursive: true });
     expect(out).toMatch(/Interrupted after \d+ of 1000000 seeds\./);
     expect(out).toMatch(/UNKNOWN: \d+ valid, 0 invalid/);

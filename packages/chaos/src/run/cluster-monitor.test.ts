@@ -1,3 +1,4 @@
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import type { NodeStatus, SystemUnderTest } from '../environment/system.ts';
@@ -33,10 +34,6 @@ function addressOf(id: string) {
   return { id, clientUrl: `fake:${id}` };
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
-}
-
 describe('Watcher', () => {
   it('notes every new leader once, and never an earlier one again', async () => {
     const roles = new Map([
@@ -50,11 +47,11 @@ describe('Watcher', () => {
     watcher.start();
     expect(await watcher.waitForLeader(5000, never)).toEqual({ node: 'n1', term: 1 });
     roles.set('n2', { role: 'leader', term: 2 });
-    await until(() => watcher.leader?.node === 'n2');
+    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     roles.delete('n2');
-    await until(() => watcher.leader?.node === 'n1');
+    await until('n1 to be seen as the leader', () => watcher.leader?.node === 'n1');
     roles.set('n2', { role: 'leader', term: 2 });
-    await until(() => watcher.leader?.node === 'n2');
+    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     await watcher.stop();
     expect(recorder.events.map(({ value }) => value)).toEqual([
       { kind: 'leader', node: 'n1', term: 1, description: 'n1 is the leader in term 1' },
@@ -68,11 +65,11 @@ describe('Watcher', () => {
       Promise.resolve({ node, role: node === 'n1' ? 'follower' : 'leader', term: Number(node.slice(1)) }),
     );
     watcher.start();
-    await until(() => watcher.leader?.node === 'n2');
+    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     nodes.push(addressOf('n3'));
-    await until(() => watcher.leader?.node === 'n3');
+    await until('n3 to be seen as the leader', () => watcher.leader?.node === 'n3');
     nodes.pop();
-    await until(() => watcher.leader?.node === 'n2');
+    await until('n2 to be seen as the leader', () => watcher.leader?.node === 'n2');
     await watcher.stop();
   });
 

@@ -1,3 +1,4 @@
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import type { Environment, NodePool } from '../environment/environment.ts';
@@ -54,7 +55,7 @@ describe('the end of a run', () => {
     running.add('n4');
     states.set('n3', { member: 'n3', applied: 5, hash: 'g' });
     const waiting = awaitUnity(environment, never);
-    while (looks() < 2) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until('two polls of the nodes', () => looks() >= 2);
     running.delete('n4');
     states.set('n3', { member: 'n3', applied: 7, hash: 'h' });
     expect((await waiting)?.missing).toEqual([]);

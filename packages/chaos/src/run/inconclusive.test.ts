@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { chooseEnvironment } from '../environment/choose-environment.ts';
@@ -224,7 +225,7 @@ describe('a run', () => {
   it('goes on past the time limit for a nemesis that has overtime', async () => {
     let wasAborted: boolean | undefined;
     const late = nemesisOf(async ({ elapsedMs, signal }) => {
-      await vi.waitUntil(() => elapsedMs() > 300, { timeout: 60_000 });
+      await until('300 ms of the run to pass', () => elapsedMs() > 300);
       wasAborted = signal.aborted;
     });
     await run({ nemesis: { ...late, overtimeMs: 600_000 } });

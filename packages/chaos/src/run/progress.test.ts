@@ -1,3 +1,4 @@
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { Recorder } from '../history/recorder.ts';
@@ -43,7 +44,7 @@ describe('Progress', () => {
   it('draws one line again on a terminal, cut to its width, and keeps what was said', async () => {
     const { progress, written } = setUp(true);
     progress.start();
-    while (written.length === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    await until('a progress line', () => written.length > 0);
     expect(written[0]?.startsWith('\r\x1b[K')).toBe(true);
     expect(written[0]?.length).toBeLessThanOrEqual(40 + 4);
     progress.say('up');

@@ -1,6 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
+import { until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import type { Plan } from './plan.ts';
@@ -23,5 +24,9 @@ it('keeps no run in memory but the last', async () => {
     collect();
     return runs.map((each) => each.deref() !== undefined);
   };
-  await expect.poll(kept, { timeout: 45_000 }).toEqual([false, false]);
+  await until('both runs to be collected', kept, {
+    accept: (each) => !each.includes(true),
+    intervalMs: 50,
+    timeoutMs: 45_000,
+  });
 }, 120_000);

@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
-import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { programArgs } from '@seaworthy/test-support';
+import { programArgs, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { WorkerPool } from './pool/worker-pool.ts';
@@ -31,13 +30,8 @@ afterAll(async () => {
 /** The command in a process of its own. */
 async function seaworthyChaos(...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
   const all = [...CLI, 'run', '--env', 'sim', '--store', store, '--duration', `${DURATION_MS}ms`, ...args];
-  const child = spawn(process.execPath, all, { cwd: PACKAGE, stdio: ['ignore', 'pipe', 'pipe'] });
-  let out = '';
-  let err = '';
-  child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
-  child.stderr.on('data', (chunk: Buffer) => (err += chunk.toString()));
-  const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
-  return { code, out, err };
+  const command = new TestProcess(process.execPath, all, { cwd: PACKAGE });
+  return { code: await command.exited(), out: command.stdout, err: command.stderr };
 }
 
 describe('a simulation', () => {

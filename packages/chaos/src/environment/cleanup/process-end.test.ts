@@ -1,7 +1,4 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-
-import { moduleOf, NODE_FLAGS } from '@seaworthy/test-support';
+import { moduleOf, NODE_FLAGS, TestProcess } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 const MODULE = moduleOf(new URL('process-end.ts', import.meta.url)).href;
@@ -14,14 +11,13 @@ async function end(program: string, signal?: NodeJS.Signals): Promise<{ said: st
     const cancel = atProcessEnd(() => writeSync(1, 'tidied up;'));
     ${program}
     writeSync(1, 'ready;');`;
-  const child = spawn(process.execPath, [...NODE_FLAGS, '--input-type=module', '-e', text]);
-  let said = '';
-  child.stdout.on('data', (chunk: Buffer) => {
-    said += chunk.toString();
-    if (said === 'ready;' && signal !== undefined) child.kill(signal);
-  });
-  const how = await once(child, 'close');
-  return { said, how };
+  const running = new TestProcess(process.execPath, [...NODE_FLAGS, '--input-type=module', '-e', text]);
+  if (signal !== undefined) {
+    await running.printed(/ready;/);
+    running.child.kill(signal);
+  }
+  const how = [await running.exited(), running.child.signalCode];
+  return { said: running.stdout, how };
 }
 
 it('what a program started ends with it, however that ends', async () => {

@@ -1,9 +1,10 @@
 // A runner to be killed: it starts two nodes, pauses one, and prints a line. Arguments: the environment, the run's id and folder.
+import { until } from '@seaworthy/test-support';
+
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import { httpStatus } from '../../systems/seaworthy/status.ts';
 import { chooseEnvironment, type EnvironmentChoice } from '../choose-environment.ts';
 import type { NodeCommand } from '../system.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const [choice, runId, directory] = process.argv.slice(2) as [EnvironmentChoice, string, string];
@@ -27,7 +28,9 @@ await temporaryFolder('scratch-', directory);
 (await temporaryFolder('kept-', directory)).keep();
 await environment.start();
 for (const { id } of environment.nodes)
-  await until(`the processes of ${id}`, async () => (await environment.processes?.(id))?.running === 4);
+  await until(`the processes of ${id}`, async () => (await environment.processes?.(id))?.running === 4, {
+    retryOnError: true,
+  });
 await environment.pause('n2');
 process.stdout.write(`${JSON.stringify(await environment.processes?.('n2'))}\n`);
 setInterval(() => undefined, 1000);

@@ -1,16 +1,13 @@
-import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 
-import { programArgs } from '@seaworthy/test-support';
+import { programArgs, TestProcess, until } from '@seaworthy/test-support';
 import { expect, onTestFinished } from 'vitest';
 
 import { readProcessTable, readProcFile } from '../processes/process-table.ts';
 import { stateOf } from '../testing/process-state.test.support.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 
 const RUNNER = programArgs(new URL('runner.test.support.ts', import.meta.url));
 
@@ -27,16 +24,17 @@ export interface Runner {
 export async function startRunner(environment: 'local' | 'docker'): Promise<Runner> {
   const runId = `test-${randomUUID()}`;
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-watchdog-'));
-  const child = spawn(process.execPath, [...RUNNER, environment, runId, directory], {
+  const runner = new TestProcess(process.execPath, [...RUNNER, environment, runId, directory], {
     stdio: ['ignore', 'pipe', 'inherit'],
     detached: true,
   });
+  const { child } = runner;
   onTestFinished(() => {
     child.kill('SIGKILL');
     rmSync(directory, { recursive: true, force: true });
   });
-  const paused = await createInterface({ input: child.stdout })[Symbol.asyncIterator]().next();
-  expect(paused.value).toBe('{"running":0,"stopped":4}');
+  const paused = await runner.until('the state of the paused node', ({ lines }) => lines[0]);
+  expect(paused).toBe('{"running":0,"stopped":4}');
   const pids = (readProcessTable() ?? [])
     .filter(({ pid, parent }) => parent === child.pid || readProcFile(pid, 'cmdline').includes(runId))
     .map(({ pid }) => pid);
@@ -45,7 +43,7 @@ export async function startRunner(environment: 'local' | 'docker'): Promise<Runn
     pid: child.pid as number,
     runId,
     ended: async () =>
-      void (await until('all processes to end', async () => pids.every((pid) => stateOf(pid) === 'gone'))),
+      void (await until('all processes to end', () => pids.every((pid) => stateOf(pid) === 'gone'))),
     folders: () => readdirSync(directory).map((name) => name.replace(/-.*/, '')),
   };
 }

@@ -5,10 +5,10 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import type { ClockSetting } from '../environment.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from './clock-control.ts';
 
 interface Timer {
@@ -259,7 +259,9 @@ describe('a program with the shim preloaded', () => {
   const set = async (setting: ClockSetting): Promise<void> => {
     await writeFile(`${file}.new`, shimSetting(setting, ++sequence, Date.now()));
     await rename(`${file}.new`, file);
-    await until('the setting', async () => Math.abs((await offset()) - setting.offsetMs) < 200);
+    await until('the setting', async () => Math.abs((await offset()) - setting.offsetMs) < 200, {
+      retryOnError: true,
+    });
   };
 
   it('sees every clock move', async () => {
@@ -287,7 +289,9 @@ describe('a program with the shim preloaded', () => {
     await ask('arm');
     await set({ offsetMs: 31_000, rate: 1, clocks: 'wall-and-monotonic' });
     const all = ['TimeoutError', 'import', 'promisify', 'setTimeout', 'timers/promises'];
-    await until('all timers', async () => (await ask<string[]>('fired')).length === all.length);
+    await until('all timers', async () => (await ask<string[]>('fired')).length === all.length, {
+      retryOnError: true,
+    });
     expect(await ask('fired')).toEqual(all);
   });
 

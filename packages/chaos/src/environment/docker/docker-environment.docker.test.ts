@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { until } from '@seaworthy/test-support';
 import { afterAll, describe, expect, it } from 'vitest';
 
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
@@ -11,7 +12,7 @@ import { startRunner } from '../cleanup/start-runner.test.support.ts';
 import type { Environment, NodeAddress } from '../environment.ts';
 import type { ContainerSpec, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
 import { environmentContract } from '../testing/environment-contract.test.support.ts';
-import { ask, standIn, standInFlags, STAND_IN_PROGRAM, until } from '../testing/stand-in.test.support.ts';
+import { ask, standIn, standInFlags, STAND_IN_PROGRAM } from '../testing/stand-in.test.support.ts';
 import { docker, lines } from './docker-cli.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { removeLeftovers } from './labels.ts';
@@ -66,7 +67,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
       await single.start();
       expect(single.capability('clock-wall')).toEqual({ available: true });
       expect(single.capability('clock-monotonic')).toMatchObject({ available: false });
-      const before = await until('n1 answers', () => single.readClock('n1'));
+      const before = await until('n1 to answer', () => single.readClock('n1'), { retryOnError: true });
       await single.setClock('n1', { offsetMs: -60_000, rate: 1, clocks: 'wall' });
       const after = await single.readClock('n1');
       expect(Math.abs(after.wallOffsetMs + 60_000)).toBeLessThan(50 + after.uncertaintyMs);
@@ -98,7 +99,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
     try {
       await single.start();
       const [node] = single.nodes as [NodeAddress];
-      await until('n1 answers', () => ask(node));
+      await until('n1 to answer', () => ask(node), { retryOnError: true });
       await single.pause('n1');
       expect(await single.processes?.('n1')).toEqual({ running: 0, stopped: 4 });
       await expect(ask(node)).rejects.toThrow();

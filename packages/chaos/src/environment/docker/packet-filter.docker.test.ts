@@ -2,12 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { Carried, Environment } from '../environment.ts';
 import type { ContainerSpec } from '../system.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { readCounter } from './packet-filter.ts';
 
@@ -55,11 +55,15 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
     const carried = async (link: string): Promise<Carried | undefined> =>
       (await environment.witness?.())?.get(link);
     const grows = (link: string, count: keyof Carried): Promise<boolean> =>
-      until(`bytes that ${count} on ${link}`, async () => ((await carried(link))?.[count] ?? 0) > 0);
+      until(`bytes that ${count} on ${link}`, async () => ((await carried(link))?.[count] ?? 0) > 0, {
+        retryOnError: true,
+      });
 
     it('count the datagrams of the nodes, and none of the probes', async () => {
       await grows('n2>n1', 'arrived');
-      await until('a probe to arrive', () => environment.probe({ from: 'n1', to: 'n2' }));
+      await until('a probe to arrive', () => environment.probe({ from: 'n1', to: 'n2' }), {
+        retryOnError: true,
+      });
       expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
       await environment.cut([
         { from: 'n1', to: 'n2' },

@@ -1,7 +1,9 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 
+import { TestProcess, until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { findBypasses } from './bypasses.ts';
@@ -20,12 +22,12 @@ describe.runIf(process.platform === 'linux')('the sockets of local nodes', () =>
 
   /** Resolves with the port that the script passes to `ready`. */
   async function start(node: string, script: string): Promise<number> {
-    const child = spawn(process.execPath, [
+    const program = new TestProcess(process.execPath, [
       '-e',
       `const ready = (port) => console.log('' + port); ${script}`,
     ]);
-    children.set(node, child);
-    return Number(String(await once(child.stdout, 'data')));
+    children.set(node, program.child);
+    return Number(await program.until('a port', ({ lines }) => lines[0]));
   }
   const find = (): ReturnType<typeof findBypasses> =>
     findBypasses(new Map([...children].map(([node, { pid = 0 }]) => [node, [pid]])));
@@ -39,14 +41,13 @@ describe.runIf(process.platform === 'linux')('the sockets of local nodes', () =>
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     await Promise.all([start('b', dial(port)), start('c', dial((proxy.address() as AddressInfo).port))]);
     proxy.close();
-    await expect
-      .poll(async () => new Set(await find()), { timeout: 30_000 })
-      .toEqual(
-        new Set([
-          { from: 'a', to: 'b', protocol: 'tcp', port },
-          { from: 'b', to: 'a', protocol: 'tcp', port },
-        ]),
-      );
+    const direct = new Set([
+      { from: 'a', to: 'b', protocol: 'tcp', port },
+      { from: 'b', to: 'a', protocol: 'tcp', port },
+    ]);
+    await until('the direct connection, and no other', find, {
+      accept: (found) => isDeepStrictEqual(new Set(found), direct),
+    });
   });
 
   it('show UDP sockets that can reach each other, and none that is connected elsewhere', async () => {

@@ -2,13 +2,13 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { isolate } from '../../nemesis/grudge.ts';
 import { findRoles } from '../../nemesis/roles.ts';
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { Environment } from '../environment.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 import { createLocalEnvironment } from './local-environment.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
@@ -38,13 +38,19 @@ describe('nodes that tell each other where they are', () => {
   };
 
   it('are still cut off from each other, whoever told', async () => {
-    const first = await until('a leader', leader);
-    await until('the addresses', async () => (await Promise.all(NODES.map(hasLearned))).every(Boolean));
-    await environment.cut(isolate(NODES, [first]));
-    const second = await until('another leader', async () => {
-      const now = await leader();
-      return now !== first && now;
+    const first = await until('a leader', leader, { retryOnError: true });
+    await until('the addresses', async () => (await Promise.all(NODES.map(hasLearned))).every(Boolean), {
+      retryOnError: true,
     });
+    await environment.cut(isolate(NODES, [first]));
+    const second = await until(
+      'another leader',
+      async () => {
+        const now = await leader();
+        return now !== first && now;
+      },
+      { retryOnError: true },
+    );
     expect(second).not.toBe(first);
   });
 });

@@ -2,11 +2,11 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import type { NodeCommand } from '../system.ts';
 import { stateOf } from '../testing/process-state.test.support.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 import { NodeProcess } from './node-process.ts';
 
 /** Adds its id to the file `$PIDS`, and waits. */
@@ -47,7 +47,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     nodes.push(node);
     await node.start();
     const pids = (): number[] => readFileSync(file, 'utf8').split('\n').slice(0, -1).map(Number);
-    await until('the server to start', async () => pids().length > 0);
+    await until('the server to start', async () => pids().length > 0, { retryOnError: true });
     return { node, pids };
   }
 
@@ -55,7 +55,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     const [{ node, pids }, other] = [await start(script), await start(script)];
     const [server = 0] = pids();
     await node.pause();
-    await until('the server to stop', async () => stateOf(server) === 'T');
+    await until('the server to stop', async () => stateOf(server) === 'T', { retryOnError: true });
     expect(node.count()?.running).toBe(0);
     expect(node.pids()).toContain(server);
     node.resume();
@@ -86,7 +86,9 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
 
   it('are not started twice while a daemon runs', async () => {
     const { node } = await start(`(setsid ${SERVER} &)`);
-    const daemon = await until('the launcher to exit', async () => node.pids().length === 1 && node.pids());
+    const daemon = await until('the launcher to exit', async () => node.pids().length === 1 && node.pids(), {
+      retryOnError: true,
+    });
     await node.start();
     expect(node.pids()).toEqual(daemon);
     expect(node.exitCode).toBeUndefined();

@@ -2,10 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
+import { freePort, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { freePorts } from '../local/free-ports.ts';
-import { until } from '../testing/stand-in.test.support.ts';
 import { ProxyNetwork } from './proxy-network.ts';
 
 /** One end of a connection, with all that it has received. */
@@ -26,12 +25,12 @@ class End {
   }
 
   async receives(text: string): Promise<void> {
-    await until(JSON.stringify(text), async () => this.bytes.length >= text.length);
+    await until(JSON.stringify(text), () => this.bytes.length >= text.length);
     expect(this.bytes.toString()).toBe(text);
   }
 
   ends(): Promise<string> {
-    return until('the end of the stream', async () => this.ending);
+    return until('the end of the stream', () => this.ending);
   }
 }
 
@@ -43,7 +42,7 @@ describe('a proxy without a fault', () => {
 
   beforeEach(async () => {
     [network, server, ends] = [new ProxyNetwork(), createServer({ allowHalfOpen: true }), []];
-    port = (await freePorts(1, []))[0] as number;
+    port = await freePort();
     for (const node of ['a', 'b']) await network.add(node, { host: '127.0.0.1', port });
   });
   afterEach(async () => {
@@ -101,7 +100,7 @@ describe('a proxy without a fault', () => {
     b.socket.pause();
     a.socket.end(stream);
     let last = 0;
-    await until('the stream to stall', async () => {
+    await until('the stream to stall', () => {
       const before = last;
       last = relayed();
       return last > 0 && last === before;

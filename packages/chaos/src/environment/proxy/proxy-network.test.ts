@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 
-import { until } from '../testing/stand-in.test.support.ts';
 import { ProxyNetwork } from './proxy-network.ts';
 
 /** A node that keeps account of what its peers send, and answers each message. */
@@ -78,7 +78,7 @@ describe('a network of proxies', () => {
     return socket;
   };
   const loss = (link: string): Promise<boolean> =>
-    until(`a loss on ${link}`, async () => (network.witness().get(link)?.lost ?? 0) > 0);
+    until(`a loss on ${link}`, () => (network.witness().get(link)?.lost ?? 0) > 0);
 
   it('carries messages, pings and large frames unchanged', async () => {
     const socket = await open();
@@ -88,14 +88,14 @@ describe('a network of proxies', () => {
     socket.send(large);
     const [pong] = (await once(socket, 'pong')) as [Buffer];
     expect(pong.toString()).toBe('are you there');
-    await until('the echo', async () => socket.heard.length === 2);
+    await until('the echo', () => socket.heard.length === 2);
     expect(socket.heard).toEqual(['echo small', `echo ${large}`]);
   });
 
   it('loses what is sent over a link that is cut, and resets the connection when it heals', async () => {
     const socket = await open();
     socket.send('before');
-    await until('the first message', async () => socket.heard.length === 1);
+    await until('the first message', () => socket.heard.length === 1);
     network.cut([AB]);
     socket.send('lost');
     socket.ping();
@@ -103,11 +103,11 @@ describe('a network of proxies', () => {
     const closed = ended(socket);
     network.cut([]);
     await closed;
-    await until('the end at the other side', async () => b.closed === 1);
+    await until('the end at the other side', () => b.closed === 1);
     expect(b.received).toEqual(['before']);
     const again = await open();
     again.send('after');
-    await until('the new connection', async () => again.heard.length === 1);
+    await until('the new connection', () => again.heard.length === 1);
     expect(b.received).toEqual(['before', 'after']);
   });
 
@@ -116,7 +116,7 @@ describe('a network of proxies', () => {
     network.cut([BA]);
     socket.send('heard');
     socket.ping('too');
-    await until('both at the other side', async () => b.received.length === 1 && b.pings.length === 1);
+    await until('both at the other side', () => b.received.length === 1 && b.pings.length === 1);
     await loss('b>a');
     expect(socket.heard).toEqual([]);
     const closed = ended(socket);
@@ -129,7 +129,7 @@ describe('a network of proxies', () => {
     network.cut([AB, BA]);
     network.cut([]);
     socket.send('still here');
-    await until('the echo', async () => socket.heard.length === 1);
+    await until('the echo', () => socket.heard.length === 1);
     expect(b.connections).toBe(1);
   });
 
@@ -151,10 +151,10 @@ describe('a network of proxies', () => {
     await ended(socket);
     // A handshake in the other direction gives the end time to arrive.
     dial(BA);
-    await until('a to be dialled', async () => a.connections === 1);
+    await until('a to be dialled', () => a.connections === 1);
     expect(b.closed).toBe(0);
     network.cut([]);
-    await until('the other side to learn of it', async () => b.closed === 1);
+    await until('the other side to learn of it', () => b.closed === 1);
   });
 
   it('tells whether a link is whole', () => {

@@ -1,7 +1,11 @@
+import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Environment, NodeAddress, NodePool } from '../environment.ts';
-import { ask, until } from './stand-in.test.support.ts';
+import { ask } from './stand-in.test.support.ts';
+
+/** A node that is starting, or is hit by a fault, does not answer. */
+const RETRY = { retryOnError: true };
 
 /** What every environment must do, tried with three stand-ins named n1, n2 and n3. */
 export function environmentContract(make: () => Promise<Environment>): void {
@@ -10,7 +14,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
   beforeAll(async () => {
     environment = await make();
     await environment.start();
-    await until('everybody hears everybody', () => hearEachOther());
+    await until('all nodes to hear each other', () => hearEachOther(), RETRY);
   });
   afterAll(() => environment.stop());
 
@@ -20,10 +24,14 @@ export function environmentContract(make: () => Promise<Environment>): void {
       environment.nodes.filter((from) => from !== to).map((from) => ({ from: from.id, to: to.id })),
     );
     const before = await Promise.all(environment.nodes.map(ask));
-    await until('some ticks', async () => {
-      const now = await Promise.all(environment.nodes.map(ask));
-      return now.every((status, index) => status.ticks >= (before[index]?.ticks ?? 0) + 2);
-    });
+    await until(
+      'some ticks',
+      async () => {
+        const now = await Promise.all(environment.nodes.map(ask));
+        return now.every((status, index) => status.ticks >= (before[index]?.ticks ?? 0) + 2);
+      },
+      RETRY,
+    );
     const after = await Promise.all(environment.nodes.map(ask));
     const at = (id: string): number => environment.nodes.findIndex((each) => each.id === id);
     return links
@@ -39,7 +47,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
   describe('links', () => {
     it('are cut in one direction and in both, and heal', async () => {
       await environment.cut([{ from: 'n1', to: 'n2' }]);
-      await until('n2 no longer hears n1', async () => !(await hear()).includes('n1>n2'));
+      await until('n2 to stop hearing n1', async () => !(await hear()).includes('n1>n2'), RETRY);
       expect(await environment.probe({ from: 'n1', to: 'n2' })).toBe(false);
       expect(await environment.probe({ from: 'n2', to: 'n1' })).toBe(true);
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBe(true);
@@ -49,25 +57,29 @@ export function environmentContract(make: () => Promise<Environment>): void {
         { from: other, to: 'n3' },
       ]);
       await environment.cut(alone);
-      await until('n3 is alone, and the others are not', async () => {
-        const heard = await hear();
-        return heard.length === 2 && heard.includes('n1>n2') && heard.includes('n2>n1');
-      });
+      await until(
+        'only n3 to be cut off',
+        async () => {
+          const heard = await hear();
+          return heard.length === 2 && heard.includes('n1>n2') && heard.includes('n2>n1');
+        },
+        RETRY,
+      );
       expect(await Promise.all(alone.map((link) => environment.probe(link)))).toEqual(alone.map(() => false));
 
       await environment.cut([]);
-      await until('everybody hears everybody again', hearEachOther);
+      await until('all nodes to hear each other again', hearEachOther, RETRY);
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBe(true);
     });
 
     it('tell what the nodes themselves sent over them, and whether it arrived', async () => {
       const carried = async (link: string) => (await environment.witness?.())?.get(link);
       await environment.cut([{ from: 'n1', to: 'n2' }]);
-      await until('n1 to lose something', async () => ((await carried('n1>n2'))?.lost ?? 0) > 0);
-      await until('n3 to hear n1', async () => ((await carried('n1>n3'))?.arrived ?? 0) > 0);
+      await until('n1 to lose something', async () => ((await carried('n1>n2'))?.lost ?? 0) > 0, RETRY);
+      await until('n3 to hear n1', async () => ((await carried('n1>n3'))?.arrived ?? 0) > 0, RETRY);
       expect((await carried('n1>n3'))?.lost).toBe(0);
       await environment.cut([]);
-      await until('everybody hears everybody again', hearEachOther);
+      await until('all nodes to hear each other again', hearEachOther, RETRY);
     });
 
     it('must be between nodes of the cluster', async () => {
@@ -84,17 +96,17 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(await environment.probe({ from: 'n1', to: 'n2' })).toBeUndefined();
       await environment.restart('n2');
       await environment.restart('n2');
-      const after = await until('n2 answers', () => ask(node('n2')));
+      const after = await until('n2 to answer', () => ask(node('n2')), RETRY);
       expect(after.boot).toBe(before.boot + 1);
-      await until('everybody hears everybody', hearEachOther);
+      await until('all nodes to hear each other', hearEachOther, RETRY);
     });
 
     it('is replaced by one that goes on with its data', async () => {
       const { boot } = await ask(node('n2'));
       await environment.pause('n2');
       await environment.replace?.('n2');
-      expect((await until('n2 answers', () => ask(node('n2')))).boot).toBe(boot + 1);
-      await until('everybody hears everybody', hearEachOther);
+      expect((await until('n2 to answer', () => ask(node('n2')), RETRY)).boot).toBe(boot + 1);
+      await until('all nodes to hear each other', hearEachOther, RETRY);
     });
 
     it('is paused and resumed', async () => {
@@ -103,9 +115,9 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await expect(ask(node('n3'))).rejects.toThrow();
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBeUndefined();
       await environment.resume('n3');
-      const after = await until('n3 answers', () => ask(node('n3')));
+      const after = await until('n3 to answer', () => ask(node('n3')), RETRY);
       expect(after.boot).toBe(boot);
-      await until('everybody hears everybody', hearEachOther);
+      await until('all nodes to hear each other', hearEachOther, RETRY);
     });
   });
 
@@ -117,21 +129,21 @@ export function environmentContract(make: () => Promise<Environment>): void {
       const { before, after } = await pool.empty('n2');
       expect([before > 0, after]).toEqual([true, 0]);
       await environment.restart('n2');
-      expect((await until('n2 answers', () => ask(node('n2')))).boot).toBe(1);
-      await until('everybody hears everybody', hearEachOther);
+      expect((await until('n2 to answer', () => ask(node('n2')), RETRY)).boot).toBe(1);
+      await until('all nodes to hear each other', hearEachOther, RETRY);
     });
 
     it('adds one, lets it go, and brings its name back without data', async () => {
       const pool = environment.pool as NodePool;
       await pool.add('n4', ['n1', 'n3']);
-      await until('n4 answers', () => ask(node('n4')));
-      await until('n1 to hear n4', () => environment.probe({ from: 'n4', to: 'n1' }));
+      await until('n4 to answer', () => ask(node('n4')), RETRY);
+      await until('n1 to hear n4', () => environment.probe({ from: 'n4', to: 'n1' }), RETRY);
       await environment.cut([{ from: 'n4', to: 'n1' }]);
       expect(await environment.probe({ from: 'n4', to: 'n1' })).toBe(false);
       await environment.cut([]);
       await environment.kill('n4');
       await environment.restart('n4');
-      expect((await until('n4 answers', () => ask(node('n4')))).boot).toBe(2);
+      expect((await until('n4 to answer', () => ask(node('n4')), RETRY)).boot).toBe(2);
       expect(await pool.fate('n4')).toEqual({ runs: true });
       const { clientUrl } = node('n4');
       pool.release('n4');
@@ -139,9 +151,9 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(pool.names).toEqual(['n1', 'n2', 'n3', 'n4']);
       await pool.add('n4', ['n1']);
       expect(node('n4').clientUrl).toBe(clientUrl);
-      expect((await until('n4 answers', () => ask(node('n4')))).boot).toBe(1);
+      expect((await until('n4 to answer', () => ask(node('n4')), RETRY)).boot).toBe(1);
       await fetch(`${clientUrl}/end`).catch(() => undefined);
-      await until('n4 to end by itself', async () => (await pool.fate('n4')).exitCode === 7);
+      await until('n4 to end by itself', async () => (await pool.fate('n4')).exitCode === 7, RETRY);
       expect(await pool.fate('n4')).toEqual({ runs: false, exitCode: 7 });
       await environment.kill('n4');
       pool.release('n4');
@@ -178,10 +190,14 @@ export function environmentContract(make: () => Promise<Environment>): void {
     it('drifts', async () => {
       await environment.setClock('n3', { offsetMs: 0, rate: 2, clocks: 'wall-and-monotonic' });
       const [early, begin] = [await environment.readClock('n3'), performance.now()];
-      const late = await until('half a second of drift', async () => {
-        const reading = await environment.readClock('n3');
-        return reading.wallOffsetMs - early.wallOffsetMs > 500 && reading;
-      });
+      const late = await until(
+        'half a second of drift',
+        async () => {
+          const reading = await environment.readClock('n3');
+          return reading.wallOffsetMs - early.wallOffsetMs > 500 && reading;
+        },
+        RETRY,
+      );
       const gained = late.monotonicOffsetMs - early.monotonicOffsetMs;
       const elapsed = performance.now() - begin;
       expect(gained).toBeGreaterThan(450);

@@ -41,14 +41,3 @@ export async function ask({ clientUrl }: NodeAddress): Promise<StandInStatus> {
   const response = await fetch(`${clientUrl}/v1/status`, { signal: AbortSignal.timeout(1000) });
   return (await response.json()) as StandInStatus;
 }
-
-/** Waits until `look` answers with something true, and answers with it; fails with `what` after two minutes, as a machine may be busy. */
-export async function until<T>(what: string, look: () => Promise<T | false | undefined>): Promise<T> {
-  const deadline = performance.now() + 120_000;
-  for (;;) {
-    const seen = await look().catch(() => undefined);
-    if (seen !== undefined && seen !== false) return seen;
-    if (performance.now() > deadline) throw new Error(`waited two minutes in vain for: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}

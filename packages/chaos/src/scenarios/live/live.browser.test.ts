@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
+import { until } from '@seaworthy/test-support';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
@@ -59,7 +60,7 @@ describe.skipIf(!isThere)(
         if (/^n\d$/.test(leader)) await press(leader);
         return await page.locator('.learned').isVisible();
       };
-      await expect.poll(answer, { timeout: 60_000 }).toBe(true);
+      await until('the lesson to accept the leader', answer);
       for (const action of [
         'Write colour = blue',
         'Stop the leader',
@@ -87,8 +88,8 @@ describe.skipIf(!isThere)(
       await page.getByText(/[1-9]\d* operations since the verdict began anew at .*, all explained/).waitFor();
       expect(await clash.count()).toBe(0);
       // There may be no leader yet.
-      const colour = async (): Promise<unknown> => (await fetch(`${url}/v1/kv/colour`)).json();
-      await expect.poll(colour, { timeout: 30_000 }).toMatchObject({ value: 'red' });
+      const colour = async () => (await (await fetch(`${url}/v1/kv/colour`)).json()) as { value?: unknown };
+      await until('the value red', colour, { accept: ({ value }) => value === 'red', retryOnError: true });
     }, 240_000);
 
     it('stops, freezes, cuts off and heals nodes, and says that all promises were kept', async () => {

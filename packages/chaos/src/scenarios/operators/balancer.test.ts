@@ -9,12 +9,10 @@ import { promisify } from 'node:util';
 import { createClient, type Client, type ClientOptions } from '@seaworthy/client';
 import { openBackup, type BackupHeader } from '@seaworthy/client/backup';
 import { startServer, type KvServer } from '@seaworthy/kv-server';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { freePorts, until } from '@seaworthy/test-support';
+import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { freePorts } from '../../environment/local/free-ports.ts';
 import { Balancer } from './balancer.ts';
-
-const PATIENCE = { timeout: 120_000, interval: 50 };
 const ROOT = { user: 'root', password: 'correct horse' };
 
 async function listen(onConnection: (socket: Socket) => void): Promise<string> {
@@ -73,10 +71,7 @@ async function startSite(): Promise<Site> {
   };
   const client = open();
   for (let key = 0; key < 20; key++) await client.put(`k${key}`, Buffer.alloc(100_000, key));
-  const leader = await vi.waitUntil(
-    () => started.find((server) => server.status()?.role === 'leader'),
-    PATIENCE,
-  );
+  const leader = await until('a leader', () => started.find((server) => server.status()?.role === 'leader'));
   const servers = [leader, ...started.filter((server) => server !== leader)] as unknown as Site['servers'];
   return { directory, servers, balancer, urlOf, open };
 }
@@ -92,7 +87,7 @@ async function readWhole(file: string): Promise<BackupHeader> {
 /** Leaves a follower alone that has applied everything, and gives its address. */
 async function loseMajority({ servers: [leader, second, survivor], urlOf }: Site): Promise<string> {
   const last = leader.status()?.last ?? Infinity;
-  await vi.waitUntil(() => (survivor.status()?.applied ?? 0) >= last, PATIENCE);
+  await until('the survivor to apply all entries', () => (survivor.status()?.applied ?? 0) >= last);
   await Promise.all([leader.stop(), second.stop()]);
   return urlOf(survivor);
 }

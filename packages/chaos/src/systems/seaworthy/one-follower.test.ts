@@ -6,9 +6,8 @@ import { join } from 'node:path';
 import { connect } from '@seaworthy/client';
 import type { NodeId } from '@seaworthy/core';
 import { startServer, type KvServer } from '@seaworthy/kv-server';
+import { freePorts, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-
-import { freePorts } from '../../environment/local/free-ports.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 
@@ -59,26 +58,20 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-async function eventually<Value>(look: () => Value | undefined): Promise<Value> {
-  for (;;) {
-    const found = look();
-    if (found !== undefined) return found;
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
-
 /** The leader, and two that follow it. */
 async function cast(): Promise<[leader: string, follower: string, other: string]> {
-  const leader = await eventually(() => IDS.find((id) => servers.get(id)?.status()?.role === 'leader'));
+  const leader = await until('a leader', () =>
+    IDS.find((id) => servers.get(id)?.status()?.role === 'leader'),
+  );
   const [follower = '', other = ''] = IDS.filter((id) => id !== leader);
-  await eventually(() => (servers.get(follower)?.status()?.leader === leader ? true : undefined));
+  await until(`${follower} to follow ${leader}`, () => servers.get(follower)?.status()?.leader === leader);
   return [leader, follower, other];
 }
 
 /** Leadership goes from one to another, which then ends: the last two elect one of them. */
 async function upset(leader: string, heir: string): Promise<void> {
   await servers.get(leader)?.node?.transferLeadership(heir as NodeId);
-  await eventually(() => (servers.get(heir)?.status()?.role === 'leader' ? true : undefined));
+  await until(`${heir} to lead`, () => servers.get(heir)?.status()?.role === 'leader');
   await servers.get(heir)?.stop();
 }
 
@@ -131,8 +124,8 @@ describe('clients that reach one follower, and no address that servers advertise
       method: string,
       headers = {},
       body?: unknown,
-    ): Promise<Record<string, unknown>> => {
-      for (;;) {
+    ): Promise<Record<string, unknown>> =>
+      await until(`an answer to ${method} ${path}`, async () => {
         const response = await fetch(`${endpoints.get(follower)}${path}`, {
           method,
           headers: { 'content-type': 'application/json', ...headers },
@@ -142,8 +135,8 @@ describe('clients that reach one follower, and no address that servers advertise
         const answer = (await response.json()) as Record<string, unknown>;
         if (response.ok) return answer;
         expect([503, 504]).toContain(response.status);
-      }
-    };
+        return undefined;
+      });
     const { session } = await ask('/v1/sessions', 'POST');
     await appendAll(
       async (number) => {
