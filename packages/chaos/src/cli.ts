@@ -19,7 +19,7 @@ const exitCode = await runCli(process.argv.slice(2), {
       stdout.write(text);
     },
   },
-  complain: (text) => {
+  printError: (text) => {
     process.stderr.write(`${text}\n`);
   },
 });

@@ -8,7 +8,7 @@ export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
 export { runExperiment } from './systems/seaworthy/run-experiment.ts';
 export type { Experiment } from './run/experiment.ts';
 export type { Nemesis, NemesisContext } from './nemesis/nemesis.ts';
-export { analyzeRun, type JudgeOptions } from './run/analyze.ts';
+export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';
 export { EXIT, exitCodeOf } from './run/exit-codes.ts';
 export { summarize } from './run/summary.ts';
@@ -17,13 +17,13 @@ export type { Output } from './run/progress.ts';
 export type {
   Bypass,
   Capability,
-  Carried,
+  LinkTraffic,
   ClockReading,
   ClockSetting,
-  Emptied,
+  WipeResult,
   Environment,
   EnvironmentOptions,
-  Fate,
+  ProcessStatus,
   FaultClass,
   Link,
   NodeAddress,
@@ -92,8 +92,8 @@ export type {
   KeysAnswer,
   KeysRequest,
   PartResult,
-  ToldChange,
-  ToldRevision,
+  WatchEvent,
+  WatchRevision,
   WatchedKeys,
 } from './history/keys.ts';
 export type { KeysPlan, KeysRange } from './history/transaction.ts';
@@ -112,20 +112,20 @@ export {
   type LinearizabilityOptions,
   type ModelName,
 } from './check/linearizability.ts';
-export { checkKeys, type KeysMaterial, type KeysResults } from './check/revisions/check-keys.ts';
+export { checkKeys, type KeysCheckInput, type KeysResults } from './check/revisions/check-keys.ts';
 export type { KeysCheck, KeysViolation } from './check/revisions/violation.ts';
 export { checkInvariants } from './check/invariants.ts';
 export { parseNodeLog, type NodeLog, type RaftEvent } from './check/node-log.ts';
-export { checkRun, type RunMaterial } from './check/check-run.ts';
-export type { Demands } from './check/efficacy.ts';
+export { checkRun, type RunCheckInput } from './check/check-run.ts';
+export type { RunRequirements } from './check/efficacy.ts';
 export type {
   Anomaly,
   ClockSample,
   Counts,
-  Ending,
+  FinalState,
   ExperimentRecord,
   InvariantViolation,
-  Reign,
+  LeaderTerm,
   Results,
   Verdict,
 } from './check/results.ts';
@@ -136,17 +136,17 @@ export {
   type RunSeedsOptions,
   type SeedsProgress,
   type SeedsResults,
-  type ToldFailure,
+  type FailureReport,
 } from './sim/run-seeds.ts';
 export { parseSeeds, type SeedRange } from './sim/seed-range.ts';
-export type { Remark } from './sim/tally.ts';
-export type { KeptFailure } from './sim/failure-folder.ts';
-export { shrink, type ShrinkOptions, type Shrunk, type TryPlan } from './sim/shrink.ts';
+export type { SeedNote } from './sim/tally.ts';
+export type { StoredFailure } from './sim/failure-folder.ts';
+export { shrink, type ShrinkOptions, type ShrinkResult, type TryPlan } from './sim/shrink.ts';
 export { readPlan } from './sim/plan-schema.ts';
 export { choosePlan } from './sim/world/choose-plan.ts';
 export { simulate, type SimulateOptions } from './sim/world/simulate.ts';
-export { ViolationError, type Watch } from './sim/world/world.ts';
-export { SAFETY_PROPERTIES, SafetyWatch, type SafetyProperty } from './sim/safety/safety-watch.ts';
+export { ViolationError, type InvariantChecker } from './sim/world/world.ts';
+export { SAFETY_PROPERTIES, SafetyChecker, type SafetyProperty } from './sim/safety/safety-checker.ts';
 export type {
   Exercised,
   Fault,
@@ -159,3 +159,5 @@ export type {
 } from './sim/plan.ts';
 
 export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts';
+
+export * from './deprecated.ts';

@@ -65,7 +65,7 @@ function edit(file: keyof typeof files, find: string, replace: string): Edit {
 }
 
 /** Bugs that are hunted with a schedule. All others are left to the generated plans. */
-const WEATHER: Readonly<Record<string, Partial<Plan>>> = {
+const SCHEDULES: Readonly<Record<string, Partial<Plan>>> = {
   'less-or-equal': BUSY,
   'page-skips-a-key': BUSY,
   'forgotten-too-far': BUSY,
@@ -79,7 +79,7 @@ const WEATHER: Readonly<Record<string, Partial<Plan>>> = {
 };
 
 function bug(id: string, what: string, precedent: string, ...edits: readonly Edit[]): PlantedBug {
-  const overrides = WEATHER[id];
+  const overrides = SCHEDULES[id];
   return { id, what, precedent, edits, ...(overrides && { overrides, seeds: 12 }) };
 }
 

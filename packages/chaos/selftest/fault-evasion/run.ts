@@ -46,7 +46,7 @@ export interface Setting {
 /** Twice as long as the lease of a store that forgets. */
 const FAULT_MS = 1000;
 /** Ends what hangs, never what is slow. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** Runs a scenario to its verdict. Every step waits for a condition, so that a busy machine gives the same result. */
 export async function runScenario(
@@ -76,7 +76,7 @@ export async function runScenario(
         await until(
           `${id} to hear its peers`,
           async () => {
-            const { heard } = await system.status(clientUrl, AbortSignal.timeout(PATIENCE_MS));
+            const { heard } = await system.status(clientUrl, AbortSignal.timeout(TIMEOUT_MS));
             return heard === serving - 1;
           },
           RETRY,
@@ -108,8 +108,8 @@ export async function runScenario(
         keys: 24,
         minOperations: 10,
         operationTimeoutMs: 10_000,
-        leaderTimeoutMs: launch === 'hangs' ? 5000 : PATIENCE_MS,
-        callTimeoutMs: 5 * PATIENCE_MS,
+        leaderTimeoutMs: launch === 'hangs' ? 5000 : TIMEOUT_MS,
+        callTimeoutMs: 5 * TIMEOUT_MS,
         hasRaftLogs: false,
       },
       { store: join(folder, 'store') },
@@ -128,7 +128,7 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
   const plan = faults.map((action, index) => ({
     id: `f${index + 1}`,
     startMs: 0,
-    stopMs: PATIENCE_MS,
+    stopMs: TIMEOUT_MS,
     action,
   }));
   const run = async ({ environment, recorder, leader }: NemesisContext): Promise<void> => {
@@ -147,7 +147,7 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
         () =>
           Promise.all(
             environment.nodes.map(({ clientUrl }) =>
-              environment.system.status(clientUrl, AbortSignal.timeout(PATIENCE_MS)),
+              environment.system.status(clientUrl, AbortSignal.timeout(TIMEOUT_MS)),
             ),
           ),
         RETRY,

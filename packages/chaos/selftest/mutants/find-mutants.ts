@@ -3,7 +3,7 @@ import ts from 'typescript';
 import { nameChanges, type Change, type Mutant } from './mutant.ts';
 import { editsOf } from './rules.ts';
 import type { Source } from './sources.ts';
-import { onlyMakesWords } from './words.ts';
+import { onlyAffectsMessages } from './words.ts';
 
 /** Everything that the rules can change in a source, in the order of the text. */
 export function findMutants(source: Source): readonly Mutant[] {
@@ -11,7 +11,7 @@ export function findMutants(source: Source): readonly Mutant[] {
   const changes: Change[] = [];
   const visit = (node: ts.Node): void => {
     const edits = editsOf(node);
-    if (edits.length > 0 && !onlyMakesWords(node)) {
+    if (edits.length > 0 && !onlyAffectsMessages(node)) {
       const place = placeOf(node);
       for (const edit of edits) changes.push({ ...edit, place });
     }

@@ -2,7 +2,7 @@ import ts from 'typescript';
 
 import type { Change, Rule } from './mutant.ts';
 import { acts, areApart } from './steps.ts';
-import { onlyTells } from './words.ts';
+import { onlyLogs } from './words.ts';
 
 /** What a rule does to a node. */
 export type Edit = Omit<Change, 'place'>;
@@ -26,7 +26,7 @@ export function editsOf(node: ts.Node): readonly Edit[] {
   if (ts.isBinaryExpression(node)) edits.push(...changeOperator(node));
   if (ts.isCallExpression(node)) edits.push(...changeExtreme(node));
   if (ts.isBlock(node) || ts.isCaseOrDefaultClause(node)) edits.push(...changeOrder(node.statements));
-  if ((ts.isExpressionStatement(node) && !onlyTells(node)) || isGuard(node)) edits.push(leaveOut(node));
+  if ((ts.isExpressionStatement(node) && !onlyLogs(node)) || isGuard(node)) edits.push(leaveOut(node));
   if (ts.isCaseClause(node) && doesSomething(node)) edits.push(emptyCase(node));
   return edits;
 }

@@ -15,7 +15,7 @@ export interface Ended {
   readonly lastWords: string;
 }
 
-const LAST_WORDS = 4_000;
+const OUTPUT_TAIL_LENGTH = 4_000;
 const HAS_GROUPS = process.platform !== 'win32';
 
 /** Runs a Node.js program, and ends whatever it has started and left behind. Rejects once `signal` is aborted. */
@@ -38,7 +38,7 @@ export async function runProgram(
   }, quietMs);
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => {
-      lastWords = (lastWords + text).slice(-LAST_WORDS);
+      lastWords = (lastWords + text).slice(-OUTPUT_TAIL_LENGTH);
       timer.refresh();
     });
   signal.addEventListener('abort', end);

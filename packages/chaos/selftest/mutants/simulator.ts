@@ -25,7 +25,7 @@ export interface SimulatorCatch {
 export class Simulator {
   readonly #copy: Copy;
   readonly #seeds: number;
-  readonly #sound: string;
+  readonly #baseline: string;
   readonly #signal: AbortSignal;
   /** Seeds that fail without any mutant. */
   readonly alarms = new Map<number, string>();
@@ -34,7 +34,7 @@ export class Simulator {
   private constructor(copy: Copy, seeds: number, sound: string, signal: AbortSignal) {
     this.#copy = copy;
     this.#seeds = seeds;
-    this.#sound = sound;
+    this.#baseline = sound;
     this.#signal = signal;
   }
 
@@ -49,7 +49,7 @@ export class Simulator {
   async hunt(from = 1, to = Infinity): Promise<SimulatorCatch | null> {
     const program = join(this.#copy.root, 'mutant.mjs');
     await bundle({ packages: this.#copy.packages, entry: WORKER, outfile: program, bug: null });
-    if ((await readFile(program)).equals(await readFile(this.#sound))) return null;
+    if ((await readFile(program)).equals(await readFile(this.#baseline))) return null;
     for (;;) {
       const caught = await this.#run(program, from, Math.min(to, this.#seeds));
       if (caught === null || (await this.#isQuiet(caught.seed))) return caught;
@@ -84,7 +84,7 @@ export class Simulator {
   /** Whether a seed runs as it should without a mutant. */
   async #isQuiet(seed: number): Promise<boolean> {
     if (this.#quiet.has(seed)) return true;
-    const outcome = await withPool(this.#sound, this.#signal, (pool) => runSeed(pool, seed));
+    const outcome = await withPool(this.#baseline, this.#signal, (pool) => runSeed(pool, seed));
     this.#signal.throwIfAborted();
     const wrong = whatIsWrong(outcome);
     if (wrong === null) this.#quiet.add(seed);

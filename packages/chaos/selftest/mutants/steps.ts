@@ -1,6 +1,6 @@
 import ts from 'typescript';
 
-import { onlyTells } from './words.ts';
+import { onlyLogs } from './words.ts';
 
 /** Calls that only look. */
 const LOOKS = /\.(slice|subarray|has|monotonicNow|max|min)$/;
@@ -11,7 +11,7 @@ const PUTS = /^((\w+)\.)?write(UInt|Uint|Float|PositionAt|Text)\w*$/;
 
 /** Whether a statement is a step whose turn may matter: a call, or an assignment. */
 export function acts(statement: ts.Statement): statement is ts.ExpressionStatement {
-  if (!ts.isExpressionStatement(statement) || onlyTells(statement)) return false;
+  if (!ts.isExpressionStatement(statement) || onlyLogs(statement)) return false;
   const { expression } = statement;
   const action = ts.isVoidExpression(expression) ? expression.expression : expression;
   return ts.isCallExpression(action) || ts.isAwaitExpression(action) || targetOf(action) !== undefined;

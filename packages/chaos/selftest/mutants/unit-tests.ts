@@ -22,7 +22,7 @@ export class UnitTests {
   readonly #copy: Copy;
   readonly #signal: AbortSignal;
   /** Test files that pass without a mutant. */
-  readonly #sound = new Set<string>();
+  readonly #baseline = new Set<string>();
   readonly #broken = new Set<string>();
 
   constructor(copy: Copy, signal: AbortSignal) {
@@ -70,7 +70,7 @@ export class UnitTests {
       if (caught === null) return null;
       const alone = caught.file === null ? all : (['run', caught.file] as const);
       const beganMs = performance.now();
-      if (!(await this.#isSound(caught, alone, changed))) continue;
+      if (!(await this.#passesUnmutated(caught, alone, changed))) continue;
       const patienceMs = SUSPICIOUS_MS + 2 * (performance.now() - beganMs);
       const again = await this.#run(owner, alone, [], caught.file === null ? patienceMs : undefined);
       if (again !== null) return again;
@@ -80,12 +80,12 @@ export class UnitTests {
   }
 
   /** Whether what failed passes without the mutant. */
-  async #isSound(caught: TestCatch, alone: TestRun['command'], changed: Changed): Promise<boolean> {
-    if (caught.file !== null && this.#sound.has(nameOf(caught))) return true;
+  async #passesUnmutated(caught: TestCatch, alone: TestRun['command'], changed: Changed): Promise<boolean> {
+    if (caught.file !== null && this.#baseline.has(nameOf(caught))) return true;
     await this.#copy.write(changed.file, changed.sound);
     const broken = await this.#run(caught.package, alone);
     await this.#copy.write(changed.file, changed.text);
-    if (broken === null) this.#sound.add(nameOf(caught));
+    if (broken === null) this.#baseline.add(nameOf(caught));
     else if (broken.file !== null && !this.#broken.has(nameOf(broken))) this.#broken.add(nameOf(broken));
     else throw new Error(`the unit tests of ${caught.package} do not run without a mutant: ${broken.test}`);
     return broken === null;

@@ -1,41 +1,42 @@
 import ts from 'typescript';
 
 /** What writes log lines; or checks what never fails where the code is right, so that nobody misses it. */
-const TELLS = /^#?(on)?(warn|warning|log|debug|info|trace|invariant)$/i;
+const LOGGING = /^#?(on)?(warn|warning|log|debug|info|trace|invariant)$/i;
 const DOCUMENTS = new Set(['description', 'summary', 'help']);
 
 /** Whether a place in the code only decides how something is put into words, or checks what cannot happen. */
-export function onlyMakesWords(node: ts.Node): boolean {
-  for (let inner = node; !ts.isSourceFile(inner); inner = inner.parent) if (isAboutWords(inner)) return true;
+export function onlyAffectsMessages(node: ts.Node): boolean {
+  for (let inner = node; !ts.isSourceFile(inner); inner = inner.parent)
+    if (isAboutMessages(inner)) return true;
   return false;
 }
 
-function isAboutWords(node: ts.Node): boolean {
+function isAboutMessages(node: ts.Node): boolean {
   if (ts.isTemplateExpression(node)) return isProse(node);
   if (ts.isBinaryExpression(node)) return isSum(node) && (isProse(node.left) || isProse(node.right));
   if (ts.isConditionalExpression(node)) return isProse(node.whenTrue) || isProse(node.whenFalse);
-  if (ts.isCallExpression(node)) return tellsOrAsserts(node);
-  if (ts.isIfStatement(node)) return node.elseStatement === undefined && onlyTells(node.thenStatement);
+  if (ts.isCallExpression(node)) return logsOrAsserts(node);
+  if (ts.isIfStatement(node)) return node.elseStatement === undefined && onlyLogs(node.thenStatement);
   if (ts.isPropertyAssignment(node)) return DOCUMENTS.has(node.name.getText());
   if (!isFunctionLike(node) || node.body === undefined) return false;
-  return (givesString(node) && speaks(node.body)) || (node.name !== undefined && tells(node.name));
+  return (givesString(node) && isMessageFunction(node.body)) || (node.name !== undefined && logs(node.name));
 }
 
-function tellsOrAsserts({ expression }: ts.CallExpression): boolean {
-  return tells(ts.isPropertyAccessExpression(expression) ? expression.name : expression);
+function logsOrAsserts({ expression }: ts.CallExpression): boolean {
+  return logs(ts.isPropertyAccessExpression(expression) ? expression.name : expression);
 }
 
-function tells(name: ts.Node): boolean {
-  return TELLS.test(name.getText());
+function logs(name: ts.Node): boolean {
+  return LOGGING.test(name.getText());
 }
 
 /** Whether a statement does nothing but write log lines, or check what cannot happen. */
-export function onlyTells(statement: ts.Statement): boolean {
-  if (ts.isBlock(statement)) return statement.statements.length > 0 && statement.statements.every(onlyTells);
+export function onlyLogs(statement: ts.Statement): boolean {
+  if (ts.isBlock(statement)) return statement.statements.length > 0 && statement.statements.every(onlyLogs);
   return (
     ts.isExpressionStatement(statement) &&
     ts.isCallExpression(statement.expression) &&
-    tellsOrAsserts(statement.expression)
+    logsOrAsserts(statement.expression)
   );
 }
 
@@ -70,7 +71,7 @@ function givesString({ type }: FunctionLike): boolean {
 }
 
 /** Whether there are texts in a function besides those of the errors that it throws. */
-function speaks(node: ts.Node): boolean {
+function isMessageFunction(node: ts.Node): boolean {
   if (ts.isThrowStatement(node)) return false;
-  return isProse(node) || ts.forEachChild(node, speaks) === true;
+  return isProse(node) || ts.forEachChild(node, isMessageFunction) === true;
 }

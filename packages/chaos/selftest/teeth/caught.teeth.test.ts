@@ -18,7 +18,7 @@ import { seaworthyServer } from '../../src/systems/seaworthy/server.ts';
 import type { Bug } from '../planting/bug.ts';
 import { bundleServer } from './bundle-server.ts';
 import { MUTANTS } from './mutants.ts';
-import { amnesia, exile, oblivion, script, split } from './script.ts';
+import { restartVoters, isolateLeader, isolateLeaderWithSlowClock, script, split } from './script.ts';
 
 let folder: string;
 
@@ -36,11 +36,14 @@ interface Play {
 }
 
 const PLAYS = {
-  oblivion: { nemesis: script(['partition-leader'], oblivion), seconds: 8 },
-  exile: { nemesis: script(['partition-leader'], exile), seconds: 6 },
-  amnesia: { nemesis: script(['kill'], amnesia), seconds: 7 },
+  oblivion: { nemesis: script(['partition-leader'], isolateLeaderWithSlowClock), seconds: 8 },
+  exile: { nemesis: script(['partition-leader'], isolateLeader), seconds: 6 },
+  amnesia: { nemesis: script(['kill'], restartVoters), seconds: 7 },
   split: { nemesis: script(['partition-halves'], split), seconds: 6 },
-  all: { nemesis: script(['partition-leader', 'kill'], amnesia, exile, oblivion), seconds: 19 },
+  all: {
+    nemesis: script(['partition-leader', 'kill'], restartVoters, isolateLeader, isolateLeaderWithSlowClock),
+    seconds: 19,
+  },
 } as const satisfies Record<string, Play>;
 
 async function run(

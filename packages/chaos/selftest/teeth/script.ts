@@ -4,7 +4,7 @@ import type { Nemesis, NemesisContext } from '../../src/nemesis/nemesis.ts';
 import { pauseFor } from '../../src/util/pause-for.ts';
 
 /** The words in which scripts are written: faults at known moments, on nodes known by their role. */
-export class Stage {
+export class ScriptContext {
   readonly #context: NemesisContext;
   #faults = 0;
 
@@ -74,13 +74,13 @@ export class Stage {
   }
 }
 
-export type Act = (stage: Stage) => Promise<void>;
+export type ScriptStep = (stage: ScriptContext) => Promise<void>;
 
-export function script(names: readonly string[], ...acts: readonly Act[]): Nemesis {
+export function script(names: readonly string[], ...acts: readonly ScriptStep[]): Nemesis {
   return {
     names,
     run: async (context) => {
-      const stage = new Stage(context);
+      const stage = new ScriptContext(context);
       for (const act of acts) await act(stage);
     },
   };
@@ -90,7 +90,7 @@ export function script(names: readonly string[], ...acts: readonly Act[]): Nemes
  * The leader is cut off while its clocks all but stand still: it goes on believing in itself for seconds, while the
  * others have long elected another one.
  */
-export const oblivion: Act = async (stage) => {
+export const isolateLeaderWithSlowClock: ScriptStep = async (stage) => {
   await stage.wait(1500);
   const leader = await stage.leader();
   const { environment } = stage;
@@ -112,7 +112,7 @@ export const oblivion: Act = async (stage) => {
 };
 
 /** The leader is cut off and comes back to a cluster that went on without it. */
-export const exile: Act = async (stage) => {
+export const isolateLeader: ScriptStep = async (stage) => {
   await stage.wait(1500);
   const leader = await stage.leader();
   await stage.fault('partition-leader', [leader], {
@@ -127,7 +127,7 @@ export const exile: Act = async (stage) => {
 };
 
 /** Followers die right after an election, and come back within the same term. */
-export const amnesia: Act = async (stage) => {
+export const restartVoters: ScriptStep = async (stage) => {
   const leader = await stage.leader();
   await stage.wait(500);
   // A leader of five needs the votes of two others: only among three is one of them for sure.
@@ -142,7 +142,7 @@ export const amnesia: Act = async (stage) => {
 };
 
 /** The nodes are split into two groups, the first two and the rest. */
-export const split: Act = async (stage) => {
+export const split: ScriptStep = async (stage) => {
   await stage.wait(1500);
   const ids = stage.environment.nodes.map(({ id }) => id);
   await stage.fault('partition-halves', ids, {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import { validate } from '../history/reader.ts';
-import { checkRun, type RunMaterial } from './check-run.ts';
+import { checkRun, type RunCheckInput } from './check-run.ts';
 
 const SECOND = 1e9;
 
@@ -58,7 +58,7 @@ function joined(...parts: readonly (readonly HistoryEvent[])[]): HistoryEvent[] 
   return parts.flat().map((event, index) => ({ ...event, index }));
 }
 
-function run(events: readonly HistoryEvent[], more: Partial<RunMaterial> = {}) {
+function run(events: readonly HistoryEvent[], more: Partial<RunCheckInput> = {}) {
   return checkRun({
     history: events,
     logs: [],
@@ -126,7 +126,7 @@ describe('checkRun', () => {
     ]);
   });
 
-  it.each<[string, Partial<RunMaterial>, RegExp]>([
+  it.each<[string, Partial<RunCheckInput>, RegExp]>([
     [
       'too few operations',
       { demands: { nemeses: [], minOperations: 50 } },

@@ -1,35 +1,35 @@
 import type { HistoryEvent } from '../history/event.ts';
-import { findShortcomings, type Demands } from './efficacy.ts';
+import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import { checkInvariants } from './invariants.ts';
 import { checkLinearizability, type LinearizabilityOptions, type ModelName } from './linearizability.ts';
 import type { NodeLog } from './node-log.ts';
 import { countOperations } from './operations.ts';
-import type { ClockSample, Ending, Results, Verdict } from './results.ts';
+import type { ClockSample, FinalState, Results, Verdict } from './results.ts';
 import { checkKeys, type KeysResults } from './revisions/check-keys.ts';
 import type { Clocks } from './revisions/leases.ts';
-import { countElections, findFaults, findRecoveries, findReigns } from './timeline.ts';
+import { countElections, findFaults, findRecoveries, findLeaderTerms } from './timeline.ts';
 
-export interface RunMaterial {
+export interface RunCheckInput {
   readonly history: readonly HistoryEvent[];
   readonly logs: readonly NodeLog[];
   readonly clocks: readonly ClockSample[];
   readonly model: ModelName;
-  readonly demands: Demands;
+  readonly demands: RunRequirements;
   /** Whether the nodes log the events of Raft; otherwise nothing is concluded from their silence. */
   readonly hasRaftLogs: boolean;
   /** Why the run did not go as it should have, if so. */
   readonly troubles: readonly string[];
   /** How the cluster was left, where that is known. */
-  readonly ending?: Ending | undefined;
+  readonly ending?: FinalState | undefined;
 }
 
 /** Judges a run by everything that is left of it. */
-export function checkRun(material: RunMaterial, options: LinearizabilityOptions = {}): Results {
+export function checkRun(material: RunCheckInput, options: LinearizabilityOptions = {}): Results {
   const { history, logs, clocks, model, demands, hasRaftLogs, troubles, ending } = material;
   const linearizability = checkLinearizability(history, model, options);
   const invariants = checkInvariants(logs, ending);
   const faults = findFaults(history);
-  const reigns = findReigns(history);
+  const reigns = findLeaderTerms(history);
   // By default, servers keep the past for five minutes.
   const isForgetful = (history.at(-1)?.time ?? 0) > 240e9;
   const keys = checkKeys({ history, clocks: clocksIn(faults), isForgetful });
@@ -40,7 +40,7 @@ export function checkRun(material: RunMaterial, options: LinearizabilityOptions 
     faults,
   };
   const missing = ending?.missing.map((what) => `the cluster did not recover completely: ${what}`) ?? [];
-  const doubts = [...troubles, ...missing, ...findShortcomings(facts, demands, history)];
+  const doubts = [...troubles, ...missing, ...findInconclusiveReasons(facts, demands, history)];
   if (hasRaftLogs && invariants.verdict === 'unknown') doubts.push('no node logged any Raft events');
   return {
     ...conclude(linearizability, invariants, keys, doubts),

@@ -4,7 +4,7 @@ import { nearestName } from '../util/unknown-names.ts';
 import type { Results } from './results.ts';
 
 /** What a run was meant to do to the cluster, at the least. */
-export interface Demands {
+export interface RunRequirements {
   /** Kinds of faults, or groups of them, each of which must have taken effect. `clock` is met by `clock-jump`, too. */
   readonly nemeses: readonly string[];
   /** So many operations must have succeeded; one at the least. */
@@ -15,15 +15,15 @@ export interface Demands {
 const LEADER_FAULTS = /leader/;
 
 /** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
-const WORK_OF_OPERATORS = ['replace', 'access', 'certificates', 'backup'];
+const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
 
 /**
  * Why a run proves nothing although nothing was found: a cluster that was never hurt, or hardly used, may have any
  * bug. Empty if it proves something.
  */
-export function findShortcomings(
+export function findInconclusiveReasons(
   { operations, faults, reigns, elections }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
-  { nemeses, minOperations }: Demands,
+  { nemeses, minOperations }: RunRequirements,
   history: readonly HistoryEvent[],
 ): string[] {
   const reasons: string[] = [];
@@ -33,7 +33,8 @@ export function findShortcomings(
   else if (succeeded < minOperations)
     reasons.push(`only ${succeeded} operations succeeded, at least ${minOperations} are needed`);
   for (const [f, { ok, fail, info }] of Object.entries(operations.byFunction)) {
-    if (ok === 0) reasons.push(`${f} never succeeded in ${fail + info} attempts${usualError(history, f)}`);
+    if (ok === 0)
+      reasons.push(`${f} never succeeded in ${fail + info} attempts${mostCommonError(history, f)}`);
   }
   if (nemeses.length > 0 && faults.installed === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
@@ -63,7 +64,7 @@ export function findShortcomings(
 }
 
 /** The most frequent error of a function, as the end of a sentence; empty if none was recorded. */
-function usualError(history: readonly HistoryEvent[], f: string): string {
+function mostCommonError(history: readonly HistoryEvent[], f: string): string {
   const counts = new Map<string, number>();
   for (const event of history) {
     if (event.process === 'nemesis' || event.f !== f || event.error === undefined) continue;
@@ -86,7 +87,7 @@ function whyNoEffect(name: string, windows: Results['faults']['windows']): strin
 }
 
 function isOfName(kind: string, name: string): boolean {
-  if (kind === name || (name === 'operators' && WORK_OF_OPERATORS.includes(kind))) return true;
+  if (kind === name || (name === 'operators' && OPERATOR_TASKS.includes(kind))) return true;
   // `partition-one-way` is a kind of its own, not a case of `partition-one`.
   const areBuiltIn = FAULT_NAMES.includes(kind) && FAULT_NAMES.includes(name);
   return !areBuiltIn && kind.startsWith(`${name}-`);

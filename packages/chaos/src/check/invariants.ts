@@ -1,16 +1,16 @@
 import { hasOwnTerm, type NodeLog, type RaftEvent } from './node-log.ts';
-import type { Ending, InvariantViolation, Results } from './results.ts';
+import type { FinalState, InvariantViolation, Results } from './results.ts';
 import { checkTransitions } from './transitions.ts';
 
 /**
  * Checks what the nodes logged against Raft's promises about terms, votes, leaders and members, and what they held in the end
  * against each other. Without a single event there is nothing to judge: the verdict is `unknown`.
  */
-export function checkInvariants(logs: readonly NodeLog[], ending?: Ending): Results['invariants'] {
+export function checkInvariants(logs: readonly NodeLog[], ending?: FinalState): Results['invariants'] {
   const directories = logs.flatMap(splitByDirectory);
   const violations = [
     ...checkLeaders(logs),
-    ...directories.flatMap(checkMemory),
+    ...directories.flatMap(checkDurability),
     ...directories.flatMap(checkTransitions),
     ...checkIds(directories),
     ...checkMembers(directories),
@@ -110,7 +110,7 @@ function configurationsOf(events: readonly RaftEvent[]): ReadonlyMap<number, str
 }
 
 /** Whoever has applied the same log holds the same (state machine safety, Raft figure 3). */
-function checkStates({ states }: Ending): InvariantViolation[] {
+function checkStates({ states }: FinalState): InvariantViolation[] {
   return states.flatMap((state, position) => {
     const other = states.slice(0, position).find(({ applied }) => applied === state.applied);
     if (other === undefined || other.hash === state.hash) return [];
@@ -125,8 +125,8 @@ function checkStates({ states }: Ending): InvariantViolation[] {
  * moment in which it begins to store it, and a crash may come before that is done; such a vote was never told to
  * anybody. So an event binds from the next one on that the same life of the node logs.
  */
-function checkMemory({ node, events }: NodeLog): InvariantViolation[] {
-  const memory = new Memory(node);
+function checkDurability({ node, events }: NodeLog): InvariantViolation[] {
+  const memory = new DurabilityCheck(node);
   for (const [position, event] of events.entries()) {
     const next = events[position + 1];
     memory.take(event, next !== undefined && next.type !== 'started');
@@ -134,7 +134,7 @@ function checkMemory({ node, events }: NodeLog): InvariantViolation[] {
   return memory.violations;
 }
 
-class Memory {
+class DurabilityCheck {
   readonly violations: InvariantViolation[] = [];
   readonly #node: string;
   /** The highest term of this life, and the highest that no crash could have lost. */
@@ -152,7 +152,7 @@ class Memory {
     if (event.type === 'started') this.#start(event.term, event.votedFor);
     // A vote is told once it is durable, when the node may be in a later term already.
     else if (event.type !== 'voted' && event.term < this.#term)
-      this.#tell(...this.#fell(event.term, this.#term), event.term);
+      this.#report(...this.#termDecreased(event.term, this.#term), event.term);
     if (event.type === 'voted') this.#vote(event.term, event.candidate, binds);
     this.#term = Math.max(this.#term, event.term);
     if (binds) this.#boundTerm = Math.max(this.#boundTerm, event.term);
@@ -162,18 +162,18 @@ class Memory {
     this.#term = 0;
     this.#votes.clear();
     for (const [votedTerm, candidate] of this.#boundVotes) this.#votes.set(votedTerm, candidate);
-    if (term < this.#boundTerm) this.#tell(...this.#fell(term, this.#boundTerm), term);
+    if (term < this.#boundTerm) this.#report(...this.#termDecreased(term, this.#boundTerm), term);
     const candidate = this.#boundVotes.get(term);
     if (candidate === undefined || candidate === votedFor) return;
     const remembered = votedFor === null ? 'had no vote' : `had a vote for ${votedFor}`;
-    this.#tell(
+    this.#report(
       'votes are remembered',
       `${this.#node} voted for ${candidate} in term ${term}, but after its restart ${remembered} in that term`,
       term,
     );
   }
 
-  #fell(term: number, before: number): [string, string] {
+  #termDecreased(term: number, before: number): [string, string] {
     return ['terms never decrease', `${this.#node} was in term ${before}, and later in term ${term}`];
   }
 
@@ -181,13 +181,13 @@ class Memory {
     const before = this.#votes.get(term);
     if (before !== undefined && before !== candidate) {
       const sentence = `${this.#node} voted for ${before} and for ${candidate} in term ${term}`;
-      this.#tell('one vote per term', sentence, term);
+      this.#report('one vote per term', sentence, term);
     }
     this.#votes.set(term, candidate);
     if (binds) this.#boundVotes.set(term, candidate);
   }
 
-  #tell(invariant: string, sentence: string, term: number): void {
+  #report(invariant: string, sentence: string, term: number): void {
     this.violations.push({ invariant, sentence, nodes: [this.#node], term });
   }
 }

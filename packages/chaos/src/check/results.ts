@@ -30,7 +30,7 @@ export interface Counts {
 }
 
 /** A leader's reign, as the nodes told it. */
-export interface Reign {
+export interface LeaderTerm {
   readonly node: string;
   readonly term: number;
   /** Nanoseconds since the start of the run. */
@@ -65,7 +65,7 @@ export interface Results {
   readonly operations: Counts & { readonly byFunction: Readonly<Record<string, Counts>> };
   readonly elections: number;
   readonly terms: number;
-  readonly reigns: readonly Reign[];
+  readonly reigns: readonly LeaderTerm[];
   readonly faults: {
     readonly installed: number;
     readonly skipped: number;
@@ -83,7 +83,7 @@ export interface Results {
 }
 
 /** How a run left the cluster. */
-export interface Ending {
+export interface FinalState {
   /** What each node held in the end. `hash` is the same for all that have applied the same. */
   readonly states: readonly {
     readonly node: string;
@@ -131,5 +131,5 @@ export interface ExperimentRecord {
   /** Nodes that came while it ran. */
   readonly laterNodes?: readonly string[];
   /** Missing where the system could not tell. */
-  readonly ending?: Ending;
+  readonly ending?: FinalState;
 }

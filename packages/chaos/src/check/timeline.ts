@@ -1,6 +1,6 @@
 import type { FaultRecord, HistoryEvent, NemesisEvent, NoteRecord } from '../history/event.ts';
 import { hasOwnTerm, type NodeLog } from './node-log.ts';
-import type { Reign, Results } from './results.ts';
+import type { LeaderTerm, Results } from './results.ts';
 
 type Windows = Results['faults']['windows'];
 
@@ -38,7 +38,7 @@ export function findFaults(history: readonly HistoryEvent[]): Results['faults'] 
 }
 
 /** Who led when, as the nodes told it while they were asked; the last reign lasts until the last event. */
-export function findReigns(history: readonly HistoryEvent[]): Reign[] {
+export function findLeaderTerms(history: readonly HistoryEvent[]): LeaderTerm[] {
   const notes = nemesisEvents(history)
     .filter(({ f }) => f === 'note')
     .map(({ time, value }) => ({ time, note: value as NoteRecord }))
@@ -55,10 +55,10 @@ export function findReigns(history: readonly HistoryEvent[]): Reign[] {
 /** How often somebody came to lead, and the highest term, from both the nodes' logs and what they told. */
 export function countElections(
   logs: readonly NodeLog[],
-  reigns: readonly Reign[],
+  leaderTerms: readonly LeaderTerm[],
 ): { elections: number; terms: number } {
-  const won = new Set(reigns.map(({ node, term }) => `${term} ${node}`));
-  let terms = reigns.reduce((highest, { term }) => Math.max(highest, term), 0);
+  const won = new Set(leaderTerms.map(({ node, term }) => `${term} ${node}`));
+  let terms = leaderTerms.reduce((highest, { term }) => Math.max(highest, term), 0);
   for (const { node, events } of logs) {
     for (const event of events) {
       if (hasOwnTerm(event)) terms = Math.max(terms, event.term);

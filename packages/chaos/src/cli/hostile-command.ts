@@ -7,7 +7,7 @@ import { listenForInterrupts } from '../run/interrupt.ts';
 import { judgeHostile } from '../scenarios/hostile/judge.ts';
 import { KIND_NAMES, type KindName } from '../scenarios/hostile/kinds/index.ts';
 import { planHostile } from '../scenarios/hostile/plan.ts';
-import { tellAlone, tellEnd, tellStep } from '../scenarios/hostile/report.ts';
+import { formatBaseline, formatSummary, formatStep } from '../scenarios/hostile/report.ts';
 import { runHostile } from '../scenarios/hostile/run-hostile.ts';
 import { formatDuration } from '../util/temporal.ts';
 
@@ -27,27 +27,27 @@ export async function hostileCommand(flags: HostileFlags, print: (text: string) 
   const { timeLimit, seed = randomInt(0, 2 ** 32), json } = flags;
   if (timeLimit < LEAST_MS) throw new ChaosError('bad_arguments', '--time-limit: expected 20 s at least');
   const plan = planHostile(timeLimit, seed, readKinds(flags.only));
-  const say = json ? () => undefined : print;
+  const log = json ? () => undefined : print;
   const folder = await temporaryFolder('seaworthy-hostile-');
-  const interrupt = listenForInterrupts(say);
+  const interrupt = listenForInterrupts(log);
   let reasons: readonly string[] = ['the run failed'];
   try {
-    say(`Seed ${seed}; misbehaving clients for ${formatDuration(timeLimit)}.`);
+    log(`Seed ${seed}; misbehaving clients for ${formatDuration(timeLimit)}.`);
     const results = await runHostile({
       plan,
       seed,
       directory: folder.path,
       signal: interrupt.signal,
-      onAlone: (alone) => say(tellAlone(alone)),
-      onStep: (step) => say(tellStep(step)),
+      onBaseline: (alone) => log(formatBaseline(alone)),
+      onStep: (step) => log(formatStep(step)),
     });
     reasons = judgeHostile(results);
-    print(json ? JSON.stringify({ ...results, reasons }, null, 2) : tellEnd(results, reasons));
+    print(json ? JSON.stringify({ ...results, reasons }, null, 2) : formatSummary(results, reasons));
     return reasons.length === 0 ? EXIT.valid : EXIT.invalid;
   } finally {
     interrupt.dispose();
     if (reasons.length === 0) await folder.remove();
-    else say(`The logs of the servers are in ${folder.keep()}`);
+    else log(`The logs of the servers are in ${folder.keep()}`);
   }
 }
 

@@ -6,10 +6,10 @@ import { systemClock, systemRandom } from '@seaworthy/core';
 
 import { chooseEnvironment, type EnvironmentChoice } from '../environment/choose-environment.ts';
 import { temporaryFolder } from '../environment/cleanup/temporary-folder.ts';
-import { Load } from '../scenarios/live/checked-load.ts';
+import { CheckedLoad } from '../scenarios/live/checked-load.ts';
 import { createLiveServer } from '../scenarios/live/live-server.ts';
-import { Storm } from '../scenarios/live/manual-nemesis.ts';
-import { feedOf } from '../systems/seaworthy/live-feed.ts';
+import { ManualNemesis } from '../scenarios/live/manual-nemesis.ts';
+import { createLiveFeed } from '../systems/seaworthy/live-feed.ts';
 import { seaworthyServer } from '../systems/seaworthy/server.ts';
 
 export interface LiveOptions {
@@ -30,17 +30,17 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
     runId: randomBytes(4).toString('hex'),
     directory: folder.path,
   });
-  const load = new Load(randomInt(2 ** 31), rate);
-  const feed = feedOf(environment, signal);
-  const storm = new Storm({
+  const load = new CheckedLoad(randomInt(2 ** 31), rate);
+  const feed = createLiveFeed(environment, signal);
+  const storm = new ManualNemesis({
     environment,
     load,
     clock: systemClock,
     random: systemRandom,
-    tell: (text) => feed.note(text),
+    onApplied: (text) => feed.note(text),
   });
   const token = randomBytes(24).toString('base64url');
-  const server = createLiveServer({ environment, feed, storm, load, token });
+  const server = createLiveServer({ environment, feed, nemesis: storm, load, token });
   try {
     print(`Starting ${nodes} nodes (${environment.description}).`);
     await environment.start();

@@ -8,7 +8,7 @@ import type { WorkloadName } from '../workload/workload.ts';
 
 export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local'] as const;
 export const SYSTEM_NAMES = ['seaworthy', 'naive'] as const;
-export const DOOR_NAMES = ['own', 'etcd'] as const;
+export const API_NAMES = ['own', 'etcd'] as const;
 
 function whole(least: number, most: number): z.ZodType<number> {
   const message = `expected a whole number from ${least} to ${most}`;
@@ -59,7 +59,7 @@ const fields = {
         : `expected one of ${ENVIRONMENT_CHOICES.join(', ')}, sim, found ${JSON.stringify(input)}`,
   }),
   system: oneOf(SYSTEM_NAMES),
-  door: oneOf(DOOR_NAMES),
+  door: oneOf(API_NAMES),
   nodes: whole(1, 9),
   timeLimit: seconds,
   concurrency: whole(1, 1000),

@@ -21,7 +21,7 @@ async function cli(...args: string[]): Promise<{ code: number; out: string; err:
   const err: string[] = [];
   const code = await runCli(args, {
     output: { isTerminal: false, columns: 80, write: (text) => out.push(text) },
-    complain: (text) => err.push(text),
+    printError: (text) => err.push(text),
   });
   return { code, out: out.join(''), err: err.join('\n') };
 }

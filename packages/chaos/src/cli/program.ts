@@ -20,7 +20,7 @@ import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-com
 import { featuresCommand, type FeaturesFlags } from './features-command.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
 import { liveCommand, type LiveOptions } from './live-command.ts';
-import { DOOR_NAMES, SYSTEM_NAMES } from './options.ts';
+import { API_NAMES, SYSTEM_NAMES } from './options.ts';
 import { NEMESIS_NAMES, runCommand } from './run-command.ts';
 import { createStoreServer } from './serve-command.ts';
 import { simCommand } from './sim-command.ts';
@@ -28,7 +28,7 @@ import { flagOf, SIM_FLAGS } from './sim-options.ts';
 
 export interface CliIo {
   readonly output: Output;
-  readonly complain: (text: string) => void;
+  readonly printError: (text: string) => void;
 }
 
 const EXIT_HELP = `
@@ -43,7 +43,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT.badArguments;
-    io.complain(error instanceof ChaosError ? `error: ${error.message}` : describeCrash(error));
+    io.printError(error instanceof ChaosError ? `error: ${error.message}` : describeCrash(error));
     return isBadInput(error) ? EXIT.badArguments : EXIT.crash;
   }
 }
@@ -64,7 +64,7 @@ function describeCrash(error: unknown): string {
   return `crashed: ${error instanceof Error ? (error.stack ?? error.message) : messageOf(error)}`;
 }
 
-function makeProgram({ output, complain }: CliIo, exit: (code: number) => void): Command {
+function makeProgram({ output, printError: complain }: CliIo, exit: (code: number) => void): Command {
   const print = (text: string): void => output.write(`${text}\n`);
   const program = new Command('seaworthy-chaos')
     .description(
@@ -75,7 +75,7 @@ function makeProgram({ output, complain }: CliIo, exit: (code: number) => void):
     .configureOutput({ writeOut: (text) => output.write(text), writeErr: (text) => complain(text.trimEnd()) })
     .showHelpAfterError('(see --help)')
     .addHelpText('after', EXIT_HELP);
-  addRun(program, { output, complain }, exit);
+  addRun(program, { output, printError: complain }, exit);
   program
     .command('features')
     .description(
@@ -161,9 +161,11 @@ function modelOption(): Option {
 async function checkUntilInterrupted(
   file: string,
   options: Omit<CheckCommandOptions, 'signal'>,
-  complain: (text: string) => void,
+  printError: (text: string) => void,
 ): Promise<number> {
-  const interrupt = listenForInterrupts(() => complain('Stopping. Press Ctrl-C again to exit immediately.'));
+  const interrupt = listenForInterrupts(() =>
+    printError('Stopping. Press Ctrl-C again to exit immediately.'),
+  );
   try {
     return await checkCommand(file, { ...options, signal: interrupt.signal });
   } finally {
@@ -185,7 +187,7 @@ function addRun(program: Command, io: CliIo, exit: (code: number) => void): void
       '--env <where>',
       `${ENVIRONMENT_CHOICES.join(', ')}; auto uses docker if available, sim simulates many clusters (default: auto)`,
     )
-    .option('--door <name>', `what clients speak: ${DOOR_NAMES.join(', ')} (default: own)`)
+    .option('--door <name>', `what clients speak: ${API_NAMES.join(', ')} (default: own)`)
     .option('--system <name>', `${SYSTEM_NAMES.join(', ')} (default: seaworthy)`)
     .option('--nodes <number>', 'number of nodes (default: 5)')
     .option('--time-limit <duration>', 'duration of the faults, such as 60, 90s or 2m (default: 90)')

@@ -25,7 +25,7 @@ import type { Output } from '../run/progress.ts';
 import { defaultStore } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
 import { Operators } from '../scenarios/operators/operators.ts';
-import { Entrance } from '../scenarios/operators/tls-upgrade-connector.ts';
+import { TlsUpgradeConnector } from '../scenarios/operators/tls-upgrade-connector.ts';
 import { naiveSystem } from '../systems/naive/naive-system.ts';
 import { HttpClient } from '../systems/seaworthy/http-client.ts';
 import { runExperiment } from '../systems/seaworthy/run-experiment.ts';
@@ -39,9 +39,9 @@ import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';
 /** In seconds. */
 const TIME_LIMIT = 90;
 /** Nodes that start take time from the others, who shall not take that for a failure. */
-const OPERATED = { electionTimeoutMs: 1000, heartbeatMs: 200 };
+const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
 /** While operators are at work, a request that is repeated for so long must succeed. */
-const PATIENCE_MS = 60_000;
+const OPERATION_TIMEOUT_MS = 60_000;
 
 /** Runs an experiment from a file, from flags, or from both, of which flags win; answers the exit code. */
 export async function runCommand(
@@ -110,9 +110,9 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
   const hasAll = workload === undefined && systemName !== 'naive' && !isEtcd && settings.operators !== true;
   const besides = hasAll ? { besides: KEYS_WORKLOAD_NAMES } : {};
   const nodes = Array.from({ length: count }, (_, i) => `n${i + 1}`);
-  const entrance = new Entrance();
-  const system = systemName === 'naive' ? naiveSystem() : seaworthyOf(settings, entrance);
-  const operators = operatorsOf(settings, system, entrance);
+  const connector = new TlsUpgradeConnector();
+  const system = systemName === 'naive' ? naiveSystem() : seaworthyOf(settings, connector);
+  const operators = operatorsOf(settings, system, connector);
   const { electionTimeoutMs } = system;
   const kinds = requestedKinds(settings.nemesis);
   const possible = operators === null ? FAULT_KINDS : KINDS_BESIDE_OPERATORS;
@@ -137,7 +137,9 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
     workload: workload ?? 'kv',
     ...besides,
     nemesis: operators === null ? plannedNemesis(plan) : withOperators(plannedNemesis(plan), operators),
-    ...(operators === null ? {} : { operationTimeoutMs: PATIENCE_MS, windUp: () => operators.windUp() }),
+    ...(operators === null
+      ? {}
+      : { operationTimeoutMs: OPERATION_TIMEOUT_MS, windUp: () => operators.tearDown() }),
     seed,
     timeLimitSeconds: timeLimit,
     concurrency: settings.concurrency ?? 3 * count,
@@ -148,7 +150,11 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
 }
 
 /** Null where nobody operates the cluster. */
-function operatorsOf(settings: RunSettings, system: SystemUnderTest, entrance: Entrance): Operators | null {
+function operatorsOf(
+  settings: RunSettings,
+  system: SystemUnderTest,
+  entrance: TlsUpgradeConnector,
+): Operators | null {
   const {
     operators = false,
     from,
@@ -168,7 +174,7 @@ function operatorsOf(settings: RunSettings, system: SystemUnderTest, entrance: E
     );
   if (from !== undefined && !existsSync(from))
     throw new ChaosError('bad_arguments', `--from: file not found: ${resolve(from)}`);
-  return new Operators({ system, entrance, older: from, timeLimitMs: 1000 * timeLimit });
+  return new Operators({ system, connector: entrance, older: from, timeLimitMs: 1000 * timeLimit });
 }
 
 /** Operators have certificates for the nodes of the beginning. */
@@ -195,12 +201,15 @@ function withOperators(faults: Nemesis, operators: Operators): Nemesis {
   };
 }
 
-function seaworthyOf({ server, image, operators }: RunSettings, entrance: Entrance): SystemUnderTest {
+function seaworthyOf(
+  { server, image, operators }: RunSettings,
+  connector: TlsUpgradeConnector,
+): SystemUnderTest {
   if (server !== undefined && !existsSync(server))
     throw new ChaosError('bad_arguments', `--server: file not found: ${resolve(server)}`);
   const system = seaworthyServer({
     ...(server === undefined ? {} : { program: resolve(server) }),
-    ...(operators === true ? { reach: entrance, ...OPERATED } : {}),
+    ...(operators === true ? { reach: connector, ...TIMING_WITH_OPERATORS } : {}),
   });
   if (image === undefined) return system;
   if (system.container === undefined)

@@ -31,7 +31,7 @@ async function sim(flags: Record<string, unknown>): Promise<Said> {
   const err: string[] = [];
   const io = {
     output: { isTerminal: false, columns: 80, write: (text: string) => out.push(text) },
-    complain: (text: string) => err.push(text),
+    printError: (text: string) => err.push(text),
   };
   const all = { env: 'sim', store: join(folder, 'store'), ...flags };
   const code = await simCommand(all, io, { pool: { program: SCRIPTED_WORKER } });
@@ -43,7 +43,7 @@ async function cli(...args: string[]): Promise<Said> {
   const err: string[] = [];
   const code = await runCli(args, {
     output: { isTerminal: false, columns: 80, write: (text) => out.push(text) },
-    complain: (text) => err.push(text),
+    printError: (text) => err.push(text),
   });
   return { code, out: out.join(''), err: err.join('\n') };
 }

@@ -22,7 +22,7 @@ import { readSimSettings, type SimSettings } from './sim-options.ts';
 export interface SimCommandIo {
   readonly output: Output;
   /** Where goes what is not to mix with a trace, or with JSON, on standard output. */
-  readonly complain: (text: string) => void;
+  readonly printError: (text: string) => void;
 }
 
 /** Simulates clusters, from seeds or from a plan; answers the exit code. */
@@ -40,14 +40,14 @@ export async function simCommand(
   const instant = anchorNow();
   const folder = await RunFolder.create(store, settings.name ?? 'sim', instant);
   const quiet = settings.json || settings.trace === '-';
-  const say = quiet ? () => undefined : (text: string) => io.output.write(text);
+  const log = quiet ? () => undefined : (text: string) => io.output.write(text);
   const line = new SeedsProgressLine(io.output);
   const interrupt = listenForInterrupts(() => {
     line.end();
-    say('\nInterrupted. Press Ctrl-C again to exit immediately.\n');
+    log('\nInterrupted. Press Ctrl-C again to exit immediately.\n');
   });
   try {
-    say(`${describe(what, settings)}\n`);
+    log(`${describe(what, settings)}\n`);
     const { results, traced } = await traceInto(settings.trace, io.output, (traceFile) =>
       runSeeds({
         what,
@@ -68,16 +68,16 @@ export async function simCommand(
       }),
     );
     line.end();
-    await keep(folder, results, settings, toIso(instant));
+    await storeResults(folder, results, settings, toIso(instant));
     const summary = summarizeSeeds(results, {
       flags: 'faults' in what ? null : replayFlags(settings),
       from: start,
       folder: folder.path,
     });
     if (settings.json) io.output.write(`${JSON.stringify(results, null, 2)}\n`);
-    else if (settings.trace === '-') io.complain(summary);
+    else if (settings.trace === '-') io.printError(summary);
     else io.output.write(`${summary}\n`);
-    if (traced !== null) say(`Trace: ${traced}\n`);
+    if (traced !== null) log(`Trace: ${traced}\n`);
     return EXIT[results.verdict];
   } finally {
     interrupt.dispose();
@@ -158,7 +158,7 @@ async function traceInto(
   }
 }
 
-async function keep(
+async function storeResults(
   folder: RunFolder,
   results: SeedsResults,
   settings: SimSettings,

@@ -25,7 +25,7 @@ const casAnswer = z.object({
 const errorAnswer = z.object({ error: z.string(), code: z.number() });
 
 /** Codes of gRPC that are said before anything was done. */
-const HARMLESS = new Set([3, 5, 7, 8, 9, 11, 16]);
+const DEFINITE_FAILURES = new Set([3, 5, 7, 8, 9, 11, 16]);
 /** And texts of the code that may also mean something else. */
 const NO_LEADER = /: (?:no leader|leader changed|server stopped)$/;
 /** A new etcd is at revision 1, a new store of ours at 0. */
@@ -84,7 +84,7 @@ function read(operation: StoreOperation, { status, body }: HttpAnswer): StoreCom
 function readError({ f }: StoreOperation, status: number, body: unknown): StoreCompletion {
   const parsed = errorAnswer.safeParse(body);
   const { error, code } = parsed.success ? parsed.data : { error: `HTTP status ${status}`, code: 2 };
-  const isCertain = f === 'get' || HARMLESS.has(code) || NO_LEADER.test(error);
+  const isCertain = f === 'get' || DEFINITE_FAILURES.has(code) || NO_LEADER.test(error);
   return { type: isCertain ? 'fail' : 'info', error };
 }
 

@@ -9,7 +9,7 @@ import { withDeadline } from '../util/deadline.ts';
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
 
 /** A node that was silent so many times in a row is given up by those who stay: it may be gone for good. */
-const PATIENCE = 4;
+const MAX_FAILURES = 4;
 
 /** How operations look as requests, and what answers mean. */
 export interface Dialect {
@@ -30,14 +30,14 @@ export interface HttpAnswer {
 }
 
 /** Sends a request and gives the answer; rejects if none came. */
-export type Ask = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
+export type SendHttp = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
 
 /** Where its connections come from, by which clock it gives up, and how it speaks. */
 export interface HttpClientSettings {
   readonly dialect?: Dialect;
   readonly agent?: Agent;
-  /** Default: {@link ask} through the agent. */
-  readonly ask?: Ask;
+  /** Default: {@link sendHttp} through the agent. */
+  readonly ask?: SendHttp;
   readonly clock?: Pick<Clock, 'schedule'>;
 }
 
@@ -57,19 +57,19 @@ export interface JsonHttpClientSettings extends HttpClientSettings {
 export class JsonHttpClient implements TestClient {
   #nodes: readonly NodeAddress[] = [];
   #timeoutMs = 0;
-  #patience = PATIENCE;
+  #maxFailures = MAX_FAILURES;
   #at = 0;
   readonly #agent: Agent;
-  readonly #ask: Ask;
+  readonly #send: SendHttp;
   readonly #dialect: Dialect;
   readonly #readRedirect: JsonHttpClientSettings['readRedirect'];
   readonly #clock: Pick<Clock, 'schedule'> | undefined;
-  #disappointments = 0;
+  #failures = 0;
 
   /** Default: the network and the clock of this computer. */
   constructor(settings: JsonHttpClientSettings) {
     this.#agent = settings.agent ?? new Agent({ keepAlive: true });
-    this.#ask = settings.ask ?? ((request, signal) => ask({ agent: this.#agent }, request, signal));
+    this.#send = settings.ask ?? ((request, signal) => sendHttp({ agent: this.#agent }, request, signal));
     this.#clock = settings.clock;
     this.#dialect = settings.dialect;
     this.#readRedirect = settings.readRedirect;
@@ -77,7 +77,7 @@ export class JsonHttpClient implements TestClient {
 
   open({ nodes, routing, timeoutMs }: ClientContext): Promise<void> {
     this.#nodes = nodes;
-    this.#patience = routing === 'roam' ? 1 : PATIENCE;
+    this.#maxFailures = routing === 'roam' ? 1 : MAX_FAILURES;
     this.#timeoutMs = timeoutMs;
     return Promise.resolve();
   }
@@ -92,13 +92,13 @@ export class JsonHttpClient implements TestClient {
     let answer: HttpAnswer;
     try {
       const request = this.#dialect.describe(node.clientUrl, operation);
-      const act = (end: AbortSignal): Promise<HttpAnswer> => this.#ask(request, end);
+      const act = (end: AbortSignal): Promise<HttpAnswer> => this.#send(request, end);
       answer = await withDeadline(this.#timeoutMs, signal, act, this.#clock);
     } catch (error) {
-      return this.#lost(node, operation, error);
+      return this.#onNoResponse(node, operation, error);
     }
     const completion = this.#dialect.read(operation, answer);
-    if (completion.type === 'ok') this.#disappointments = 0;
+    if (completion.type === 'ok') this.#failures = 0;
     else this.#follow(answer);
     return { node: node.id, ...completion };
   }
@@ -112,9 +112,9 @@ export class JsonHttpClient implements TestClient {
     return Promise.resolve();
   }
 
-  #lost(node: NodeAddress, operation: StoreOperation, error: unknown): StoreCompletion {
+  #onNoResponse(node: NodeAddress, operation: StoreOperation, error: unknown): StoreCompletion {
     const refused = isRefusedConnection(error);
-    if (refused || ++this.#disappointments >= this.#patience) this.#move((this.#at + 1) % this.#nodes.length);
+    if (refused || ++this.#failures >= this.#maxFailures) this.#move((this.#at + 1) % this.#nodes.length);
     const harmless = refused || operation.f === 'get';
     return { type: harmless ? 'fail' : 'info', node: node.id, error: reasonOf(error) };
   }
@@ -132,12 +132,12 @@ export class JsonHttpClient implements TestClient {
 
   #move(to: number): void {
     this.#at = to;
-    this.#disappointments = 0;
+    this.#failures = 0;
   }
 }
 
 /** Sends a request over HTTP, or, where its URL says so, over TLS. */
-export async function ask(
+export async function sendHttp(
   { agent, headers: always }: { readonly agent: Agent; readonly headers?: Readonly<Record<string, string>> },
   { url, method, body }: HttpRequest,
   signal: AbortSignal,

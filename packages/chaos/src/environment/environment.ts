@@ -7,7 +7,7 @@ export interface Link {
 }
 
 /** What the nodes themselves sent over a link, in bytes. */
-export interface Carried {
+export interface LinkTraffic {
   readonly arrived: number;
   readonly lost: number;
 }
@@ -57,13 +57,13 @@ export interface NodeAddress {
 }
 
 /** How many files a node had stored, and how many are left. */
-export interface Emptied {
+export interface WipeResult {
   readonly before: number;
   readonly after: number;
 }
 
 /** What became of the process of a node. */
-export interface Fate {
+export interface ProcessStatus {
   readonly runs: boolean;
   /** Set if it ended by itself. */
   readonly exitCode?: number;
@@ -88,10 +88,10 @@ export interface NodePool {
   /** Whether its command lets it wait to be added whenever it has no data. */
   waits(node: string): boolean;
   /** Deletes all that a node stored. It is killed first if it runs; {@link Environment.restart} starts it by the same command. */
-  empty(node: string): Promise<Emptied>;
+  empty(node: string): Promise<WipeResult>;
   /** From now on it is none of {@link Environment.nodes}, though it may still run. */
   release(node: string): void;
-  fate(node: string): Promise<Fate>;
+  fate(node: string): Promise<ProcessStatus>;
   /** Where its peers find it: `host:port`. */
   peerAddress(node: string): string;
 }
@@ -145,7 +145,7 @@ export interface Environment {
    * What the nodes themselves have sent each other since links were last cut or healed, by `from>to`. It shows whether their traffic
    * takes the ways that are cut. Without it, every partition is `indeterminate`.
    */
-  witness?(): Promise<ReadonlyMap<string, Carried>>;
+  witness?(): Promise<ReadonlyMap<string, LinkTraffic>>;
   /** The ways round the cuts that the nodes have open now. Missing, or undefined, where they cannot be looked for. */
   bypasses?(): Promise<readonly Bypass[] | undefined>;
   /**

@@ -55,13 +55,13 @@ export type KeysRequest =
   | { readonly do: 'unlock'; readonly isLost: boolean };
 
 /** A change as a watch tells it. */
-export interface ToldChange extends Item {
+export interface WatchEvent extends Item {
   readonly previous: Item | null;
 }
 
-export interface ToldRevision {
+export interface WatchRevision {
   readonly revision: number;
-  readonly changes: readonly ToldChange[];
+  readonly changes: readonly WatchEvent[];
 }
 
 export type KeysAnswer =
@@ -73,6 +73,6 @@ export type KeysAnswer =
       readonly results: readonly PartResult[];
     }
   /** `through`: all up to there was told. */
-  | { readonly did: 'watch'; readonly told: readonly ToldRevision[]; readonly through: number }
+  | { readonly did: 'watch'; readonly told: readonly WatchRevision[]; readonly through: number }
   | { readonly did: 'lock'; readonly key: string; readonly token: number }
   | { readonly did: 'unlock' };

@@ -4,16 +4,16 @@ import { ChaosError, messageOf } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const LIST_MS = 2000;
 /** A cluster waits for another change to end, and for a newcomer to answer. */
 const CHANGE_MS = 15_000;
 const NEVER = new AbortController().signal;
 /** Refusals that say nothing bad about the cluster, nor about who asked. */
-const REFUSALS: readonly unknown[] = ['quorum_at_risk', 'change_in_progress'];
+const REJECTION_CODES: readonly unknown[] = ['quorum_at_risk', 'change_in_progress'];
 
 /** The members of a cluster and their nodes, as an operator has them in hand. */
-export class Crew {
+export class MemberAdmin {
   readonly environment: Environment;
   readonly pool: NodePool;
   readonly #members: MemberOperations;
@@ -46,19 +46,19 @@ export class Crew {
     await this.#change((end) => this.#members.remove(this.#urls, member, end));
   }
 
-  /** The node that waits takes the place of `member`. Fails as {@link Crew.remove} does. */
+  /** The node that waits takes the place of `member`. Fails as {@link MemberAdmin.remove} does. */
   async replace(member: string, node: string): Promise<void> {
     const address = this.pool.peerAddress(node);
     await this.#change((end) => this.#members.replace(this.#urls, member, address, end));
   }
 
   /** Looks again and again, at least once, until it finds something; undefined if it does not in time. */
-  async until<Found>(withinMs: number, look: () => Promise<Found | undefined>): Promise<Found | undefined> {
+  async until<Found>(withinMs: number, probe: () => Promise<Found | undefined>): Promise<Found | undefined> {
     const end = performance.now() + withinMs;
     for (;;) {
-      const found = await look().catch(() => undefined);
+      const found = await probe().catch(() => undefined);
       if (found !== undefined || this.#signal.aborted || performance.now() > end) return found;
-      await pauseFor(LOOK_MS, this.#signal);
+      await pauseFor(POLL_MS, this.#signal);
     }
   }
 
@@ -66,13 +66,13 @@ export class Crew {
     return this.environment.nodes.map(({ clientUrl }) => clientUrl);
   }
 
-  async #change(ask: (end: AbortSignal) => Promise<void>): Promise<void> {
+  async #change(request: (end: AbortSignal) => Promise<void>): Promise<void> {
     try {
       // Whoever hung up would not know whether it was done.
-      await withDeadline(CHANGE_MS, NEVER, ask);
+      await withDeadline(CHANGE_MS, NEVER, request);
     } catch (cause) {
       const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
-      if (!REFUSALS.includes(code)) throw cause;
+      if (!REJECTION_CODES.includes(code)) throw cause;
       throw new ChaosError('fault_refused', `${String(code)}: ${messageOf(cause)}`, { cause });
     }
   }

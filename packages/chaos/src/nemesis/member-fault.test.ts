@@ -5,14 +5,14 @@ import { LEADER, one, play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 import { ScriptedCrew } from './scripted-members.test.support.ts';
 
-const namesOf = (crew: ScriptedCrew): string[] => crew.members.map(({ name }) => name).sort();
+const namesOf = (admin: ScriptedCrew): string[] => admin.members.map(({ name }) => name).sort();
 const ANYBODY = { prefer: 'anybody', draw: 0.3 } as const;
 
 describe('a member fault', () => {
   it('adds a node that votes, and removes it again unless it stays', async () => {
-    const crew = new ScriptedCrew();
-    const { lines } = await play(crew, one({ kind: 'member-add', draw: 0.5, stays: false }));
-    expect(crew.calls).toEqual(['add n6 by n3 n4', 'remove n6', 'release n6']);
+    const admin = new ScriptedCrew();
+    const { lines } = await play(admin, one({ kind: 'member-add', draw: 0.5, stays: false }));
+    expect(admin.calls).toEqual(['add n6 by n3 n4', 'remove n6', 'release n6']);
     expect(lines[1]?.value).toMatchObject({
       kind: 'member-add',
       nodes: ['n6'],
@@ -20,49 +20,49 @@ describe('a member fault', () => {
       status: 'installed',
       measured: { member: expect.stringMatching(/^n6\.\./) as string },
     });
-    expect(namesOf(crew)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
-    await play(crew, one({ kind: 'member-add', draw: 0, stays: true }));
-    expect(namesOf(crew)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5', 'n7']);
-    expect(crew.nodes).toHaveLength(6);
+    expect(namesOf(admin)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
+    await play(admin, one({ kind: 'member-add', draw: 0, stays: true }));
+    expect(namesOf(admin)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5', 'n7']);
+    expect(admin.nodes).toHaveLength(6);
   });
 
   it('removes the leader, sees it end, and brings its name back without data', async () => {
-    const crew = new ScriptedCrew();
-    const { lines } = await play(crew, one({ kind: 'member-remove', target: LEADER }));
-    expect(crew.calls).toEqual(['remove n3', 'add n3 by n1 n2']);
+    const admin = new ScriptedCrew();
+    const { lines } = await play(admin, one({ kind: 'member-remove', target: LEADER }));
+    expect(admin.calls).toEqual(['remove n3', 'add n3 by n1 n2']);
     expect(lines[1]?.value).toMatchObject({
       description: 'n3 removed from the cluster (the leader)',
       status: 'installed',
       measured: { exitCode: 0 },
     });
-    expect(namesOf(crew)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
+    expect(namesOf(admin)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
   });
 
   it('puts a new node in the place of a dead one, which has to see that it is out', async () => {
-    const crew = new ScriptedCrew();
-    const { lines } = await play(crew, one({ kind: 'member-replace', target: ANYBODY }));
-    expect(crew.calls).toEqual(['add n6 by nobody', 'replace n2 by n6', 'release n2']);
+    const admin = new ScriptedCrew();
+    const { lines } = await play(admin, one({ kind: 'member-replace', target: ANYBODY }));
+    expect(admin.calls).toEqual(['add n6 by nobody', 'replace n2 by n6', 'release n2']);
     expect(lines[1]?.value).toMatchObject({ nodes: ['n2', 'n6'], status: 'installed' });
-    expect(namesOf(crew)).toEqual(['n1', 'n3', 'n4', 'n5', 'n6']);
-    expect(crew.down.size).toBe(0);
+    expect(namesOf(admin)).toEqual(['n1', 'n3', 'n4', 'n5', 'n6']);
+    expect(admin.down.size).toBe(0);
   });
 
   it('counts on a change that the cluster agreed to, though the run ends before it is seen', async () => {
-    const crew = new ScriptedCrew();
-    crew.isSlow = true;
+    const admin = new ScriptedCrew();
+    admin.isSlow = true;
     const end = new AbortController();
     const stop = (f: string): number => {
       if (f === 'start') end.abort();
       return 0;
     };
     const plan = one({ kind: 'member-replace', target: ANYBODY });
-    await play(crew, plan, () => undefined, end, stop);
-    expect(crew.nodes.map(({ id }) => id)).toEqual(['n1', 'n3', 'n4', 'n5', 'n6']);
+    await play(admin, plan, () => undefined, end, stop);
+    expect(admin.nodes.map(({ id }) => id)).toEqual(['n1', 'n3', 'n4', 'n5', 'n6']);
   });
 
   it('empties a node, which comes back as somebody else', async () => {
-    const crew = new ScriptedCrew();
-    const { lines } = await play(crew, one({ kind: 'member-empty', target: ANYBODY }));
+    const admin = new ScriptedCrew();
+    const { lines } = await play(admin, one({ kind: 'member-empty', target: ANYBODY }));
     expect(lines[1]?.value).toMatchObject({
       description: 'n2 killed and wiped',
       status: 'installed',
@@ -74,9 +74,9 @@ describe('a member fault', () => {
   });
 
   it('does not claim to have emptied a node that still has data', async () => {
-    const crew = new ScriptedCrew();
-    crew.filesLeft = 1;
-    const { lines } = await play(crew, one({ kind: 'member-empty', target: ANYBODY }));
+    const admin = new ScriptedCrew();
+    admin.filesLeft = 1;
+    const { lines } = await play(admin, one({ kind: 'member-empty', target: ANYBODY }));
     expect(lines[1]?.value).toMatchObject({
       status: 'indeterminate',
       reason: 'n2 did not lose its data',
@@ -87,17 +87,17 @@ describe('a member fault', () => {
   it.each(['member-remove', 'member-replace'] as const)(
     'records that the cluster refused it, and leaves everything as it was: %s',
     async (kind) => {
-      const crew = new ScriptedCrew();
-      crew.refusal = 'quorum_at_risk';
-      const { lines } = await play(crew, one({ kind, target: ANYBODY }));
+      const admin = new ScriptedCrew();
+      admin.refusal = 'quorum_at_risk';
+      const { lines } = await play(admin, one({ kind, target: ANYBODY }));
       expect(lines.map(({ f }) => f)).toEqual(['start', 'stop']);
       expect(lines[1]?.value).toMatchObject({
         status: 'skipped',
         reason: 'quorum_at_risk: it would cost the majority',
       });
-      expect(namesOf(crew)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
-      expect(crew.nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
-      expect([...crew.down].filter((node) => node !== 'n6')).toEqual([]);
+      expect(namesOf(admin)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
+      expect(admin.nodes.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
+      expect([...admin.down].filter((node) => node !== 'n6')).toEqual([]);
     },
   );
 

@@ -1,7 +1,7 @@
 import type { ClusterMember } from '../environment/system.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
-import { canSpare, type Crew } from './member-admin.ts';
+import { canSpare, type MemberAdmin } from './member-admin.ts';
 
 /** A newcomer has to find the others, to get all that they have, and to be given its vote. On a busy computer its start alone takes 20 s. */
 const VOTE_MS = 45_000;
@@ -9,17 +9,22 @@ const VOTE_MS = 45_000;
 const END_MS = 15_000;
 const SPARE_MS = 5000;
 /** Until a node that was just started listens. */
-const LISTEN_MS = 10_000;
+const INACTIVE_MS = 10_000;
 
 export interface MemberFaultOptions {
-  readonly crew: Crew;
+  readonly admin: MemberAdmin;
   readonly node: string;
   /** Said behind its name, such as that it leads. */
   readonly note: string;
 }
 
 /** A new node joins and votes. Unless it stays, it is removed again at the end. */
-export function addMember(crew: Crew, node: string, through: readonly string[], stays: boolean): Injection {
+export function addMember(
+  admin: MemberAdmin,
+  node: string,
+  through: readonly string[],
+  stays: boolean,
+): Injection {
   let refusal: string | undefined;
   return {
     needs: [],
@@ -27,24 +32,24 @@ export function addMember(crew: Crew, node: string, through: readonly string[], 
     description: `${node} joins through ${through.join(' and ')}${stays ? '' : ' and leaves again'}`,
     inject: async (begins) => {
       begins();
-      await crew.pool.add(node, through);
+      await admin.pool.add(node, through);
     },
-    verify: () => proveVote(crew, node, { stays }),
+    verify: () => proveVote(admin, node, { stays }),
     undo: async () => {
       if (stays) return;
-      const member = await crew.until(SPARE_MS, () => find(crew, node));
+      const member = await admin.until(SPARE_MS, () => find(admin, node));
       if (member === undefined) return;
-      refusal = await crew.remove(member.id).then(() => undefined, messageOf);
+      refusal = await admin.remove(member.id).then(() => undefined, messageOf);
       if (refusal !== undefined) return;
-      await end(crew, node);
-      crew.pool.release(node);
+      await end(admin, node);
+      admin.pool.release(node);
     },
     leftOver: () => Promise.resolve(refusal === undefined ? undefined : `${node} stays: ${refusal}`),
   };
 }
 
 /** A member is removed, and has to end by itself. At the end, a node of its name comes back without data. */
-export function removeMember({ crew, node, note }: MemberFaultOptions): Injection {
+export function removeMember({ admin: crew, node, note }: MemberFaultOptions): Injection {
   let member: ClusterMember | undefined;
   /** The cluster has agreed; it may take its time to carry it out. */
   let isAgreed = false;
@@ -59,9 +64,9 @@ export function removeMember({ crew, node, note }: MemberFaultOptions): Injectio
     },
     verify: async () => {
       const begin = performance.now();
-      if (!(await isOut(crew, member, END_MS))) return doubt(`${node} is still a member`);
+      if (!(await isOut(crew, member, END_MS))) return indeterminate(`${node} is still a member`);
       const exitCode = await end(crew, node);
-      if (exitCode === undefined) return doubt(`${node} is not a member any more, but still runs`);
+      if (exitCode === undefined) return indeterminate(`${node} is not a member any more, but still runs`);
       const evidence = `the leader no longer lists ${node}, and its process ended with exit code ${exitCode}`;
       return { status: 'installed', evidence, measured: { endedByItselfAfterMs: since(begin), exitCode } };
     },
@@ -74,7 +79,7 @@ export function removeMember({ crew, node, note }: MemberFaultOptions): Injectio
 }
 
 /** A member dies and loses its data. Started as ever, it has to come back by itself, as somebody new. */
-export function emptyMember({ crew, node, note }: MemberFaultOptions): Injection {
+export function emptyMember({ admin: crew, node, note }: MemberFaultOptions): Injection {
   const { environment, pool } = crew;
   let member: ClusterMember | undefined;
   let files: Measured = {};
@@ -92,7 +97,7 @@ export function emptyMember({ crew, node, note }: MemberFaultOptions): Injection
     },
     verify: async () => {
       if (files['filesBefore'] === 0 || files['filesAfter'] !== 0)
-        return doubt(`${node} did not lose its data`, files);
+        return indeterminate(`${node} did not lose its data`, files);
       const proof = await proveVote(crew, node, files, member);
       if (proof.status !== 'installed') return proof;
       return {
@@ -105,7 +110,7 @@ export function emptyMember({ crew, node, note }: MemberFaultOptions): Injection
 }
 
 /** A dead member's place is taken by a new node. At the end, the dead one starts once more, and has to see that it is out. */
-export function replaceMember({ crew, node, note }: MemberFaultOptions, heir: string): Injection {
+export function replaceMember({ admin: crew, node, note }: MemberFaultOptions, heir: string): Injection {
   const { environment, pool } = crew;
   let member: ClusterMember | undefined;
   /** The cluster has agreed; the new node votes once it has caught up. */
@@ -142,11 +147,11 @@ export function replaceMember({ crew, node, note }: MemberFaultOptions, heir: st
 }
 
 /** Finds a member that the cluster can do without. Fails with `fault_refused` if it cannot. */
-async function spare(crew: Crew, node: string): Promise<ClusterMember> {
+async function spare(admin: MemberAdmin, node: string): Promise<ClusterMember> {
   let mark: number | undefined;
   let reason = '';
-  const spared = await crew.until(SPARE_MS, async () => {
-    const members = await crew.list().catch((cause: unknown) => {
+  const spared = await admin.until(SPARE_MS, async () => {
+    const members = await admin.list().catch((cause: unknown) => {
       reason = `the members could not be listed: ${messageOf(cause)}`;
       throw cause;
     });
@@ -161,34 +166,34 @@ async function spare(crew: Crew, node: string): Promise<ClusterMember> {
 }
 
 /** Lets a node that waits to be added take the place of a member. Fails with `fault_refused` if the cluster will not have it. */
-async function invite(crew: Crew, member: string, heir: string): Promise<void> {
+async function invite(admin: MemberAdmin, member: string, heir: string): Promise<void> {
   let failure: unknown;
-  const answered = await crew.until(LISTEN_MS, async () => {
-    failure = await crew.replace(member, heir).then(
+  const answered = await admin.until(INACTIVE_MS, async () => {
+    failure = await admin.replace(member, heir).then(
       () => undefined,
       (cause: unknown) => cause,
     );
-    return isUnheard(failure) ? undefined : true;
+    return isInactive(failure) ? undefined : true;
   });
   if (answered === undefined || failure !== undefined) throw failure;
 }
 
 /** Waits until a node votes, and, if it has a predecessor, until that one is out. */
 async function proveVote(
-  crew: Crew,
+  admin: MemberAdmin,
   node: string,
   measured: Measured = {},
   predecessor?: ClusterMember,
 ): Promise<Evidence> {
   const begin = performance.now();
-  const member = await crew.until(VOTE_MS, async () => {
-    const members = await crew.list();
+  const member = await admin.until(VOTE_MS, async () => {
+    const members = await admin.list();
     if (members.some(({ id }) => id === predecessor?.id)) return undefined;
     return members.find(({ name, votes, active }) => name === node && votes && active);
   });
   if (member === undefined)
-    return doubt(
-      crew.isOver ? `the run ended before ${node} voted` : `${node} did not become a voter`,
+    return indeterminate(
+      admin.isOver ? `the run ended before ${node} voted` : `${node} did not become a voter`,
       measured,
     );
   const instead = predecessor === undefined ? '' : `, and no longer lists ${predecessor.id}`;
@@ -200,43 +205,43 @@ async function proveVote(
   };
 }
 
-async function missVote(crew: Crew, node: string): Promise<string | undefined> {
-  const { status } = await proveVote(crew, node);
-  return status === 'installed' || crew.isOver ? undefined : `${node} does not vote yet`;
+async function missVote(admin: MemberAdmin, node: string): Promise<string | undefined> {
+  const { status } = await proveVote(admin, node);
+  return status === 'installed' || admin.isOver ? undefined : `${node} does not vote yet`;
 }
 
 async function isOut(
-  crew: Crew,
+  admin: MemberAdmin,
   member: ClusterMember | undefined,
   withinMs: number = SPARE_MS,
 ): Promise<boolean> {
   if (member === undefined) return false;
-  const out = await crew.until(withinMs, async () =>
-    (await crew.list()).some(({ id }) => id === member.id) ? undefined : true,
+  const out = await admin.until(withinMs, async () =>
+    (await admin.list()).some(({ id }) => id === member.id) ? undefined : true,
   );
   return out === true;
 }
 
 /** Waits until a node has ended by itself, and gives its exit code. */
-async function end(crew: Crew, node: string): Promise<number | undefined> {
-  return await crew.until(END_MS, async () => (await crew.pool.fate(node)).exitCode);
+async function end(admin: MemberAdmin, node: string): Promise<number | undefined> {
+  return await admin.until(END_MS, async () => (await admin.pool.fate(node)).exitCode);
 }
 
-async function find(crew: Crew, node: string): Promise<ClusterMember | undefined> {
-  return (await crew.list()).find(({ name }) => name === node);
+async function find(admin: MemberAdmin, node: string): Promise<ClusterMember | undefined> {
+  return (await admin.list()).find(({ name }) => name === node);
 }
 
-function others({ environment }: Crew, node: string): string[] {
+function others({ environment }: MemberAdmin, node: string): string[] {
   return environment.nodes.map(({ id }) => id).filter((id) => id !== node);
 }
 
 /** A node that was just started does not listen yet. */
-function isUnheard(error: unknown): boolean {
+function isInactive(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'node_unreachable';
 }
 
 const since = (begin: number): number => Math.round(performance.now() - begin);
-const doubt = (reason: string, measured: Measured = {}): Evidence => ({
+const indeterminate = (reason: string, measured: Measured = {}): Evidence => ({
   status: 'indeterminate',
   reason,
   measured,

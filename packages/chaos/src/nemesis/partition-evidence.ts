@@ -1,8 +1,8 @@
-import type { Bypass, Carried, Link } from '../environment/environment.ts';
+import type { Bypass, LinkTraffic, Link } from '../environment/environment.ts';
 import type { Evidence, Measured } from './injection.ts';
 
 /** What the nodes sent each other, by `from>to`. */
-export type Traffic = ReadonlyMap<string, Carried>;
+export type Traffic = ReadonlyMap<string, LinkTraffic>;
 
 /** What was seen of the nodes' own traffic around one partition. */
 export interface PartitionTraffic {
@@ -65,12 +65,12 @@ export function nameLinks(links: readonly Link[]): string {
   return `${names.slice(0, MAX_LINKS_NAMED - 1).join(', ')} and ${names.length - MAX_LINKS_NAMED + 1} more links`;
 }
 
-interface Doubt {
+interface Inconclusive {
   readonly reason: string;
   readonly flags?: Measured;
 }
 
-function findLeak({ cut, during, bypasses }: PartitionTraffic): Doubt | undefined {
+function findLeak({ cut, during, bypasses }: PartitionTraffic): Inconclusive | undefined {
   const flags = { goesPast: true };
   const leaking = cut.filter((link) => arrived(during, [link]) > 0);
   if (leaking.length > 0) return { reason: `messages still pass from ${nameLinks(leaking)}`, flags };
@@ -84,7 +84,7 @@ function findLeak({ cut, during, bypasses }: PartitionTraffic): Doubt | undefine
   return { reason, flags };
 }
 
-function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Doubt {
+function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Inconclusive {
   if (cut.length === 0)
     return { reason: 'every cut link led to a node that was down; do not overlap the two faults' };
   if (arrived(before, cut) > 0) {
@@ -102,7 +102,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Doubt
 }
 
 /** A cluster that has stopped altogether proves no partition. With two nodes, or a star cut at its hub, no link is left to tell. */
-function findSilence({ cut, intact, recent, during }: PartitionTraffic): Doubt | undefined {
+function findSilence({ cut, intact, recent, during }: PartitionTraffic): Inconclusive | undefined {
   // The way back of a one-way cut may carry only answers, which stop with the requests.
   const expected = intact.filter((link) => arrived(recent, [link]) > 0 && !includes(cut, reverse(link)));
   if (expected.length === 0 || arrived(during, intact) > 0) return undefined;

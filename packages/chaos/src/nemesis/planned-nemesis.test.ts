@@ -58,16 +58,16 @@ describe('a nemesis that may repeat', () => {
     outcomes((await play(environment, plan, during, undefined, undefined, { repeats: 2 })).lines);
 
   it('tries a refused kind again until it takes effect', async () => {
-    const crew = new ScriptedCrew();
-    const relent = (nowMs: number): void => void (crew.refusal = nowMs === 0 ? 'quorum_at_risk' : undefined);
+    const admin = new ScriptedCrew();
+    const relent = (nowMs: number): void => void (admin.refusal = nowMs === 0 ? 'quorum_at_risk' : undefined);
     const plan = one({ kind: 'member-remove', target: LEADER });
-    expect(await repeating(crew, plan, relent)).toEqual(['f1 skipped', 'f1.2 installed']);
+    expect(await repeating(admin, plan, relent)).toEqual(['f1 skipped', 'f1.2 installed']);
   });
 
   it('gives up on a kind that leaves no evidence', async () => {
-    const crew = new ScriptedCrew();
-    crew.filesLeft = 1;
-    expect(await repeating(crew, one({ kind: 'member-empty', target: LEADER }))).toEqual([
+    const admin = new ScriptedCrew();
+    admin.filesLeft = 1;
+    expect(await repeating(admin, one({ kind: 'member-empty', target: LEADER }))).toEqual([
       'f1 indeterminate',
       'f1.2 indeterminate',
       'f1.3 indeterminate',
@@ -81,9 +81,9 @@ describe('a nemesis that may repeat', () => {
   });
 
   it('does not start a node that crashed by itself', async () => {
-    const crew = new ScriptedCrew();
-    for (const node of nodes) crew.down.add(node);
-    expect(await repeating(crew, one({ kind: 'kill', target: LEADER }))).not.toContain('f1 installed');
-    expect(crew.down.size).toBe(5);
+    const admin = new ScriptedCrew();
+    for (const node of nodes) admin.down.add(node);
+    expect(await repeating(admin, one({ kind: 'kill', target: LEADER }))).not.toContain('f1 installed');
+    expect(admin.down.size).toBe(5);
   });
 });

@@ -3,7 +3,7 @@ import { ChaosError } from '../errors.ts';
 import { clockFault } from './clock-fault.ts';
 import { halves, isolate, majoritiesRing, oneWay } from './grudge.ts';
 import type { Injection } from './injection.ts';
-import { Crew } from './member-admin.ts';
+import { MemberAdmin } from './member-admin.ts';
 import {
   addMember,
   emptyMember,
@@ -33,7 +33,7 @@ export async function prepare(
   const { action } = fault;
   switch (action.kind) {
     case 'partition-halves': {
-      const order = lineUp(action.order, ids);
+      const order = orderNodes(action.order, ids);
       const minority = order.slice(0, Math.floor(ids.length / 2));
       const rest = order.slice(minority.length);
       const description = `${list(minority)} separated from ${list(rest)}`;
@@ -43,7 +43,7 @@ export async function prepare(
       });
     }
     case 'partition-majorities-ring': {
-      const order = lineUp(action.order, ids);
+      const order = orderNodes(action.order, ids);
       const description = `every node sees a different majority: ${order.join(' – ')}`;
       return partition({
         ...{ fault: fault.id, environment, cuts, description },
@@ -63,7 +63,7 @@ export async function prepare(
     case 'partition-one-way': {
       const { node, instead } = await choose(action.target);
       const what = action.way === 'deaf' ? 'can send but not receive' : 'can receive but not send';
-      const description = `${instead === undefined ? 'the leader ' : ''}${node} ${what}${remark(instead)}`;
+      const description = `${instead === undefined ? 'the leader ' : ''}${node} ${what}${suffix(instead)}`;
       return partition({
         ...{ fault: fault.id, environment, cuts, description },
         ...{ nodes: [node], links: oneWay(ids, node, action.way) },
@@ -77,18 +77,18 @@ export async function prepare(
     case 'clock-drift':
       return clockFault({ ...(await victim(action.target)), setting: action.setting });
     case 'member-add': {
-      const crew = new Crew(environment, signal);
+      const admin = new MemberAdmin(environment, signal);
       const { answering } = await findRoles(environment);
       const members = answering.length === 0 ? ids : answering;
       const from = Math.floor(action.draw * members.length);
       const through = [...members.slice(from), ...members.slice(0, from)].slice(0, 2);
-      return addMember(crew, await newName(crew), through, action.stays);
+      return addMember(admin, await newName(admin), through, action.stays);
     }
     case 'member-remove':
       return removeMember(await member(action.target));
     case 'member-replace': {
       const options = await member(action.target);
-      return replaceMember(options, await newName(options.crew));
+      return replaceMember(options, await newName(options.admin));
     }
     case 'member-empty':
       return emptyMember(await member(action.target));
@@ -96,18 +96,18 @@ export async function prepare(
 
   /** An election may be under way. Another node in the leader's place would be another kind of fault. */
   async function awaitLeader(): Promise<string> {
-    for (let look = 0; look < LEADER_LOOKS && !signal.aborted; look++) {
+    for (let look = 0; look < LEADER_POLLS && !signal.aborted; look++) {
       const { leader } = await findRoles(environment);
       if (leader !== undefined) return leader;
-      await wait(LEADER_LOOK_MS, signal);
+      await wait(LEADER_POLL_MS, signal);
     }
     throw new ChaosError('fault_refused', 'no node was the leader');
   }
 
   async function member(target: Target): Promise<MemberFaultOptions> {
-    const crew = new Crew(environment, signal);
+    const crew = new MemberAdmin(environment, signal);
     const { node, note } = await victim(target);
-    return { crew, node, note };
+    return { admin: crew, node, note };
   }
 
   async function victim(target: Target): Promise<{ environment: Environment; node: string; note: string }> {
@@ -121,13 +121,13 @@ export async function prepare(
 }
 
 /** Nodes in the order that was planned, those that came since at the end. */
-function lineUp(planned: readonly string[], ids: readonly string[]): string[] {
+function orderNodes(planned: readonly string[], ids: readonly string[]): string[] {
   const known = planned.filter((id) => ids.includes(id));
   return [...known, ...ids.filter((id) => !known.includes(id))];
 }
 
 /** A name that no node has: one more than there were, or, in the long run, that of one that left. */
-async function newName({ pool, environment }: Crew): Promise<string> {
+async function newName({ pool, environment }: MemberAdmin): Promise<string> {
   const left = pool.names.filter((name) => !environment.nodes.some(({ id }) => id === name));
   if (left.length >= NAMES_TO_SPARE) {
     for (const name of left) if (!(await pool.fate(name)).runs) return name;
@@ -136,8 +136,8 @@ async function newName({ pool, environment }: Crew): Promise<string> {
 }
 
 const NAMES_TO_SPARE = 3;
-const LEADER_LOOKS = 20;
-const LEADER_LOOK_MS = 250;
+const LEADER_POLLS = 20;
+const LEADER_POLL_MS = 250;
 
 const list = (nodes: readonly string[]): string => nodes.join(', ');
-const remark = (instead: string | undefined): string => (instead === undefined ? '' : ` (${instead})`);
+const suffix = (instead: string | undefined): string => (instead === undefined ? '' : ` (${instead})`);

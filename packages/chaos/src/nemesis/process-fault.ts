@@ -5,7 +5,7 @@ import type { Evidence, Injection, Measured } from './injection.ts';
 import type { Cuts } from './partition.ts';
 
 /** A healthy node on a busy computer answers within this time. */
-const ANSWER_MS = 2000;
+const RESPONSE_TIMEOUT_MS = 2000;
 
 export interface ProcessFaultOptions {
   readonly environment: Environment;
@@ -19,7 +19,7 @@ type Before = ProcessCount | { readonly answered: boolean };
 /** What the processes of a node show: why the fault does not count, or that it does. */
 type Finding = { readonly measured: Measured } & ({ readonly reason: string } | { readonly seen: string });
 
-type Moment = 'start' | 'end';
+type Phase = 'start' | 'end';
 
 /** SIGKILL for every process of the node, and a start on the old data at the end. */
 export function kill(options: ProcessFaultOptions, cuts: Cuts): Injection {
@@ -52,7 +52,7 @@ export function pause(options: ProcessFaultOptions): Injection {
 
 interface ProcessFault extends Pick<Injection, 'needs' | 'description' | 'undo'> {
   inject(): Promise<void>;
-  examine(before: ProcessCount, moment: Moment): Promise<Finding>;
+  examine(before: ProcessCount, moment: Phase): Promise<Finding>;
 }
 
 /**
@@ -65,7 +65,7 @@ function processFault(options: ProcessFaultOptions, fault: ProcessFault): Inject
   let before: Before = { answered: false };
   let responds = false;
   let atStart: Evidence | undefined;
-  const judge = async (moment: Moment): Promise<Evidence> => {
+  const judge = async (moment: Phase): Promise<Evidence> => {
     const finding =
       'answered' in before ? examineStatus(node, before.answered) : await fault.examine(before, moment);
     const { measured } = finding;
@@ -83,9 +83,9 @@ function processFault(options: ProcessFaultOptions, fault: ProcessFault): Inject
     description: fault.description,
     inject: async () => {
       before = (await environment.processes?.(node)) ?? {
-        answered: await withDeadline(ANSWER_MS, end.signal, (signal) => answers(options, signal)).catch(
-          () => false,
-        ),
+        answered: await withDeadline(RESPONSE_TIMEOUT_MS, end.signal, (signal) =>
+          answers(options, signal),
+        ).catch(() => false),
       };
       await fault.inject();
     },
@@ -110,7 +110,7 @@ function examineKill(node: string, before: ProcessCount, after: ProcessCount): F
   return { seen: `${all(processes, node)} gone after the kill`, measured };
 }
 
-function examinePause(node: string, before: ProcessCount, now: ProcessCount, moment: Moment): Finding {
+function examinePause(node: string, before: ProcessCount, now: ProcessCount, moment: Phase): Finding {
   const measured = { processes: total(now), stopped: now.stopped };
   const when = `at the ${moment} of the pause`;
   if (before.running === 0) return { reason: `${node} had no running process to pause`, measured };

@@ -1,7 +1,7 @@
 import type { Environment } from '../environment/environment.ts';
 import type { Target } from './schedule.ts';
 
-const ANSWER_MS = 400;
+const RESPONSE_TIMEOUT_MS = 400;
 
 /** Asks all nodes at once who they are, and answers with the leader of the highest term, and who answered. */
 export async function findRoles(environment: Pick<Environment, 'nodes' | 'system'>): Promise<{
@@ -14,7 +14,7 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
 }> {
   const statuses = await Promise.all(
     environment.nodes.map(async ({ id, clientUrl }) => {
-      const status = environment.system.status(clientUrl, AbortSignal.timeout(ANSWER_MS));
+      const status = environment.system.status(clientUrl, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
       return { id, status: await status.catch(() => undefined) };
     }),
   );

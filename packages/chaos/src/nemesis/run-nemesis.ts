@@ -36,7 +36,7 @@ export interface NemesisOptions {
  */
 export async function runNemesis(options: NemesisOptions): Promise<void> {
   const begin = performance.now();
-  const nemesis = new Nemesis({
+  const nemesis = new NemesisRunner({
     ...options,
     repeats: options.repeats ?? 0,
     untilMs: options.untilMs ?? Infinity,
@@ -53,23 +53,23 @@ export async function runNemesis(options: NemesisOptions): Promise<void> {
 /** Between the end of a fault and the next one, at the least. */
 const QUIET_MS = 1000;
 
-interface Moment {
+interface ScheduleEntry {
   readonly atMs: number;
   readonly fault: PlannedFault;
   readonly what: 'start' | 'stop';
 }
 
-interface Lasting {
+interface ActiveFault {
   readonly injection: Injection;
   readonly record: FaultRecord;
   /** Set if the injection failed: nothing that is seen later makes it count. */
   readonly hasFailed?: boolean;
 }
 
-class Nemesis {
+class NemesisRunner {
   readonly #options: Required<NemesisOptions>;
   readonly #cuts: Cuts;
-  readonly #lasting = new Map<string, Lasting>();
+  readonly #active = new Map<string, ActiveFault>();
   /** The kinds that took effect, or that cannot be injected here: another attempt would be of no use. */
   readonly #settledKinds = new Set<string>();
   #quietUntilMs = 0;
@@ -97,16 +97,16 @@ class Nemesis {
 
   async #play(plan: readonly PlannedFault[]): Promise<void> {
     const { signal, wait, elapsedMs, untilMs } = this.#options;
-    const moments = plan
-      .flatMap((fault): Moment[] => [
+    const entries = plan
+      .flatMap((fault): ScheduleEntry[] => [
         { atMs: fault.startMs, fault, what: 'start' },
         { atMs: fault.stopMs, fault, what: 'stop' },
       ])
       .sort((a, b) => a.atMs - b.atMs || (a.what === 'stop' ? -1 : 1));
     // What takes longer than planned delays the rest: a fault keeps its length, and some quiet before it.
     const begunMs = new Map<string, number>();
-    for (const { atMs, fault, what } of moments) {
-      if (what === 'stop' && !this.#lasting.has(fault.id)) continue;
+    for (const { atMs, fault, what } of entries) {
+      if (what === 'stop' && !this.#active.has(fault.id)) continue;
       const lengthMs = fault.stopMs - fault.startMs;
       const earliestMs = what === 'start' ? this.#quietUntilMs : (begunMs.get(fault.id) ?? 0) + lengthMs;
       const restMs = Math.max(atMs, earliestMs) - elapsedMs();
@@ -115,9 +115,9 @@ class Nemesis {
       if (what === 'start') {
         begunMs.set(fault.id, elapsedMs());
         if (elapsedMs() + lengthMs <= untilMs) await this.#start(fault);
-        else this.#skip(nameless(fault), 'earlier faults took too long');
+        else this.#skip(withoutNodes(fault), 'earlier faults took too long');
         // What the system has just refused, it may allow a moment later.
-        if (!this.#lasting.has(fault.id)) this.#quietUntilMs = elapsedMs() + QUIET_MS;
+        if (!this.#active.has(fault.id)) this.#quietUntilMs = elapsedMs() + QUIET_MS;
       } else {
         await this.#stop(fault.id);
         this.#quietUntilMs = elapsedMs() + QUIET_MS;
@@ -127,7 +127,7 @@ class Nemesis {
 
   async healAll(): Promise<void> {
     const failures: unknown[] = [];
-    for (const id of [...this.#lasting.keys()]) await this.#stop(id).catch((cause) => failures.push(cause));
+    for (const id of [...this.#active.keys()]) await this.#stop(id).catch((cause) => failures.push(cause));
     await this.#options.environment.cut([]).catch((cause: unknown) => failures.push(cause));
     if (failures.length > 0)
       throw new AggregateError(failures, `not repaired: ${failures.map(messageOf).join('; ')}`);
@@ -142,7 +142,7 @@ class Nemesis {
     } catch (cause) {
       if (cause instanceof ChaosError && cause.code === 'fault_unsupported')
         this.#settledKinds.add(action.kind);
-      return this.#skip(nameless(fault), messageOf(cause));
+      return this.#skip(withoutNodes(fault), messageOf(cause));
     }
     const { nodes, description } = injection;
     const head: FaultHead = { id, kind: action.kind, nodes, description };
@@ -153,11 +153,11 @@ class Nemesis {
       return this.#skip(head, capability.reason);
     }
     const begin = performance.now();
-    const untold = { ...head, status: 'indeterminate', reason: 'no effect was observed' } as const;
-    this.#lasting.set(id, { injection, record: untold });
+    const unverified = { ...head, status: 'indeterminate', reason: 'no effect was observed' } as const;
+    this.#active.set(id, { injection, record: unverified });
     // On the time axis a fault begins when it is in force; what was seen of it follows with its end.
     let hasBegun = false;
-    const begins = (record: FaultRecord = untold): void => {
+    const begins = (record: FaultRecord = unverified): void => {
       if (!hasBegun) sink.startFault(record);
       hasBegun = true;
     };
@@ -167,19 +167,19 @@ class Nemesis {
       const reason = messageOf(cause);
       if (cause instanceof ChaosError && cause.code === 'fault_refused') {
         const refused = { ...head, status: 'skipped', reason } as const;
-        this.#lasting.delete(id);
+        this.#active.delete(id);
         begins(refused);
         return sink.stopFault(refused);
       }
-      const failed = { ...untold, reason };
-      this.#lasting.set(id, { injection, record: failed, hasFailed: true });
+      const failed = { ...unverified, reason };
+      this.#active.set(id, { injection, record: failed, hasFailed: true });
       return begins(failed);
     }
     const injectMs = Math.round(performance.now() - begin);
     begins();
     const evidence = await injection.verify().catch(noEvidence);
     const measured = { ...evidence.measured, injectMs };
-    this.#lasting.set(id, { injection, record: { ...head, ...evidence, measured } });
+    this.#active.set(id, { injection, record: { ...head, ...evidence, measured } });
   }
 
   #skip(head: FaultHead, reason: string): void {
@@ -190,13 +190,13 @@ class Nemesis {
 
   async #stop(id: string): Promise<void> {
     const { sink } = this.#options;
-    const lasting = this.#lasting.get(id);
-    if (lasting === undefined) return;
-    const { injection, record, hasFailed = false } = lasting;
+    const active = this.#active.get(id);
+    if (active === undefined) return;
+    const { injection, record, hasFailed = false } = active;
     const late = hasFailed ? undefined : await injection.verifyLate?.().catch(noEvidence);
     const begin = performance.now();
     await injection.undo().catch(() => injection.undo());
-    this.#lasting.delete(id);
+    this.#active.delete(id);
     const undoMs = Math.round(performance.now() - begin);
     const { kind, nodes, description } = record;
     // The later look replaces the earlier one, with its reason and its evidence.
@@ -214,7 +214,7 @@ function noEvidence(cause: unknown): Evidence {
 }
 
 /** A fault whose victims are not known. */
-function nameless({ id, action: { kind } }: PlannedFault): FaultHead {
+function withoutNodes({ id, action: { kind } }: PlannedFault): FaultHead {
   return { id, kind, nodes: [], description: kind };
 }
 

@@ -1,7 +1,7 @@
 import type {
   Bypass,
   Capability,
-  Carried,
+  LinkTraffic,
   ClockReading,
   ClockSetting,
   Environment,
@@ -81,12 +81,12 @@ export class ScriptedEnvironment implements Environment {
     this.links = links;
   }
 
-  async witness(): Promise<ReadonlyMap<string, Carried>> {
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
     const up = this.nodes.map(({ id }) => id).filter((id) => !this.down.has(id));
     const used = up
       .flatMap((from) => up.map((to) => ({ from, to })))
       .filter((link) => link.from !== link.to && this.sends(link));
-    const carried = (link: Link): Carried =>
+    const carried = (link: Link): LinkTraffic =>
       this.#passes(link) ? { arrived: 1000, lost: 0 } : { arrived: 0, lost: 1000 };
     return new Map(used.map((link) => [`${link.from}>${link.to}`, carried(link)]));
   }

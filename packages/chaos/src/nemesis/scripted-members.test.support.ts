@@ -1,4 +1,4 @@
-import type { Emptied, Fate, NodePool } from '../environment/environment.ts';
+import type { WipeResult, ProcessStatus, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
@@ -38,7 +38,7 @@ export class ScriptedCrew extends ScriptedEnvironment implements NodePool {
     return this.#waiting.has(node);
   }
 
-  async empty(node: string): Promise<Emptied> {
+  async empty(node: string): Promise<WipeResult> {
     this.calls.push(`empty ${node}`);
     this.down.add(node);
     this.#blank.add(node);
@@ -57,7 +57,7 @@ export class ScriptedCrew extends ScriptedEnvironment implements NodePool {
     this.nodes = this.nodes.filter(({ id }) => id !== node);
   }
 
-  async fate(node: string): Promise<Fate> {
+  async fate(node: string): Promise<ProcessStatus> {
     if (this.#ended.has(node)) return { runs: false, exitCode: 0 };
     return { runs: !this.down.has(node) };
   }

@@ -41,7 +41,7 @@ export function hostileRun(): ReportInput {
         verdict: 'invalid',
         violations: [{ invariant: attack, sentence: attack, nodes: [attack], term: 3, time: 5e9 }],
       },
-      reigns: results.reigns.map((reign) => ({ ...reign, node: attack })),
+      reigns: results.reigns.map((leaderTerm) => ({ ...leaderTerm, node: attack })),
       faults: {
         ...results.faults,
         windows: results.faults.windows.map((window) => ({

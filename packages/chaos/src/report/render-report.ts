@@ -76,7 +76,7 @@ function lastMoment({ results, history }: ReportInput): number {
   };
   for (const event of history) see(event.time);
   for (const window of results.faults.windows) see(window.to ?? window.from);
-  for (const reign of results.reigns) see(reign.to);
+  for (const leaderTerm of results.reigns) see(leaderTerm.to);
   for (const sample of results.clocks) see(sample.time);
   return last;
 }

@@ -1,4 +1,4 @@
-import type { ClockSample, Reign } from '../check/results.ts';
+import type { ClockSample, LeaderTerm } from '../check/results.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { FaultWindow } from './data.ts';
 import type { SyntheticOptions } from './synthetic.test.support.ts';
@@ -16,17 +16,17 @@ export interface Outage {
 /** Who leads when, and under which faults. */
 export interface Course {
   readonly windows: FaultWindow[];
-  readonly reigns: Reign[];
+  readonly reigns: LeaderTerm[];
   readonly outages: Outage[];
 }
 
 export function calm({ seconds }: SyntheticOptions): Course {
-  const reigns: Reign[] = [{ node: 'n1', term: 1, from: 0.3 * second, to: seconds * second }];
+  const reigns: LeaderTerm[] = [{ node: 'n1', term: 1, from: 0.3 * second, to: seconds * second }];
   return { windows: [] as FaultWindow[], reigns, outages: [] as Outage[] };
 }
 
 /** Nine faults over the run, each with its effect on who leads and how long nobody does. */
-export function storm({ seconds }: SyntheticOptions): Course {
+export function nemesis({ seconds }: SyntheticOptions): Course {
   const unit = (seconds * second) / 75;
   const plan: readonly (readonly [
     kind: string,
@@ -86,7 +86,7 @@ export function storm({ seconds }: SyntheticOptions): Course {
   };
   const leaders = ['n1', 'n3', 'n4', 'n5', 'n3', 'n1', 'n2', 'n4'];
   const changes = plan.filter(([, , , , , dark]) => dark > 0);
-  const reigns: Reign[] = [{ node: 'n1', term: 1, from: 0.4 * unit, to: (changes[0]![3] + 0.9) * unit }];
+  const reigns: LeaderTerm[] = [{ node: 'n1', term: 1, from: 0.4 * unit, to: (changes[0]![3] + 0.9) * unit }];
   let term = 1;
   changes.forEach(([, , , at, lasts, dark], i) => {
     term += i % 3 === 2 ? 2 : 1;

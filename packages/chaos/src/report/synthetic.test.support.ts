@@ -1,8 +1,8 @@
-import type { Counts, ExperimentRecord, Reign, Results } from '../check/results.ts';
+import type { Counts, ExperimentRecord, LeaderTerm, Results } from '../check/results.ts';
 import type { FaultRecord, HistoryEvent, OperationEvent, Value } from '../history/event.ts';
 import type { FaultWindow } from './data.ts';
 import type { ReportInput } from './render-report.ts';
-import { calm, clocks, nodes, type Outage, second, storm } from './synthetic-faults.test.support.ts';
+import { calm, clocks, nodes, type Outage, second, nemesis } from './synthetic-faults.test.support.ts';
 
 export interface SyntheticOptions {
   readonly seconds: number;
@@ -19,7 +19,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 /** A run as a healthy cluster under faults would leave it behind: linearizable by construction, and the same for a seed. */
 export function synthesize(options: SyntheticOptions): ReportInput {
   const random = lcg(options.seed ?? 7);
-  const { windows, reigns, outages } = options.faults === false ? calm(options) : storm(options);
+  const { windows, reigns, outages } = options.faults === false ? calm(options) : nemesis(options);
   const operations = perform(options, random, outages);
   const stale = options.stale === true ? makeStale(operations) : undefined;
   const history = record(operations, windows, reigns);
@@ -143,7 +143,7 @@ function makeStale(operations: readonly Performed[]): OperationEvent[] {
 function record(
   operations: readonly Performed[],
   windows: readonly FaultWindow[],
-  reigns: readonly Reign[],
+  leaderTerms: readonly LeaderTerm[],
 ): HistoryEvent[] {
   const events: Mutable<HistoryEvent>[] = operations.flatMap(({ invoke, completion }) => [
     invoke,
@@ -158,7 +158,7 @@ function record(
     nemesis(from, 'start', fault);
     if (to !== null) nemesis(to, 'stop', fault);
   }
-  for (const { node, term, from } of reigns) {
+  for (const { node, term, from } of leaderTerms) {
     nemesis(from, 'note', {
       kind: 'leader',
       node,
@@ -175,7 +175,7 @@ function judge(
   options: SyntheticOptions,
   operations: readonly Performed[],
   windows: readonly FaultWindow[],
-  reigns: readonly Reign[],
+  reigns: readonly LeaderTerm[],
   outages: readonly Outage[],
   stale: readonly number[] | undefined,
 ): Results {

@@ -12,33 +12,33 @@ import { readHistoryFile, readHistoryFiles } from '../history/reader.ts';
 import { renderReport } from '../report/render-report.ts';
 import type { RunFolder } from './run-folder.ts';
 
-export interface JudgeOptions {
+export interface AnalyzeOptions {
   readonly timeLimitMs?: number | undefined;
 }
 
-export interface Evidence {
+export interface RunRecords {
   readonly experiment: ExperimentRecord;
   readonly history: readonly HistoryEvent[];
   readonly clocks: readonly ClockSample[];
 }
 
 /** Checks what a run left behind, and writes `results.json` and the report. */
-export async function judge(
+export async function checkAndReport(
   folder: RunFolder,
-  { experiment, history, clocks }: Evidence,
-  { timeLimitMs }: JudgeOptions = {},
+  { experiment, history, clocks }: RunRecords,
+  { timeLimitMs }: AnalyzeOptions = {},
 ): Promise<Results> {
   const { model, nodes, minOperations = 0, hasRaftLogs = true } = experiment;
   const { troubles = [], laterNodes = [], ending } = experiment;
   const nemeses = demandedKinds(experiment, history);
-  const everybody = [...nodes, ...laterNodes];
-  const logs = await Promise.all(everybody.map((node) => readNodeLog(node, folder.logFile(node))));
+  const allNodes = [...nodes, ...laterNodes];
+  const logs = await Promise.all(allNodes.map((node) => readNodeLog(node, folder.logFile(node))));
   const results = checkRun(
     { history, logs, clocks, model, demands: { nemeses, minOperations }, hasRaftLogs, troubles, ending },
     timeLimitMs === undefined ? {} : { timeLimitMs },
   );
   await folder.writeJson('results', results);
-  const logPaths = everybody.map((node) => ({ node, path: folder.logPath(node) }));
+  const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
   await folder.writeReport(renderReport({ experiment, results, history, logs: logPaths }));
   return results;
 }
@@ -97,7 +97,7 @@ const clockSample = z.object({
 /** Checks a run of the past once more, from its folder alone. Throws {@link ChaosError}. */
 export async function analyzeRun(
   folder: RunFolder,
-  options: JudgeOptions = {},
+  options: AnalyzeOptions = {},
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const experiment = parse(folder, 'experiment', experimentRecord, await folder.readText('experiment'));
   // The clocks are written after the troubles of a run. Without those, a verdict could be a false `valid`.
@@ -111,7 +111,7 @@ export async function analyzeRun(
   const [file, keysFile] = [folder.file('history'), folder.file('keys')];
   const history = existsSync(keysFile) ? await readHistoryFiles(file, keysFile) : await readHistoryFile(file);
   const evidence = { experiment: experiment as ExperimentRecord, history, clocks };
-  return { experiment: evidence.experiment, results: await judge(folder, evidence, options) };
+  return { experiment: evidence.experiment, results: await checkAndReport(folder, evidence, options) };
 }
 
 function parse<T>(folder: RunFolder, name: 'experiment' | 'clocks', schema: z.ZodType<T>, json: string): T {

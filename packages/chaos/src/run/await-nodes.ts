@@ -3,8 +3,8 @@ import { messageOf } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
 
-const LOOK_MS = 100;
-const ANSWER_MS = 2000;
+const POLL_MS = 100;
+const RESPONSE_TIMEOUT_MS = 2000;
 
 export interface AbsentNode {
   readonly node: string;
@@ -21,7 +21,7 @@ export async function awaitNodes(
   const awaitNode = async ({ id: node, clientUrl }: NodeAddress): Promise<AbsentNode[]> => {
     while (!signal.aborted) {
       try {
-        await withDeadline(ANSWER_MS, signal, (late) => environment.system.status(clientUrl, late));
+        await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) => environment.system.status(clientUrl, late));
         break;
       } catch (error) {
         if (signal.aborted) break;
@@ -32,7 +32,7 @@ export async function awaitNodes(
         if (performance.now() > end)
           return [{ node, why: runs ? `it does not answer status (${messageOf(error)})` : ended }];
       }
-      await pauseFor(LOOK_MS, signal);
+      await pauseFor(POLL_MS, signal);
     }
     return [];
   };

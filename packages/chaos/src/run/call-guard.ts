@@ -13,30 +13,30 @@ export interface CallLimits {
   /** The signal that the call was given. It is not awaited much longer than until that is aborted. */
   readonly signal?: AbortSignal | undefined;
   /** Set where a call is a question that may go unanswered at times, as a paused node leaves it. */
-  readonly isQuestion?: boolean;
+  readonly isQuery?: boolean;
 }
 
 /** Gives every call into the code of a test a deadline, and remembers the calls that spoil the run. */
 export class CallGuard {
-  readonly #troubles = new Map<string, string>();
+  readonly #problems = new Map<string, string>();
   readonly #settled = new Set<string>();
   readonly #pending = new Set<() => void>();
-  readonly #mistake = new AbortController();
+  readonly #misuse = new AbortController();
   #isClosed = false;
 
   /** One sentence for each call that was wrong, or that never returned. */
-  get troubles(): string[] {
-    return [...this.#troubles.values()];
+  get problems(): string[] {
+    return [...this.#problems.values()];
   }
 
   /** Aborted with the first mistake of the test. */
-  get mistake(): AbortSignal {
-    return this.#mistake.signal;
+  get misuse(): AbortSignal {
+    return this.#misuse.signal;
   }
 
   /** Awaits `act`, which may throw at once or never settle. Rejects with `no_answer`, which names the call, when the time is up. */
   call<Result>(name: string, limits: CallLimits, act: () => Result | Promise<Result>): Promise<Result> {
-    const { signal, isQuestion = false } = limits;
+    const { signal, isQuery: isQuery = false } = limits;
     const timeoutMs = Math.min(limits.timeoutMs, MAX_TIMER_MS);
     const ended = (): ChaosError => new ChaosError('interrupted', `${name}: the run has ended`);
     if (this.#isClosed) return Promise.reject(ended());
@@ -52,7 +52,7 @@ export class CallGuard {
       const giveUp = (how: string): void => {
         release();
         const text = `${name} did not return ${how}`;
-        if (!isQuestion || !this.#settled.has(name)) this.#troubles.set(name, text);
+        if (!isQuery || !this.#settled.has(name)) this.#problems.set(name, text);
         reject(new ChaosError('no_answer', text));
       };
       const onClose = (): void => {
@@ -70,17 +70,17 @@ export class CallGuard {
       const settle = (): void => {
         release();
         this.#settled.add(name);
-        if (isQuestion) this.#troubles.delete(name);
+        if (isQuery) this.#problems.delete(name);
       };
       void (async () => await act())().finally(settle).then(resolve, reject);
     });
   }
 
   /** Records that a call returned what it must not, and gives the error to throw. */
-  blame(name: string, what: string): ChaosError {
+  reportMisuse(name: string, what: string): ChaosError {
     const error = new ChaosError('bad_arguments', `a mistake in the test: ${name} ${what}`);
-    this.#troubles.set(`result of ${name}`, error.message);
-    this.#mistake.abort(error);
+    this.#problems.set(`result of ${name}`, error.message);
+    this.#misuse.abort(error);
     return error;
   }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { NodeStatus, SystemUnderTest } from '../environment/system.ts';
 import { Recorder } from '../history/recorder.ts';
-import { Watcher } from './cluster-monitor.ts';
+import { ClusterMonitor } from './cluster-monitor.ts';
 
 const never = new AbortController().signal;
 
@@ -21,7 +21,7 @@ function setUp(status: (node: string, signal: AbortSignal) => Promise<NodeStatus
       ? Promise.resolve({ wallOffsetMs: 5, monotonicOffsetMs: 1, uncertaintyMs: 0 })
       : Promise.reject(new Error('down'));
   const recorder = new Recorder({ write: () => undefined, end: () => Promise.resolve() });
-  const watcher = new Watcher({
+  const watcher = new ClusterMonitor({
     environment: { system, nodes, readClock },
     recorder,
     intervalMs: 1,
@@ -34,7 +34,7 @@ function addressOf(id: string) {
   return { id, clientUrl: `fake:${id}` };
 }
 
-describe('Watcher', () => {
+describe('ClusterMonitor', () => {
   it('notes every new leader once, and never an earlier one again', async () => {
     const roles = new Map([
       ['n1', { role: 'leader', term: 1 }],

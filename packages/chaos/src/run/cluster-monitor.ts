@@ -9,7 +9,7 @@ import { withDeadline } from '../util/deadline.ts';
 import { formatDuration } from '../util/temporal.ts';
 
 /** What a node says of itself. */
-export interface Glance {
+export interface RoleAndTerm {
   readonly role: string;
   readonly term: number;
 }
@@ -19,7 +19,7 @@ export interface Leader {
   readonly term: number;
 }
 
-export interface WatcherOptions {
+export interface ClusterMonitorOptions {
   readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock'>;
   readonly recorder: Recorder;
   /** Between two looks at a node. Default 200. */
@@ -28,14 +28,14 @@ export interface WatcherOptions {
   readonly clockIntervalMs?: number;
 }
 
-const LOOK_TIMEOUT_MS = 500;
+const STATUS_TIMEOUT_MS = 500;
 const CLOCK_TIMEOUT_MS = 1000;
 
 /** Watches the cluster from outside for as long as a run lasts: who leads, and what the clocks show. */
-export class Watcher {
+export class ClusterMonitor {
   readonly clocks: ClockSample[] = [];
-  readonly #options: WatcherOptions;
-  readonly #glances = new Map<string, Glance | undefined>();
+  readonly #options: ClusterMonitorOptions;
+  readonly #statuses = new Map<string, RoleAndTerm | undefined>();
   /** What each node last said, or why it said nothing. */
   readonly #answers = new Map<string, string>();
   readonly #end = new AbortController();
@@ -43,7 +43,7 @@ export class Watcher {
   #leader: Leader | undefined;
   #loops: Promise<unknown> = Promise.resolve();
 
-  constructor(options: WatcherOptions) {
+  constructor(options: ClusterMonitorOptions) {
     this.#options = options;
     // Every node is watched until then.
     setMaxListeners(0, this.#end.signal);
@@ -51,20 +51,20 @@ export class Watcher {
 
   /** Who leads now: of all that say so, the one of the highest term. */
   get leader(): Leader | undefined {
-    return leaderOf(this.#glances);
+    return leaderOf(this.#statuses);
   }
 
   start(): void {
     const { environment, intervalMs = 200 } = this.#options;
     const watched = new Map<string, Promise<void>>();
-    const lookForNew = this.#repeat(intervalMs, async () => {
+    const discovery = this.#repeat(intervalMs, async () => {
       for (const node of environment.nodes) {
         if (watched.has(node.id)) continue;
         const watch = this.#watch(node).then(() => void watched.delete(node.id));
         watched.set(node.id, watch);
       }
     });
-    this.#loops = lookForNew.then(() => Promise.all(watched.values()));
+    this.#loops = discovery.then(() => Promise.all(watched.values()));
   }
 
   async stop(): Promise<void> {
@@ -103,34 +103,34 @@ export class Watcher {
     const { environment, intervalMs = 200, clockIntervalMs = 1000 } = this.#options;
     const isThere = (): boolean => environment.nodes.some(({ id }) => id === node.id);
     await Promise.all([
-      this.#repeat(intervalMs, () => this.#lookAt(node), isThere),
+      this.#repeat(intervalMs, () => this.#pollStatus(node), isThere),
       this.#repeat(clockIntervalMs, () => this.#readClock(node), isThere),
     ]);
-    this.#glances.delete(node.id);
+    this.#statuses.delete(node.id);
   }
 
-  async #repeat(intervalMs: number, act: () => Promise<void>, goesOn = () => true): Promise<void> {
+  async #repeat(intervalMs: number, act: () => Promise<void>, continues = () => true): Promise<void> {
     const { signal } = this.#end;
-    while (!signal.aborted && goesOn()) {
+    while (!signal.aborted && continues()) {
       await act();
       // The end of the watch ends the wait.
       await delay(intervalMs, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  async #lookAt(node: NodeAddress): Promise<void> {
-    let glance: Glance | undefined;
+  async #pollStatus(node: NodeAddress): Promise<void> {
+    let status: RoleAndTerm | undefined;
     try {
-      glance = await withDeadline(LOOK_TIMEOUT_MS, this.#end.signal, (signal) =>
+      status = await withDeadline(STATUS_TIMEOUT_MS, this.#end.signal, (signal) =>
         this.#options.environment.system.status(node.clientUrl, signal),
       );
-      this.#answers.set(node.id, `its role is ${JSON.stringify(glance.role)}`);
+      this.#answers.set(node.id, `its role is ${JSON.stringify(status.role)}`);
     } catch (error) {
       // A node that is down, cut off or paused tells nothing; that is what this run is about.
       this.#answers.set(node.id, messageOf(error));
     }
     if (this.#end.signal.aborted) return;
-    this.#glances.set(node.id, glance);
+    this.#statuses.set(node.id, status);
     this.#announce();
   }
 
@@ -168,11 +168,11 @@ function aborted(signal: AbortSignal): Promise<never> {
   });
 }
 
-function leaderOf(glances: ReadonlyMap<string, Glance | undefined>): Leader | undefined {
+function leaderOf(statuses: ReadonlyMap<string, RoleAndTerm | undefined>): Leader | undefined {
   let leader: Leader | undefined;
-  for (const [node, glance] of glances) {
-    if (glance?.role !== 'leader') continue;
-    if (leader === undefined || glance.term > leader.term) leader = { node, term: glance.term };
+  for (const [node, status] of statuses) {
+    if (status?.role !== 'leader') continue;
+    if (leader === undefined || status.term > leader.term) leader = { node, term: status.term };
   }
   return leader;
 }

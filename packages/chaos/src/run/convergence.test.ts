@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { Environment, NodePool } from '../environment/environment.ts';
 import type { ClusterMember, StateDigest } from '../environment/system.ts';
-import { awaitUnity } from './convergence.ts';
+import { awaitConvergence } from './convergence.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
 
 const never = new AbortController().signal;
@@ -44,7 +44,7 @@ async function setUp() {
 describe('the end of a run', () => {
   it('is that all nodes are members that hold the same', async () => {
     const { environment } = await setUp();
-    const ending = await awaitUnity(environment, never);
+    const ending = await awaitConvergence(environment, never);
     expect(ending?.missing).toEqual([]);
     expect(ending?.states).toHaveLength(3);
     expect(ending?.states[0]).toEqual({ node: 'n1', member: 'n1', applied: 7, hash: 'h' });
@@ -54,7 +54,7 @@ describe('the end of a run', () => {
     const { environment, states, running, looks } = await setUp();
     running.add('n4');
     states.set('n3', { member: 'n3', applied: 5, hash: 'g' });
-    const waiting = awaitUnity(environment, never);
+    const waiting = awaitConvergence(environment, never);
     await until('two polls of the nodes', () => looks() >= 2);
     running.delete('n4');
     states.set('n3', { member: 'n3', applied: 7, hash: 'h' });
@@ -64,7 +64,9 @@ describe('the end of a run', () => {
   it('tells who does not answer', async () => {
     const { environment, states } = await setUp();
     states.delete('n2');
-    expect((await awaitUnity(environment, never, 0))?.missing).toEqual(['n2 does not report its state']);
+    expect((await awaitConvergence(environment, never, 0))?.missing).toEqual([
+      'n2 does not report its state',
+    ]);
   });
 
   it('tells who is missing, and who should be', async () => {
@@ -72,7 +74,7 @@ describe('the end of a run', () => {
     members.push({ ...(members[0] as ClusterMember), id: 'n9', name: 'n9' });
     states.set('n2', { member: 'n2..k3f9x2ab', applied: 6, hash: 'g' });
     running.add('n4');
-    expect((await awaitUnity(environment, never, 0))?.missing).toEqual([
+    expect((await awaitConvergence(environment, never, 0))?.missing).toEqual([
       'n2 runs as n2..k3f9x2ab, which is not a voter',
       'the member n2 is not one of the nodes',
       'the member n9 is not one of the nodes',
@@ -84,6 +86,6 @@ describe('the end of a run', () => {
   it('is not looked at where the system does not tell its members', async () => {
     const { environment } = await setUp();
     const { members: _members, ...system } = environment.system;
-    expect(await awaitUnity({ ...environment, system }, never)).toBeUndefined();
+    expect(await awaitConvergence({ ...environment, system }, never)).toBeUndefined();
   });
 });

@@ -1,42 +1,43 @@
-import type { Ending } from '../check/results.ts';
+import type { FinalState } from '../check/results.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { messageOf } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
 
-const LOOK_MS = 250;
-const ANSWER_MS = 2000;
+const POLL_MS = 250;
+const RESPONSE_TIMEOUT_MS = 2000;
 
 /**
  * Waits until all nodes are members of one cluster that hold the same, and those that were removed have ended. What is missing
  * after `withinMs` is told in words. Undefined where the system cannot tell.
  */
-export async function awaitUnity(
+export async function awaitConvergence(
   environment: Environment,
   signal: AbortSignal,
   withinMs = 20_000,
-): Promise<Ending | undefined> {
+): Promise<FinalState | undefined> {
   const { members } = environment.system;
   if (members === undefined) return undefined;
   const end = performance.now() + withinMs;
   for (;;) {
-    const ending = await withDeadline(ANSWER_MS, signal, (late) => look(environment, members, late)).catch(
-      (error: unknown): Ending | undefined =>
-        // An older release is no worse for it.
-        isUnsupported(error) ? undefined : { states: [], missing: [messageOf(error)] },
+    const ending = await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) =>
+      readFinalState(environment, members, late),
+    ).catch((error: unknown): FinalState | undefined =>
+      // An older release is no worse for it.
+      isUnsupported(error) ? undefined : { states: [], missing: [messageOf(error)] },
     );
     const isDecided = ending === undefined || ending.missing.length === 0;
     if (isDecided || signal.aborted || performance.now() > end) return ending;
-    await pauseFor(LOOK_MS, signal);
+    await pauseFor(POLL_MS, signal);
   }
 }
 
-async function look(
+async function readFinalState(
   environment: Environment,
   operations: MemberOperations,
   signal: AbortSignal,
-): Promise<Ending> {
+): Promise<FinalState> {
   const { nodes, pool } = environment;
   const urls = nodes.map(({ clientUrl }) => clientUrl);
   const members = await operations.list(urls, signal);
@@ -54,7 +55,7 @@ async function look(
     states,
     missing: [
       ...silent.sort().map((id) => `${id} does not report its state`),
-      ...whoIsMissing(
+      ...findMembershipMismatches(
         members.filter(({ name }) => !silent.includes(name)),
         states,
       ),
@@ -64,11 +65,11 @@ async function look(
   };
 }
 
-function whoIsMissing(members: readonly ClusterMember[], states: Ending['states']): string[] {
-  const strangers = states.filter(({ member }) => !members.some(({ id, votes }) => id === member && votes));
+function findMembershipMismatches(members: readonly ClusterMember[], states: FinalState['states']): string[] {
+  const nonVoters = states.filter(({ member }) => !members.some(({ id, votes }) => id === member && votes));
   const absent = members.filter(({ id }) => !states.some(({ member }) => member === id));
   return [
-    ...strangers.map(({ node, member }) => `${node} runs as ${member}, which is not a voter`),
+    ...nonVoters.map(({ node, member }) => `${node} runs as ${member}, which is not a voter`),
     ...absent.map(({ id }) => `the member ${id} is not one of the nodes`),
   ];
 }

@@ -22,7 +22,7 @@ describe('a guarded environment', () => {
     const calls = [system.status('', signal), system.look?.('', 0, signal), system.members?.list([], signal)];
     const settled = await Promise.allSettled(calls as Promise<unknown>[]);
     expect(settled).toMatchObject(calls.map(() => ({ reason: { code: 'no_answer' } })));
-    expect(guard.troubles).toEqual(
+    expect(guard.problems).toEqual(
       ['status', 'look', 'members.list'].map(
         (name) => `system.${name}() did not return after its signal was aborted`,
       ),
@@ -36,7 +36,7 @@ describe('a guarded environment', () => {
     const { system } = environment as Environment;
     await expect(system.status('paused', AbortSignal.abort())).rejects.toThrow('did not return');
     expect(await system.status('up', new AbortController().signal)).toEqual({ role: 'leader', term: 3 });
-    expect(guard.troubles).toEqual([]);
+    expect(guard.problems).toEqual([]);
   });
 
   it('turns a throw into a rejection', async () => {

@@ -11,7 +11,7 @@ const CHANGES = new Set([
   ...['start', 'kill', 'restart', 'replace', 'pause', 'resume', 'cut', 'stop'],
   ...['setClock', 'resetClock', 'setDisk', 'add', 'empty'],
 ]);
-const QUESTIONS = new Set([
+const QUERIES = new Set([
   ...['probe', 'witness', 'readClock', 'fate', 'processes'],
   ...['status', 'look', 'list', 'remove', 'digest'],
 ]);
@@ -26,8 +26,8 @@ export function guardEnvironment(environment: Environment, guard: CallGuard, tim
     if (SYNCHRONOUS.has(key)) return method.bind(owner);
     return (...args) => {
       const signal = args.find((arg) => arg instanceof AbortSignal);
-      const limits = { timeoutMs, signal, isQuestion: path.startsWith('system') || !CHANGES.has(key) };
-      if (CHANGES.has(key) || QUESTIONS.has(key)) {
+      const limits = { timeoutMs, signal, isQuery: path.startsWith('system') || !CHANGES.has(key) };
+      if (CHANGES.has(key) || QUERIES.has(key)) {
         const answer = guard.call(name, limits, () => method.apply(owner, args));
         return name === 'system.status()' ? answer.then((found) => readStatus(found, guard)) : answer;
       }
@@ -58,7 +58,7 @@ function readStatus(found: unknown, guard: CallGuard): NodeStatus {
   if (typeof role === 'string' && Number.isSafeInteger(number) && number >= 0)
     return { ...(found as NodeStatus), role, term: number };
   const shown = inspect(found, { depth: 1, breakLength: Infinity }).slice(0, 120);
-  throw guard.blame(
+  throw guard.reportMisuse(
     'system.status()',
     `returned ${shown}; it must return { node, role, term } with a string as role and a whole number as term, or reject`,
   );

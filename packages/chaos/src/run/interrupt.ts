@@ -10,14 +10,14 @@ export interface Interrupt {
 }
 
 /** Listens to the signals that ask a process to end. The second one ends it at once, with exit code 255. */
-export function listenForInterrupts(say: (text: string) => void): Interrupt {
+export function listenForInterrupts(log: (text: string) => void): Interrupt {
   const controller = new AbortController();
   const onSignal = (name: NodeJS.Signals): void => {
     if (controller.signal.aborted) {
-      say('Exiting immediately.');
+      log('Exiting immediately.');
       process.exit(255);
     }
-    say(`${name}: repairing all faults and stopping. Repeat to exit immediately.`);
+    log(`${name}: repairing all faults and stopping. Repeat to exit immediately.`);
     controller.abort(new ChaosError('interrupted', 'the run was interrupted'));
   };
   for (const name of SIGNALS) process.on(name, onSignal);

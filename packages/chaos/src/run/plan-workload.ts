@@ -2,7 +2,7 @@ import { KeysWorkload } from '../workload/keys/keys-workload.ts';
 import { KEY_WORKLOAD_NAMES, makeWorkload } from '../workload/make-workload.ts';
 import type { KeysWorkloadName, KeyWorkloadName } from '../workload/workload.ts';
 import type { Experiment } from './experiment.ts';
-import type { WorkloadRunOptions } from './workload-runner.ts';
+import type { WorkloadRunnerOptions } from './workload-runner.ts';
 
 /** Processes for each workload that runs beside another one. */
 const BESIDES: Readonly<Record<KeysWorkloadName, number>> = { txn: 2, watch: 1, lease: 1, lock: 2 };
@@ -10,7 +10,7 @@ const BESIDES: Readonly<Record<KeysWorkloadName, number>> = { txn: 2, watch: 1, 
 const RATE = 6;
 
 /** Who does what in an experiment. */
-export function planWork({
+export function planWorkload({
   workload,
   besides = [],
   seed,
@@ -18,7 +18,7 @@ export function planWork({
   concurrency,
   ratePerSecond,
 }: Pick<Experiment, 'workload' | 'besides' | 'seed' | 'keys' | 'concurrency' | 'ratePerSecond'>): Pick<
-  WorkloadRunOptions,
+  WorkloadRunnerOptions,
   'workload' | 'keys' | 'concurrency'
 > {
   const name = KEY_WORKLOAD_NAMES.find((known) => known === workload);
@@ -45,7 +45,7 @@ export function planWork({
 
 /** There is nothing to watch where nobody writes. */
 function rolesOf(workload: KeysWorkloadName, concurrency: number): readonly KeysWorkloadName[] {
-  return Array.from({ length: concurrency }, (_, place) =>
-    workload === 'watch' && place % 2 === 1 ? 'txn' : workload,
+  return Array.from({ length: concurrency }, (_, position) =>
+    workload === 'watch' && position % 2 === 1 ? 'txn' : workload,
   );
 }

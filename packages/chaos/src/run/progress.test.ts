@@ -47,7 +47,7 @@ describe('Progress', () => {
     await until('a progress line', () => written.length > 0);
     expect(written[0]?.startsWith('\r\x1b[K')).toBe(true);
     expect(written[0]?.length).toBeLessThanOrEqual(40 + 4);
-    progress.say('up');
+    progress.print('up');
     expect(written.slice(-2)).toEqual(['\r\x1b[K', 'up\n']);
     progress.stop();
   });

@@ -33,7 +33,7 @@ export class Progress {
 
   constructor(options: ProgressOptions) {
     this.#options = options;
-    this.#unsubscribe = options.recorder.subscribe((event) => this.#take(event));
+    this.#unsubscribe = options.recorder.subscribe((event) => this.#onEvent(event));
   }
 
   start(): void {
@@ -48,7 +48,7 @@ export class Progress {
   }
 
   /** Prints a line that stays. */
-  say(text: string): void {
+  print(text: string): void {
     const { output } = this.#options;
     if (this.#drawn) output.write('\r\x1b[K');
     this.#drawn = false;
@@ -96,7 +96,7 @@ export class Progress {
     this.#drawn = true;
   }
 
-  #take(event: HistoryEvent): void {
+  #onEvent(event: HistoryEvent): void {
     if (event.process !== 'nemesis') {
       if (event.type !== 'invoke') this.#counts[event.type]++;
     } else if (event.f !== 'note') {

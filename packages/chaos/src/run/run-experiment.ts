@@ -6,12 +6,12 @@ import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../util/temporal.ts';
 import { warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { VERSION } from '../version.ts';
-import { judge } from './analyze.ts';
+import { checkAndReport } from './analyze.ts';
 import { CallGuard } from './call-guard.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { guardEnvironment } from './guard-environment.ts';
-import { planWork } from './plan-workload.ts';
+import { planWorkload } from './plan-workload.ts';
 import type { Output } from './progress.ts';
 import { RunFolder } from './run-folder.ts';
 import { Run, type RunObserver } from './run.ts';
@@ -83,9 +83,9 @@ export async function executeExperiment(
     await folder.writeJson('experiment', record);
     await run.perform();
   } finally {
-    await run.windUp();
+    await run.tearDown();
   }
-  const { troubles, ending, nemeses = record.nemeses } = run;
+  const { problems: troubles, finalState: ending, nemeses = record.nemeses } = run;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const final: ExperimentRecord = {
     ...record,
@@ -95,10 +95,10 @@ export async function executeExperiment(
     ...(ending === undefined ? {} : { ending }),
   };
   await folder.writeJson('experiment', final);
-  await folder.writeClocks(run.watcher.clocks);
+  await folder.writeClocks(run.monitor.clocks);
   for (const id of [...nodes, ...laterNodes]) await folder.collectLog(id, environment.logFile(id));
-  const material = { experiment: final, history: run.recorder.events, clocks: run.watcher.clocks };
-  const results = await judge(folder, material, { timeLimitMs: options.checkTimeLimitMs });
+  const material = { experiment: final, history: run.recorder.events, clocks: run.monitor.clocks };
+  const results = await checkAndReport(folder, material, { timeLimitMs: options.checkTimeLimitMs });
   return { folder, experiment: final, results, history: run.recorder.events };
 }
 
@@ -109,7 +109,7 @@ const MIN_SHARE_OF_LOCKS = 1 / 40;
 
 function describe(experiment: Experiment, environment: Environment, startedAt: string): ExperimentRecord {
   const { timeLimitSeconds, ratePerSecond, besides } = experiment;
-  const { keys } = planWork(experiment);
+  const { keys } = planWorkload(experiment);
   const share = experiment.workload === 'lock' ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
   const allPerSecond = ratePerSecond + (besides === undefined ? 0 : (keys?.ratePerSecond ?? 0));
   return {

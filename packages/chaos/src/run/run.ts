@@ -1,6 +1,6 @@
 import { once, setMaxListeners } from 'node:events';
 
-import type { Ending } from '../check/results.ts';
+import type { FinalState } from '../check/results.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
@@ -9,13 +9,13 @@ import { pauseFor } from '../util/pause-for.ts';
 import { warn } from '../util/unknown-names.ts';
 import { awaitNodes, findEnded } from './await-nodes.ts';
 import { CallGuard } from './call-guard.ts';
-import { Watcher, type Leader } from './cluster-monitor.ts';
-import { awaitUnity } from './convergence.ts';
+import { ClusterMonitor, type Leader } from './cluster-monitor.ts';
+import { awaitConvergence } from './convergence.ts';
 import type { Experiment } from './experiment.ts';
-import { planWork } from './plan-workload.ts';
+import { planWorkload } from './plan-workload.ts';
 import { Progress, type Output } from './progress.ts';
 import type { RunFolder } from './run-folder.ts';
-import { WorkloadRun } from './workload-runner.ts';
+import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
 const LEADER_TIMEOUT_MS = 30_000;
@@ -27,7 +27,7 @@ export type RunObserver = (
   folder: RunFolder,
 ) => () => Promise<void>;
 
-export interface RunParts {
+export interface RunDependencies {
   readonly observer: RunObserver | undefined;
   readonly environment: Environment;
   readonly guard: CallGuard;
@@ -40,9 +40,9 @@ export interface RunParts {
 /** The phases of one run, from the start of the nodes to their end. */
 export class Run {
   readonly recorder: Recorder;
-  readonly watcher: Watcher;
-  readonly troubles: string[] = [];
-  ending: Ending | undefined;
+  readonly monitor: ClusterMonitor;
+  readonly problems: string[] = [];
+  finalState: FinalState | undefined;
   /** The kinds of faults that the nemesis named for this environment, if it did. */
   nemeses: readonly string[] | undefined;
   readonly #experiment: Experiment;
@@ -50,7 +50,7 @@ export class Run {
   readonly #guard: CallGuard;
   readonly #callTimeoutMs: number;
   readonly #progress: Progress;
-  readonly #clients: WorkloadRun;
+  readonly #clients: WorkloadRunner;
   /** Aborted by the caller, or by a mistake of a client. */
   readonly #interrupted: AbortSignal;
   readonly #over = new AbortController();
@@ -59,7 +59,7 @@ export class Run {
   readonly #neverUp = new Set<string>();
   #stopObserver = (): Promise<void> => Promise.resolve();
 
-  constructor(experiment: Experiment, parts: RunParts) {
+  constructor(experiment: Experiment, parts: RunDependencies) {
     const { environment, guard, folder } = parts;
     const { timeLimitSeconds, seed } = experiment;
     this.#experiment = experiment;
@@ -68,17 +68,17 @@ export class Run {
     this.#callTimeoutMs = parts.callTimeoutMs;
     this.#folder = folder;
     this.#observer = parts.observer;
-    const work = planWork(experiment);
+    const work = planWorkload(experiment);
     const keysSink = work.keys === undefined ? null : fileSink(folder.file('keys'));
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink);
-    this.watcher = new Watcher({ environment, recorder: this.recorder });
+    this.monitor = new ClusterMonitor({ environment, recorder: this.recorder });
     this.#progress = new Progress({
       output: parts.output ?? SILENT,
       recorder: this.recorder,
-      leader: () => this.watcher.leader,
+      leader: () => this.monitor.leader,
       timeLimitSeconds,
     });
-    this.#clients = new WorkloadRun({
+    this.#clients = new WorkloadRunner({
       ...work,
       recorder: this.recorder,
       makeClient: experiment.makeClient,
@@ -87,7 +87,7 @@ export class Run {
       seed,
     });
     const stop = new AbortController();
-    for (const signal of [parts.signal, this.#clients.mistake]) {
+    for (const signal of [parts.signal, this.#clients.misuse]) {
       if (signal?.aborted === true) stop.abort(signal.reason);
       signal?.addEventListener('abort', () => stop.abort(signal.reason), { signal: this.#over.signal });
     }
@@ -100,21 +100,21 @@ export class Run {
     this.#progress.start();
     await this.#setUp();
     await this.#mainPhase();
-    await this.#awaitReturn();
+    await this.#awaitRecovery();
     await this.#finalReads();
-    await this.#lastLook();
+    await this.#checkConvergence();
     // The history of a client that cannot be trusted is not judged, not even later: its folder stays incomplete.
-    this.#clients.mistake.throwIfAborted();
+    this.#clients.misuse.throwIfAborted();
   }
 
   /** Ends everything that may still go on; every step is taken, whatever becomes of the others. */
-  async windUp(): Promise<void> {
-    if (this.#interrupted.aborted) this.troubles.push('the run was interrupted');
+  async tearDown(): Promise<void> {
+    if (this.#interrupted.aborted) this.problems.push('the run was interrupted');
     this.#over.abort();
     this.recorder.abandonOpen('the run ended');
     const steps = [
-      () => this.#clients.close().catch((error: unknown) => void this.troubles.push(messageOf(error))),
-      () => this.watcher.stop(),
+      () => this.#clients.close().catch((error: unknown) => void this.problems.push(messageOf(error))),
+      () => this.monitor.stop(),
       () => this.#stopObserver(),
       () => this.#environment.stop(),
       async () => this.#guard.close(),
@@ -130,7 +130,7 @@ export class Run {
       }
     }
     this.#progress.stop();
-    this.troubles.push(...this.#guard.troubles);
+    this.problems.push(...this.#guard.problems);
     if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];
     if (failures.length > 0) throw new AggregateError(failures, messageOf(failures[0]));
   }
@@ -139,9 +139,9 @@ export class Run {
     const limits = { timeoutMs: this.#callTimeoutMs };
     try {
       const troubles = await new CallGuard().call('windUp()', limits, () => this.#experiment.windUp?.());
-      this.troubles.push(...(troubles ?? []));
+      this.problems.push(...(troubles ?? []));
     } catch (error) {
-      this.troubles.push(`the experiment's windUp failed: ${messageOf(error)}`);
+      this.problems.push(`the experiment's windUp failed: ${messageOf(error)}`);
     }
   }
 
@@ -150,7 +150,7 @@ export class Run {
     const environment = this.#environment;
     this.#phase('set-up', 'starting the nodes');
     await environment.start();
-    this.watcher.start();
+    this.monitor.start();
     if (this.#observer !== undefined)
       this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
     if (this.#interrupted.aborted) return;
@@ -158,11 +158,13 @@ export class Run {
     if (leader === undefined) return;
     for (const { node, why } of await awaitNodes(environment, leaderTimeoutMs, this.#interrupted)) {
       this.#neverUp.add(node);
-      this.troubles.push(`${node} never came up: ${why}`);
-      this.#progress.say(`${node} never came up: ${why}.`);
+      this.problems.push(`${node} never came up: ${why}`);
+      this.#progress.print(`${node} never came up: ${why}.`);
     }
     const running = environment.nodes.length - this.#neverUp.size;
-    this.#progress.say(`${running} nodes are running; ${leader.node} is the leader in term ${leader.term}.`);
+    this.#progress.print(
+      `${running} nodes are running; ${leader.node} is the leader in term ${leader.term}.`,
+    );
     const limits = { timeoutMs: this.#callTimeoutMs };
     const { nemesis } = this.#experiment;
     this.nemeses = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
@@ -171,10 +173,10 @@ export class Run {
 
   /** Undefined if the run was interrupted. A mistake in `status` ends the wait at once. */
   async #awaitLeader(timeoutMs: number): Promise<Leader | undefined> {
-    const { mistake } = this.#guard;
+    const { misuse: mistake } = this.#guard;
     const mistaken = once(mistake, 'abort').then(() => undefined);
     const leader = await Promise.race([
-      this.watcher.waitForLeader(timeoutMs, this.#interrupted),
+      this.monitor.waitForLeader(timeoutMs, this.#interrupted),
       mistaken,
     ]).catch(async (error: unknown) => {
       if (this.#interrupted.aborted) return undefined;
@@ -207,7 +209,7 @@ export class Run {
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
     try {
-      await Promise.all([this.#hurt(faults.signal), pauseFor(timeLimitSeconds * 1000, end.signal)]);
+      await Promise.all([this.#runNemesis(faults.signal), pauseFor(timeLimitSeconds * 1000, end.signal)]);
       if (!end.signal.aborted) {
         this.#phase('quiet', 'all faults are repaired');
         await pauseFor(quietMs, end.signal);
@@ -221,13 +223,13 @@ export class Run {
   }
 
   /** A nemesis that fails leaves a run that says little, not one that says nothing. */
-  async #hurt(signal: AbortSignal): Promise<void> {
+  async #runNemesis(signal: AbortSignal): Promise<void> {
     const { nemesis, timeLimitSeconds } = this.#experiment;
     const start = this.recorder.now();
     const context = {
       environment: this.#environment,
       recorder: this.recorder,
-      leader: () => this.watcher.leader?.node,
+      leader: () => this.monitor.leader?.node,
       elapsedMs: () => (this.recorder.now() - start) / 1e6,
       timeLimitMs: timeLimitSeconds * 1000,
       signal,
@@ -238,13 +240,13 @@ export class Run {
       await Promise.race([running, isOver]);
       await new CallGuard().call('nemesis.run()', { timeoutMs: this.#callTimeoutMs }, () => running);
     } catch (error) {
-      this.troubles.push(`the nemesis failed: ${messageOf(error)}`);
+      this.problems.push(`the nemesis failed: ${messageOf(error)}`);
     }
     warnOfUnprovedFaults(this.recorder.events);
   }
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
-  async #awaitReturn(): Promise<void> {
+  async #awaitRecovery(): Promise<void> {
     const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
     const { system, pool, nodes } = this.#environment;
     const awaited = {
@@ -253,7 +255,7 @@ export class Run {
       ...(pool && { pool }),
     };
     for (const { node, why } of await awaitNodes(awaited, leaderTimeoutMs, this.#interrupted))
-      this.troubles.push(`${node} is down after all faults were repaired: ${why}`);
+      this.problems.push(`${node} is down after all faults were repaired: ${why}`);
   }
 
   async #finalReads(): Promise<void> {
@@ -261,15 +263,15 @@ export class Run {
     this.#phase('final reads', 'final reads of all keys');
     const unread = await this.#clients.finalReads(this.#interrupted);
     if (unread > 0 && !this.#interrupted.aborted)
-      this.troubles.push(`${unread} keys could not be read at the end, after all faults were repaired`);
-    if (!(await this.#clients.comeToRest(this.#interrupted)))
-      this.troubles.push('leases did not end, or a watch did not catch up, after all faults were repaired');
+      this.problems.push(`${unread} keys could not be read at the end, after all faults were repaired`);
+    if (!(await this.#clients.drain(this.#interrupted)))
+      this.problems.push('leases did not end, or a watch did not catch up, after all faults were repaired');
   }
 
-  async #lastLook(): Promise<void> {
+  async #checkConvergence(): Promise<void> {
     if (this.#interrupted.aborted) return;
     this.#phase('last look', 'comparing the data of all nodes');
-    this.ending = await awaitUnity(this.#environment, this.#interrupted);
+    this.finalState = await awaitConvergence(this.#environment, this.#interrupted);
   }
 
   #phase(name: string, description: string): void {

@@ -15,11 +15,11 @@ import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { completionOf } from '../workload/keys/keys-generator.ts';
 import type { KeysWorkload } from '../workload/keys/keys-workload.ts';
-import { Pace } from '../workload/stagger.ts';
+import { Stagger } from '../workload/stagger.ts';
 import type { Workload } from '../workload/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
 
-export interface WorkloadRunOptions {
+export interface WorkloadRunnerOptions {
   readonly workload: Workload;
   /** Further processes that use ordered keys, behind the others, each at its own rate. */
   readonly keys?: {
@@ -37,7 +37,7 @@ export interface WorkloadRunOptions {
 }
 
 /** A client gives up by itself in time; one that does not is given up after so many times as long. */
-const PATIENCE = 3;
+const TIMEOUT_FACTOR = 3;
 /** How long a client may take to get ready, and to end. */
 const READY_MS = 30_000;
 
@@ -46,27 +46,27 @@ const METHODS = ['open', 'setup', 'invoke', 'teardown'] as const;
 const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
 
 /** After the end, ordered keys come to rest within so long. */
-const REST_MS = 25_000;
+const DRAIN_MS = 25_000;
 
 /** Half of the processes follow the leader; the others talk to single nodes. */
 const ROUTINGS: readonly Routing[] = ['follow', 'stay', 'follow', 'roam'];
 
 /** The clients of a run, one per process, and what they do in its phases. */
-export class WorkloadRun {
-  readonly #options: WorkloadRunOptions;
+export class WorkloadRunner {
+  readonly #options: WorkloadRunnerOptions;
   readonly #clients: TestClient[] = [];
   readonly #validator: CompletionValidator;
-  readonly #mistake = new AbortController();
+  readonly #misuse = new AbortController();
   #nodes = 0;
 
-  constructor(options: WorkloadRunOptions) {
+  constructor(options: WorkloadRunnerOptions) {
     this.#options = options;
     this.#validator = new CompletionValidator(options.workload);
   }
 
   /** Aborted, with a `bad_client` error as its reason, once a client has returned what cannot be recorded. The run must stop then. */
-  get mistake(): AbortSignal {
-    return this.#mistake.signal;
+  get misuse(): AbortSignal {
+    return this.#misuse.signal;
   }
 
   async open(nodes: readonly NodeAddress[]): Promise<void> {
@@ -85,10 +85,10 @@ export class WorkloadRun {
         routing,
         timeoutMs: operationTimeoutMs,
       };
-      await inTime('open', () => client.open(context));
+      await callClient('open', () => client.open(context));
     }
     const [first] = this.#clients;
-    if (first !== undefined) await inTime('setup', () => first.setup());
+    if (first !== undefined) await callClient('setup', () => first.setup());
   }
 
   /** Runs all processes until `end` is aborted; then waits for what is open. `now` cuts that short. */
@@ -106,7 +106,7 @@ export class WorkloadRun {
     await Promise.all(
       this.#clients.slice(0, concurrency).map(async (client, process) => {
         for (let read = reads.pop(); read !== undefined && !now.aborted; read = reads.pop()) {
-          if (!(await this.#readAtLast(client, process, read, now))) unread++;
+          if (!(await this.#finalRead(client, process, read, now))) unread++;
         }
       }),
     );
@@ -114,14 +114,14 @@ export class WorkloadRun {
   }
 
   /** Lets leases end, and those who watch catch up; says whether all of it came to pass. */
-  async comeToRest(now: AbortSignal): Promise<boolean> {
+  async drain(now: AbortSignal): Promise<boolean> {
     const { keys, concurrency } = this.#options;
     if (keys === undefined) return true;
-    const end = performance.now() + REST_MS;
+    const end = performance.now() + DRAIN_MS;
     while (!now.aborted) {
       const last = this.#clients.flatMap((client, process) => {
         const invocation = process < concurrency ? null : keys.workload.last(process);
-        return invocation === null ? [] : [this.#carryOut(client, process, invocation, now)];
+        return invocation === null ? [] : [this.#execute(client, process, invocation, now)];
       });
       if (last.length === 0) return true;
       if (performance.now() > end) return false;
@@ -133,9 +133,9 @@ export class WorkloadRun {
   async close(): Promise<void> {
     const [first] = this.#clients;
     try {
-      if (first !== undefined) await inTime('teardown', () => first.teardown());
+      if (first !== undefined) await callClient('teardown', () => first.teardown());
     } finally {
-      await Promise.allSettled(this.#clients.map((client) => inTime('close', () => client.close())));
+      await Promise.allSettled(this.#clients.map((client) => callClient('close', () => client.close())));
     }
   }
 
@@ -143,29 +143,29 @@ export class WorkloadRun {
     const { workload, keys, concurrency, ratePerSecond, seed } = this.#options;
     const part = process < concurrency || keys === undefined ? null : keys;
     const rate = part === null ? ratePerSecond / concurrency : part.ratePerSecond / part.processes;
-    const pace = new Pace(seed + process, rate, performance.now());
+    const pace = new Stagger(seed + process, rate, performance.now());
     while (!end.aborted) {
       await pauseFor(pace.next(performance.now()), end);
       if (end.aborted) return;
-      await this.#carryOut(client, process, (part?.workload ?? workload).next(process), now);
+      await this.#execute(client, process, (part?.workload ?? workload).next(process), now);
     }
   }
 
   /** A node that does not lead refuses, and the client goes on to another one: a few attempts reach the leader. */
-  async #readAtLast(
+  async #finalRead(
     client: TestClient,
     process: number,
     read: Invocation,
     now: AbortSignal,
   ): Promise<boolean> {
     for (let attempt = 0; attempt < this.#nodes + 1 && !now.aborted; attempt++) {
-      if ((await this.#carryOut(client, process, read, now)) === 'ok') return true;
+      if ((await this.#execute(client, process, read, now)) === 'ok') return true;
       await pauseFor(100, now);
     }
     return false;
   }
 
-  async #carryOut(
+  async #execute(
     client: TestClient,
     process: number,
     invocation: Invocation | KeysInvocation,
@@ -185,8 +185,10 @@ export class WorkloadRun {
   ): Promise<'ok' | 'fail' | 'info'> {
     const { recorder, workload, operationTimeoutMs } = this.#options;
     const isRead = invocation.f === 'read' || invocation.f === 'get';
-    const completion: Completion = await withDeadline(PATIENCE * operationTimeoutMs, now, async (signal) =>
-      client.invoke(toStoreOperation(invocation), signal),
+    const completion: Completion = await withDeadline(
+      TIMEOUT_FACTOR * operationTimeoutMs,
+      now,
+      async (signal) => client.invoke(toStoreOperation(invocation), signal),
     ).then(
       (returned) => this.#validate(() => this.#validator.ofKey(invocation, returned)) ?? UNRECORDABLE,
       (error: unknown) => ({ type: isRead ? 'fail' : 'info', error: messageOf(error) }),
@@ -204,7 +206,7 @@ export class WorkloadRun {
   ): Promise<'ok' | 'fail' | 'info'> {
     const { recorder, keys, operationTimeoutMs } = this.#options;
     const completion: KeysCompletion = await withDeadline(
-      PATIENCE * operationTimeoutMs,
+      TIMEOUT_FACTOR * operationTimeoutMs,
       now,
       async (signal) => client.call?.(invocation.request, signal),
     ).then(
@@ -220,7 +222,7 @@ export class WorkloadRun {
     try {
       return validate();
     } catch (error) {
-      this.#mistake.abort(error);
+      this.#misuse.abort(error);
       return undefined;
     }
   }
@@ -228,7 +230,7 @@ export class WorkloadRun {
 
 async function createClient(makeClient: MakeClient): Promise<TestClient> {
   // In JavaScript, `makeClient` may be asynchronous, or return anything.
-  const client = await inTime('makeClient', async () => makeClient() as Partial<TestClient> | undefined);
+  const client = await callClient('makeClient', async () => makeClient() as Partial<TestClient> | undefined);
   const missing = METHODS.filter((name) => typeof client?.[name] !== 'function');
   if (missing.length === 0) return client as TestClient;
   throw new ChaosError(
@@ -238,7 +240,7 @@ async function createClient(makeClient: MakeClient): Promise<TestClient> {
 }
 
 /** Calls a function of the test's client, which may never settle. */
-async function inTime<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
+async function callClient<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
   try {
     return await withDeadline(READY_MS, new AbortController().signal, act);
   } catch (cause) {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Plan } from './plan.ts';
 
 /** What is kept of a failure. */
-export interface KeptFailure {
+export interface StoredFailure {
   /** The plan as short as it could be made. */
   readonly planFile: string;
   /** The plan as it was drawn. */
@@ -38,7 +38,7 @@ export class FailureFolder {
     await writeFile(this.#planFile, toJson(shortened));
   }
 
-  kept({ hasTrace, repeats }: { hasTrace: boolean; repeats: boolean | null }): KeptFailure {
+  kept({ hasTrace, repeats }: { hasTrace: boolean; repeats: boolean | null }): StoredFailure {
     return {
       planFile: this.#planFile,
       originalFile: this.#originalFile,

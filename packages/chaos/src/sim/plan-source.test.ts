@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { drawPlans, type Drawn } from './plan-source.ts';
+import { drawPlans, type DrawnPlan } from './plan-source.ts';
 import type { Plan } from './plan.ts';
 import { resultOf } from './pool/scripted-engine.test.support.ts';
 import { choosePlan } from './world/choose-plan.ts';
@@ -8,11 +8,11 @@ import { choosePlan } from './world/choose-plan.ts';
 /** Only clusters of seven reach anything new. Runs end in groups of `workers`, the last one first. */
 async function draw(steer: number, workers: number): Promise<Plan[]> {
   const plans: Plan[] = [];
-  const running: Drawn[] = [];
+  const running: DrawnPlan[] = [];
   for await (const drawn of drawPlans({ first: 1, last: 150 * steer }, {}, steer)) {
     plans.push(drawn.plan);
     if (running.push(drawn) < workers) continue;
-    for (const { plan, tell } of running.splice(0).reverse())
+    for (const { plan, onResult: tell } of running.splice(0).reverse())
       tell?.(resultOf(plan, null, { steps: 30_000, met: [plan.size === 7 ? `${plan.seed}` : 'the usual'] }));
   }
   return plans;

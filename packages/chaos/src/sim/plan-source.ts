@@ -4,9 +4,9 @@ import { Steering } from './steering.ts';
 import { choosePlan } from './world/choose-plan.ts';
 
 /** A plan to run, and whom to tell what came of it: null where nothing did. */
-export interface Drawn {
+export interface DrawnPlan {
   readonly plan: Plan;
-  readonly tell?: (result: RunResult | null) => void;
+  readonly onResult?: (result: RunResult | null) => void;
 }
 
 /** A choice rests on all runs but so many before it, whichever of those have ended: then it is the same with any number of workers. */
@@ -17,7 +17,7 @@ export async function* drawPlans(
   { first, last }: SeedRange,
   overrides: Partial<Plan>,
   steer: number,
-): AsyncGenerator<Drawn, void, undefined> {
+): AsyncGenerator<DrawnPlan, void, undefined> {
   if (steer === 1) {
     for (let seed = first; seed <= last; seed++) yield { plan: choosePlan(seed, overrides) };
     return;
@@ -28,9 +28,11 @@ export async function* drawPlans(
     const result = ahead.length === RUNS_AHEAD ? await ahead.shift() : null;
     if (result) steering.learn(result);
     const length = Math.min(steer, last - seed + 1);
-    const plan = steering.choose(Array.from({ length }, (_, place) => choosePlan(seed + place, overrides)));
-    let tell: Drawn['tell'] = () => undefined;
+    const plan = steering.choose(
+      Array.from({ length }, (_, position) => choosePlan(seed + position, overrides)),
+    );
+    let tell: DrawnPlan['onResult'] = () => undefined;
     ahead.push(new Promise((resolve) => (tell = resolve)));
-    yield { plan, tell };
+    yield { plan, onResult: tell };
   }
 }

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
 
 import { FEATURE_PROPERTIES } from './features/properties.ts';
-import { SAFETY_PROPERTIES } from './safety/safety-watch.ts';
+import { SAFETY_PROPERTIES } from './safety/safety-checker.ts';
 import { choosePlan } from './world/choose-plan.ts';
 
 describe('the README on simulations', async () => {

@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os';
 
 import type { Exercised, Plan, RunResult, Violation } from './plan.ts';
-import { FailureFolder, type KeptFailure } from './failure-folder.ts';
-import { drawPlans, type Drawn } from './plan-source.ts';
+import { FailureFolder, type StoredFailure } from './failure-folder.ts';
+import { drawPlans, type DrawnPlan } from './plan-source.ts';
 import { WorkerPool, type Outcome, type WorkerPoolOptions } from './pool/worker-pool.ts';
 import { countSeeds, type SeedRange } from './seed-range.ts';
-import { shrink, type Shrunk } from './shrink.ts';
-import { Tally, type Failure, type Remark } from './tally.ts';
+import { shrink, type ShrinkResult } from './shrink.ts';
+import { Tally, type Failure, type SeedNote } from './tally.ts';
 
 export interface RunSeedsOptions {
   /** The seeds to draw plans from, or one plan to run as it is. */
@@ -45,14 +45,14 @@ export interface SeedsProgress {
 }
 
 /** A failure as it is told; `shortened` is null where nothing was spent on it. */
-export interface ToldFailure {
+export interface FailureReport {
   readonly seed: number;
   readonly violation: Violation;
   readonly plan: Plan;
   readonly traceHash: string;
-  readonly shortened: Shrunk | null;
+  readonly shortened: ShrinkResult | null;
   /** Files in the folder of the run. */
-  readonly kept: KeptFailure | null;
+  readonly kept: StoredFailure | null;
 }
 
 /** What came of running many seeds. */
@@ -62,11 +62,11 @@ export interface SeedsResults {
   readonly done: number;
   readonly interrupted: boolean;
   readonly valid: number;
-  readonly failures: readonly ToldFailure[];
+  readonly failures: readonly FailureReport[];
   /** Seeds that proved nothing, with the reason. */
-  readonly unknown: readonly Remark[];
+  readonly unknown: readonly SeedNote[];
   /** Seeds whose runs ended their process, took for ever, or threw. */
-  readonly crashed: readonly Remark[];
+  readonly crashed: readonly SeedNote[];
   readonly exercised: Exercised;
   readonly runsWith: Exercised;
   /** In how many runs each fault met each phase of the protocol, such as `crash × joint`. */
@@ -119,7 +119,7 @@ class SeedsRun {
       await Promise.all(Array.from({ length: this.#workers }, () => this.#runAll(plans)));
       this.#wallMs = performance.now() - this.#start;
       this.#tally.sort();
-      const told = await this.#tellFailures();
+      const told = await this.#reportFailures();
       return this.#results(told);
     } finally {
       this.#options.signal?.removeEventListener('abort', close);
@@ -127,26 +127,26 @@ class SeedsRun {
     }
   }
 
-  async *#plans(): AsyncGenerator<Drawn> {
+  async *#plans(): AsyncGenerator<DrawnPlan> {
     const { what, overrides = {}, steer = 1 } = this.#options;
     if (isPlan(what)) yield { plan: what };
     else yield* drawPlans(what, overrides, steer);
   }
 
   /** Several of these share `plans`: each takes the next one when it is done with the last. */
-  async #runAll(plans: AsyncIterator<Drawn>): Promise<void> {
+  async #runAll(plans: AsyncIterator<DrawnPlan>): Promise<void> {
     while (!this.#isInterrupted) {
       const next = await plans.next();
       if (next.done === true) return;
-      const { plan, tell } = next.value;
+      const { plan, onResult: tell } = next.value;
       const outcome = await this.#pool.run(plan, { traceFile: this.#options.traceFile ?? null });
       tell?.(outcome.type === 'result' ? outcome.result : null);
-      this.#take(plan.seed, outcome);
-      this.#tell();
+      this.#record(plan.seed, outcome);
+      this.#toReport();
     }
   }
 
-  #take(seed: number, outcome: Outcome): void {
+  #record(seed: number, outcome: Outcome): void {
     const { onFound } = this.#options;
     if (outcome.type === 'result') {
       const { violation } = outcome.result;
@@ -158,34 +158,34 @@ class SeedsRun {
     }
   }
 
-  async #tellFailures(): Promise<ToldFailure[]> {
+  async #reportFailures(): Promise<FailureReport[]> {
     const { failures } = this.#tally;
     const chosen = choose(failures);
     if (chosen.size > 0) this.#shrinking = { schedules: chosen.size, runs: 0 };
     return await Promise.all(
-      failures.map(async (failure): Promise<ToldFailure> => {
+      failures.map(async (failure): Promise<FailureReport> => {
         const { seed, violation, result } = failure;
         const shortened = chosen.has(failure) ? await this.#shrink(result) : null;
-        const kept = chosen.has(failure) ? await this.#keep(failure, shortened) : null;
+        const kept = chosen.has(failure) ? await this.#store(failure, shortened) : null;
         return { seed, violation, plan: result.plan, traceHash: result.traceHash, shortened, kept };
       }),
     );
   }
 
-  async #shrink(result: RunResult): Promise<Shrunk | null> {
+  async #shrink(result: RunResult): Promise<ShrinkResult | null> {
     const { shrinkRuns = 200 } = this.#options;
     if (shrinkRuns === 0 || this.#isInterrupted) return null;
     const tryPlan = async (plan: Plan): Promise<RunResult | null> => {
       const outcome = await this.#pool.run(plan, { urgent: true });
       if (this.#shrinking !== null) this.#shrinking.runs++;
-      this.#tell();
+      this.#toReport();
       return outcome.type === 'result' ? outcome.result : null;
     };
     return await shrink(result, tryPlan, { maxRuns: shrinkRuns });
   }
 
   /** Writes down what it takes to look at a failure: its plans, and the trace of the shorter one. */
-  async #keep({ seed, result }: Failure, shortened: Shrunk | null): Promise<KeptFailure | null> {
+  async #store({ seed, result }: Failure, shortened: ShrinkResult | null): Promise<StoredFailure | null> {
     const { folder: root } = this.#options;
     if (root === null) return null;
     const folder = await FailureFolder.create(root, seed);
@@ -196,7 +196,7 @@ class SeedsRun {
     return folder.kept({ hasTrace: again !== null, repeats: again === null ? null : again === traceHash });
   }
 
-  #tell(): void {
+  #toReport(): void {
     const { done, failures, unknown, crashed } = this.#tally;
     this.#options.onProgress?.({
       total: this.#total,
@@ -209,7 +209,7 @@ class SeedsRun {
     });
   }
 
-  #results(failures: readonly ToldFailure[]): SeedsResults {
+  #results(failures: readonly FailureReport[]): SeedsResults {
     const { valid, unknown, crashed, done, exercised, runsWith, steps, virtualMs } = this.#tally;
     const wallMs = this.#wallMs;
     return {

@@ -15,11 +15,11 @@ const crash = (atMs: number, forMs = 1_000): Fault => ({
 const noise = (atMs: number): Fault => ({ type: 'transfer', atMs, to: 'random' });
 
 const many = [
-  ...Array.from({ length: 20 }, (_, place) => noise(100 * place)),
+  ...Array.from({ length: 20 }, (_, position) => noise(100 * position)),
   crash(2_500),
-  ...Array.from({ length: 20 }, (_, place) => noise(3_000 + 100 * place)),
+  ...Array.from({ length: 20 }, (_, position) => noise(3_000 + 100 * position)),
   pause(6_000),
-  ...Array.from({ length: 20 }, (_, place) => noise(6_500 + 100 * place)),
+  ...Array.from({ length: 20 }, (_, position) => noise(6_500 + 100 * position)),
 ];
 
 /** Runs plans on a system that breaks when a node crashes and another pauses, and remembers which. */

@@ -9,7 +9,7 @@ export interface ShrinkOptions {
 }
 
 /** The shortest plan that was found to violate the same property. */
-export interface Shrunk {
+export interface ShrinkResult {
   readonly plan: Plan;
   readonly violation: Violation;
   readonly traceHash: string;
@@ -30,10 +30,20 @@ const PERFECT: Pick<LinkQuality, 'loss' | 'duplication' | 'reordering'> = {
  * Hildebrandt, 2002): leaves faults out, then shortens those that remain, and takes away clients, nodes, load and time.
  * The same failure gives the same shorter plan.
  */
-export async function shrink(failure: RunResult, run: TryPlan, options: ShrinkOptions = {}): Promise<Shrunk> {
+export async function shrink(
+  failure: RunResult,
+  run: TryPlan,
+  options: ShrinkOptions = {},
+): Promise<ShrinkResult> {
   if (failure.violation === null) throw new TypeError('expected a run that violated a property');
-  const search = new Search(failure.plan, failure.violation, failure.traceHash, run, options.maxRuns ?? 200);
-  for (let before: Plan | null = null; before !== search.plan && !search.isSpent;) {
+  const search = new Shrinker(
+    failure.plan,
+    failure.violation,
+    failure.traceHash,
+    run,
+    options.maxRuns ?? 200,
+  );
+  for (let before: Plan | null = null; before !== search.plan && !search.isExhausted;) {
     before = search.plan;
     await search.cutAtViolation();
     await search.leaveOutFaults();
@@ -43,10 +53,10 @@ export async function shrink(failure: RunResult, run: TryPlan, options: ShrinkOp
     await search.shortenFaults();
   }
   const { plan, violation, traceHash, runs } = search;
-  return { plan, violation, traceHash, runs, complete: !search.isSpent };
+  return { plan, violation, traceHash, runs, complete: !search.isExhausted };
 }
 
-class Search {
+class Shrinker {
   plan: Plan;
   violation: Violation;
   traceHash: string;
@@ -64,15 +74,15 @@ class Search {
     this.#maxRuns = maxRuns;
   }
 
-  get isSpent(): boolean {
+  get isExhausted(): boolean {
     return this.runs >= this.#maxRuns;
   }
 
   /** Whether the plan, changed like this, still fails in the same way; if so it is the plan from now on. */
-  async keeps(changes: Partial<Plan>): Promise<boolean> {
+  async stillFails(changes: Partial<Plan>): Promise<boolean> {
     const candidate = { ...this.plan, ...changes };
     const key = JSON.stringify(candidate);
-    if (this.isSpent || this.#tried.has(key) || key === JSON.stringify(this.plan)) return false;
+    if (this.isExhausted || this.#tried.has(key) || key === JSON.stringify(this.plan)) return false;
     this.#tried.add(key);
     this.runs++;
     const result = await this.#run(candidate);
@@ -88,22 +98,22 @@ class Search {
   async cutAtViolation(): Promise<void> {
     const endMs = Math.ceil(this.violation.atMs) + 1;
     const faults = this.plan.faults.filter(({ atMs }) => atMs < endMs);
-    if (endMs < this.plan.durationMs) await this.keeps({ durationMs: endMs, faults });
-    else if (faults.length < this.plan.faults.length) await this.keeps({ faults });
+    if (endMs < this.plan.durationMs) await this.stillFails({ durationMs: endMs, faults });
+    else if (faults.length < this.plan.faults.length) await this.stillFails({ faults });
     for (const part of [1 / 4, 1 / 2, 3 / 4]) {
       const durationMs = Math.ceil(this.plan.durationMs * part);
       const sooner = this.plan.faults.filter(({ atMs }) => atMs < durationMs);
-      if (await this.keeps({ durationMs, faults: sooner })) break;
+      if (await this.stillFails({ durationMs, faults: sooner })) break;
     }
   }
 
   /** Tries to do without large parts first, then without smaller ones, down to each single fault. */
   async leaveOutFaults(): Promise<void> {
-    if (await this.keeps({ faults: [] })) return;
+    if (await this.stillFails({ faults: [] })) return;
     for (let size = Math.ceil(this.plan.faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
-      for (let from = 0; from < this.plan.faults.length && !this.isSpent;) {
-        const faults = this.plan.faults.filter((_, place) => place < from || place >= from + size);
-        if (!(await this.keeps({ faults }))) from += size;
+      for (let from = 0; from < this.plan.faults.length && !this.isExhausted;) {
+        const faults = this.plan.faults.filter((_, position) => position < from || position >= from + size);
+        if (!(await this.stillFails({ faults }))) from += size;
       }
     }
   }
@@ -114,7 +124,7 @@ class Search {
     if (features === undefined) return;
     const present = (): Features => this.plan.features ?? features;
     const keeps = (changes: Partial<Features>): Promise<boolean> =>
-      this.keeps({ features: { ...present(), ...changes } });
+      this.stillFails({ features: { ...present(), ...changes } });
     for (const event of [...features.events].reverse())
       await keeps({ events: present().events.filter((other) => other !== event) });
     await keeps({ hasAccessControl: false });
@@ -125,48 +135,49 @@ class Search {
 
   async simplifyWorld(): Promise<void> {
     const { link } = this.plan;
-    await this.keeps({ link: { ...link, ...PERFECT } });
+    await this.stillFails({ link: { ...link, ...PERFECT } });
     for (const name of ['loss', 'duplication', 'reordering'] as const)
-      if (this.plan.link[name] > 0) await this.keeps({ link: { ...this.plan.link, [name]: 0 } });
-    if (this.plan.spares > 0) await this.keeps({ spares: 0 });
+      if (this.plan.link[name] > 0) await this.stillFails({ link: { ...this.plan.link, [name]: 0 } });
+    if (this.plan.spares > 0) await this.stillFails({ spares: 0 });
     await this.#least('size');
     await this.#least('clients');
     await this.#least('keys');
     const { keysLoad } = this.plan;
     for (const clients of [1, 2, 4])
       if (keysLoad !== undefined && clients < keysLoad.clients)
-        if (await this.keeps({ keysLoad: { ...keysLoad, clients } })) break;
+        if (await this.stillFails({ keysLoad: { ...keysLoad, clients } })) break;
     for (let rate = this.plan.operationsPerSecond / 2; rate >= 1; rate /= 2)
-      if (!(await this.keeps({ operationsPerSecond: rate }))) break;
+      if (!(await this.stillFails({ operationsPerSecond: rate }))) break;
   }
 
   /** The smallest number that still fails, tried from 1 upwards, as small ones run fastest. */
   async #least(name: 'size' | 'clients' | 'keys'): Promise<void> {
-    for (let value = 1; value < this.plan[name]; value++) if (await this.keeps({ [name]: value })) return;
+    for (let value = 1; value < this.plan[name]; value++)
+      if (await this.stillFails({ [name]: value })) return;
   }
 
   async shortenFaults(): Promise<void> {
-    for (let place = 0; place < this.plan.faults.length; place++) {
-      await this.#isolateFewer(place);
+    for (let position = 0; position < this.plan.faults.length; position++) {
+      await this.#isolateFewer(position);
       for (;;) {
-        const shorter = shorten(this.plan.faults[place] as Fault);
-        if (shorter === null || !(await this.#replaceFault(place, shorter))) break;
+        const shorter = shorten(this.plan.faults[position] as Fault);
+        if (shorter === null || !(await this.#replaceFault(position, shorter))) break;
       }
     }
   }
 
   /** A fault that hits several nodes may have to hit but some. */
-  async #isolateFewer(place: number): Promise<void> {
+  async #isolateFewer(position: number): Promise<void> {
     for (let target = 0; ;) {
-      const fault = this.plan.faults[place] as Fault;
+      const fault = this.plan.faults[position] as Fault;
       const fewer = withoutTarget(fault, target);
       if (fewer === null) return;
-      if (!(await this.#replaceFault(place, fewer))) target++;
+      if (!(await this.#replaceFault(position, fewer))) target++;
     }
   }
 
-  #replaceFault(place: number, fault: Fault): Promise<boolean> {
-    return this.keeps({ faults: this.plan.faults.map((old, at) => (at === place ? fault : old)) });
+  #replaceFault(position: number, fault: Fault): Promise<boolean> {
+    return this.stillFails({ faults: this.plan.faults.map((old, at) => (at === position ? fault : old)) });
   }
 }
 
@@ -179,15 +190,15 @@ function shorten(fault: Fault): Fault | null {
 }
 
 /** The fault without one of several targets; null when there are no more to leave out. */
-function withoutTarget(fault: Fault, place: number): Fault | null {
-  const without = <Item>(items: readonly Item[]): Item[] => items.filter((_, at) => at !== place);
+function withoutTarget(fault: Fault, position: number): Fault | null {
+  const without = <Item>(items: readonly Item[]): Item[] => items.filter((_, at) => at !== position);
   switch (fault.type) {
     case 'partition':
-      return fault.isolate.length > 1 && place < fault.isolate.length
+      return fault.isolate.length > 1 && position < fault.isolate.length
         ? { ...fault, isolate: without(fault.isolate) }
         : null;
     case 'crash':
-      return fault.nodes.length > 1 && place < fault.nodes.length
+      return fault.nodes.length > 1 && position < fault.nodes.length
         ? { ...fault, nodes: without(fault.nodes) }
         : null;
     default:

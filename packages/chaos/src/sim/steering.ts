@@ -1,7 +1,7 @@
 import type { Plan, RunResult } from './plan.ts';
 
 /** What runs with one trait have come to. */
-interface Yield {
+interface TraitStats {
   steps: number;
   /** In how many of them each thing was reached. */
   readonly reached: Map<string, number>;
@@ -17,7 +17,7 @@ const PRIOR_STEPS = 30_000;
  */
 export class Steering {
   readonly #reached = new Map<string, number>();
-  readonly #yields = new Map<string, Yield>();
+  readonly #yields = new Map<string, TraitStats>();
 
   learn({ plan, met, exercised, steps }: RunResult): void {
     const events = Object.entries(exercised).flatMap(([name, times]) => (times > 0 ? name : []));

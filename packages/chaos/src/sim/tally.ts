@@ -10,7 +10,7 @@ export interface Failure {
 }
 
 /** A seed, and in which words it went wrong or came to nothing. */
-export interface Remark {
+export interface SeedNote {
   readonly seed: number;
   readonly reason: string;
 }
@@ -53,8 +53,8 @@ export function nothingExercised(): Counts {
 /** Adds up what came of many runs. */
 export class Tally {
   readonly failures: Failure[] = [];
-  readonly unknown: Remark[] = [];
-  readonly crashed: Remark[] = [];
+  readonly unknown: SeedNote[] = [];
+  readonly crashed: SeedNote[] = [];
   readonly exercised: Counts = nothingExercised();
   /** In how many runs each thing happened at all. */
   readonly runsWith = { ...this.exercised };

@@ -5,7 +5,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
  * `stagger`). What falls due while an operation is open is left out, not made up for: a burst after every stall would
  * test the burst.
  */
-export class Pace {
+export class Stagger {
   readonly #random: SeededRandom;
   readonly #meanMs: number;
   #due: number;

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { toCompletion, toStoreOperation } from '../clients/client.ts';
 import { makeWorkload, KEY_WORKLOAD_NAMES } from './make-workload.ts';
-import { Pace } from './stagger.ts';
+import { Stagger } from './stagger.ts';
 
 const values = (count: number, next: () => { value: unknown }) => Array.from({ length: count }, next);
 
@@ -87,9 +87,9 @@ describe('between the workload and the store', () => {
   });
 });
 
-describe('Pace', () => {
+describe('Stagger', () => {
   it('keeps the rate on average, and makes nothing up after a stall', () => {
-    const pace = new Pace(1, 50, 0);
+    const pace = new Stagger(1, 50, 0);
     let now = 0;
     let operations = 0;
     while (now < 20_000) {

@@ -1,10 +1,10 @@
 import type { Item } from '../../history/keys.ts';
 import { areSame, describeChanges } from './compare-results.ts';
-import type { Telling } from './operations.ts';
+import type { WatchLog } from './operations.ts';
 import type { KeysViolation } from './violation.ts';
 
 /** What those who watch everything told: the changes of each revision. */
-export interface Witness {
+export interface ChangeLog {
   /** Without those of which nothing was told. */
   readonly changes: ReadonlyMap<number, readonly Item[]>;
   /** Everything from one to the other was told, by one or by several. */
@@ -14,8 +14,8 @@ export interface Witness {
 }
 
 /** Puts together what was told of all keys that begin with `scope`. */
-export function witnessOf(tellings: readonly Telling[], scope: string): Witness {
-  const all = tellings.filter(({ watch: { of, only } }) => {
+export function changeLogOf(watchLogs: readonly WatchLog[], scope: string): ChangeLog {
+  const all = watchLogs.filter(({ watch: { of, only } }) => {
     return only === undefined && typeof of === 'object' && 'prefix' in of && scope.startsWith(of.prefix);
   });
   const changes = new Map<number, readonly Item[]>();
@@ -36,8 +36,8 @@ export function witnessOf(tellings: readonly Telling[], scope: string): Witness 
 }
 
 /** The longest span from the first revision on that somebody was told of without a gap. */
-function spanOf(tellings: readonly Telling[]): { readonly since: number; readonly through: number } {
-  const all = tellings
+function spanOf(watchLogs: readonly WatchLog[]): { readonly since: number; readonly through: number } {
+  const all = watchLogs
     .filter(({ parts }) => parts.length > 0)
     .map(({ since, parts }) => ({
       since,

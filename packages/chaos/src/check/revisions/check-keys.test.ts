@@ -107,11 +107,11 @@ describe('the judge of revisions', () => {
 
 /** Operations one after another, each a hundred milliseconds long. */
 function historyOf(steps: readonly (readonly [KeysRequest, KeysAnswer])[]): readonly OperationEvent[] {
-  return steps.flatMap(([request, answer], place): OperationEvent[] => {
-    const event = { process: place % 3, f: 'txn', key: '', value: null, request } as const;
+  return steps.flatMap(([request, answer], position): OperationEvent[] => {
+    const event = { process: position % 3, f: 'txn', key: '', value: null, request } as const;
     return [
-      { ...event, index: 2 * place, time: place * 1e8, type: 'invoke' },
-      { ...event, index: 2 * place + 1, time: place * 1e8 + 5e7, type: 'ok', answer },
+      { ...event, index: 2 * position, time: position * 1e8, type: 'invoke' },
+      { ...event, index: 2 * position + 1, time: position * 1e8 + 5e7, type: 'ok', answer },
     ];
   });
 }

@@ -1,19 +1,19 @@
 import type { HistoryEvent } from '../../history/event.ts';
 import { GUARDED, SCOPE } from '../../history/keys.ts';
-import { witnessOf } from './change-log.ts';
-import { checkForgotten } from './compaction.ts';
+import { changeLogOf } from './change-log.ts';
+import { checkCompaction } from './compaction.ts';
 import { checkLeases, type Clocks } from './leases.ts';
 import { checkLocks } from './locks.ts';
-import { keysOperationsIn, keyWritesIn, tellingsIn, type Telling } from './operations.ts';
-import { checkLoose, checkOrder, sightingsIn } from './order.ts';
+import { keysOperationsIn, keyWritesIn, watchLogsIn, type WatchLog } from './operations.ts';
+import { checkWithoutRevision, checkOrder, observationsIn } from './order.ts';
 import { replay } from './replay.ts';
 import type { KeysViolation } from './violation.ts';
 import { checkWatch } from './watches.ts';
 
-export interface KeysMaterial {
+export interface KeysCheckInput {
   readonly history: readonly HistoryEvent[];
   /** What others than the processes of the history were told. */
-  readonly tellings?: readonly Telling[];
+  readonly tellings?: readonly WatchLog[];
   readonly clocks: Clocks;
   /** Whether the past may be forgotten though nobody asked for it. Default false. */
   readonly isForgetful?: boolean;
@@ -41,26 +41,26 @@ export function checkKeys({
   tellings: others = [],
   clocks,
   isForgetful = false,
-}: KeysMaterial): KeysResults | null {
+}: KeysCheckInput): KeysResults | null {
   const operations = keysOperationsIn(history);
   if (operations.length === 0) return null;
   const writes = keyWritesIn(history);
-  const tellings = [...tellingsIn(operations), ...others];
-  const witness = witnessOf(tellings, SCOPE);
-  const sightings = sightingsIn(operations, writes, tellings);
-  const replayed = replay(operations, witness, sightings);
+  const watchLogs = [...watchLogsIn(operations), ...others];
+  const witness = changeLogOf(watchLogs, SCOPE);
+  const observations = observationsIn(operations, writes, watchLogs);
+  const replayed = replay(operations, witness, observations);
   const violations = [...witness.violations, ...replayed.violations];
   // What comes after a contradiction only repeats it.
   if (violations.length === 0) {
     violations.push(
-      ...checkOrder(operations, writes, replayed, sightings),
-      ...checkLoose(operations, writes, replayed, sightings, witness),
-      ...tellings.flatMap((telling) => checkWatch(telling, replayed, witness) ?? []),
+      ...checkOrder(operations, writes, replayed, observations),
+      ...checkWithoutRevision(operations, writes, replayed, observations, witness),
+      ...watchLogs.flatMap((watchLog) => checkWatch(watchLog, replayed, witness) ?? []),
       ...(isForgetful || witness.through < witness.since
         ? []
-        : checkForgotten(operations, witness.since - 1)),
-      ...checkLeases(operations, replayed, sightings, clocks, witness.through),
-      ...checkLocks(operations, replayed, sightings, witness.through, GUARDED),
+        : checkCompaction(operations, witness.since - 1)),
+      ...checkLeases(operations, replayed, observations, clocks, witness.through),
+      ...checkLocks(operations, replayed, observations, witness.through, GUARDED),
     );
   }
   const answered = operations.filter(({ outcome }) => outcome === 'ok');
@@ -79,8 +79,8 @@ export function checkKeys({
     ...(reason === null ? {} : { reason }),
     operations: answered.length,
     revisions: replayed.past.revisions.filter(({ changes }) => changes.length > 0).length,
-    watches: tellings.length,
-    leaseEnds: [...replayed.makers.values()].filter((maker) => 'lease' in maker).length,
+    watches: watchLogs.length,
+    leaseEnds: [...replayed.makers.values()].filter((source) => 'lease' in source).length,
     violations,
   };
 }

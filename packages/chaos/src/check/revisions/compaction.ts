@@ -5,7 +5,7 @@ import type { KeysViolation } from './violation.ts';
 const BEGINS = /^compacted: .*history begins at (\d+)/;
 
 /** Nothing is forgotten but what somebody asked to forget. `first`: the oldest revision that there was to read. */
-export function checkForgotten(
+export function checkCompaction(
   operations: readonly KeysOperation[],
   first: number,
 ): readonly KeysViolation[] {

@@ -1,5 +1,5 @@
 import type { Item, PartResult } from '../../history/keys.ts';
-import type { Run } from './model.ts';
+import type { ExpectedResult } from './model.ts';
 
 /** Where an answer is not what it must be: in words, and the key that it is about, if it is about one. */
 export interface Difference {
@@ -9,13 +9,13 @@ export interface Difference {
   readonly revision: number;
 }
 
-interface Told {
+interface ReportedResult {
   readonly succeeded: boolean;
   readonly results: readonly PartResult[];
 }
 
 /** The first difference between what a transaction came to and what it must come to; null if there is none. */
-export function findDifference(expected: Run, told: Told): Difference | null {
+export function findDifference(expected: ExpectedResult, told: ReportedResult): Difference | null {
   if (expected.isRefused) return plain(`was carried out, but ${expected.why}`);
   if (expected.succeeded !== told.succeeded)
     return plain(
@@ -26,8 +26,8 @@ export function findDifference(expected: Run, told: Told): Difference | null {
 
 function findInAll(expected: readonly PartResult[], told: readonly PartResult[]): Difference | null {
   if (expected.length !== told.length) return plain(`told of ${told.length} parts, not ${expected.length}`);
-  for (const [place, part] of expected.entries()) {
-    const difference = findIn(part, told[place] as PartResult);
+  for (const [position, part] of expected.entries()) {
+    const difference = findIn(part, told[position] as PartResult);
     if (difference !== null) return difference;
   }
   return null;
@@ -55,8 +55,8 @@ function findIn(expected: PartResult, told: PartResult): Difference | null {
 }
 
 function compareItems(expected: readonly Item[], told: readonly Item[]): Difference | null {
-  for (let place = 0; place < Math.max(expected.length, told.length); place++) {
-    const [right, found] = [expected[place], told[place]];
+  for (let position = 0; position < Math.max(expected.length, told.length); position++) {
+    const [right, found] = [expected[position], told[position]];
     if (isSame(right, found)) continue;
     if (right !== undefined && (found === undefined || found.key !== right.key))
       return {

@@ -1,9 +1,9 @@
 import type { PartResult } from '../../history/keys.ts';
 import type { KeysAction, KeysPlan } from '../../history/transaction.ts';
-import type { Sightings } from './observed-revisions.ts';
+import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { Replayed } from './replay.ts';
-import type { Past } from './versioned-store.ts';
+import type { VersionedStore } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
 /** How far what leases go by may be from the time of the history. */
@@ -34,7 +34,7 @@ const LATE_MS = 10_000;
 export function checkLeases(
   operations: readonly KeysOperation[],
   { past, makers }: Replayed,
-  sightings: Sightings,
+  observations: ObservedRevisions,
   clocks: Clocks,
   through: number,
 ): readonly KeysViolation[] {
@@ -53,16 +53,16 @@ export function checkLeases(
       );
     granted.set(renewal.lease, renewal);
   }
-  for (const [revision, maker] of makers) {
-    if (!('lease' in maker)) continue;
-    const seen = sightings.first(revision);
+  for (const [revision, source] of makers) {
+    if (!('lease' in source)) continue;
+    const seen = observations.first(revision);
     if (seen === null) continue;
-    for (const renewal of renewals.filter(({ lease }) => lease === maker.lease)) {
+    for (const renewal of renewals.filter(({ lease }) => lease === source.lease)) {
       const { began } = renewal.operation;
       const lastedMs = (seen.time - began) / 1e6;
       const isHeld = clocks.faults.some(({ from, to }) => from <= seen.time && to >= began);
       if (isHeld || lastedMs >= renewal.ttlMs / clocks.rate) continue;
-      const what = `lease ${maker.lease} ended at revision ${revision}, ${lastedMs.toFixed(0)} ms after ${nameOf(renewal.operation)} began`;
+      const what = `lease ${source.lease} ended at revision ${revision}, ${lastedMs.toFixed(0)} ms after ${nameOf(renewal.operation)} began`;
       violations.push(
         violate(
           `${what}, which ${renewal.isGrant ? 'was given it' : 'renewed it'} for ${renewal.ttlMs} ms`,
@@ -79,7 +79,7 @@ export function checkLeases(
 function findOverdue(
   operations: readonly KeysOperation[],
   renewals: readonly Renewal[],
-  past: Past,
+  past: VersionedStore,
   { rate, healedAt }: Clocks,
   through: number,
 ): readonly KeysViolation[] {
@@ -115,8 +115,8 @@ function inPlan(
   operation: KeysOperation,
 ): readonly Renewal[] {
   const actions: readonly KeysAction[] = (succeeded ? plan.then : plan.else) ?? [];
-  return actions.flatMap((action, place): readonly Renewal[] => {
-    const result = results[place];
+  return actions.flatMap((action, position): readonly Renewal[] => {
+    const result = results[position];
     if (result?.did === 'choose' && ('then' in action || 'else' in action))
       return inPlan(action, result.succeeded, result.results, operation);
     const isGrant = 'grant' in action;

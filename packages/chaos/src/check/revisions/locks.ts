@@ -1,8 +1,8 @@
 import type { Item } from '../../history/keys.ts';
-import type { Sightings } from './observed-revisions.ts';
+import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { Replayed } from './replay.ts';
-import type { Past } from './versioned-store.ts';
+import type { VersionedStore } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
 interface Holder {
@@ -19,12 +19,12 @@ interface Holder {
 export function checkLocks(
   operations: readonly KeysOperation[],
   { past, makers }: Replayed,
-  sightings: Sightings,
+  observations: ObservedRevisions,
   through: number,
   guarded: string,
 ): readonly KeysViolation[] {
   // Whoever held a lock may have let go of it where nobody tells what changed.
-  const last = sightings.first(through + 1) === null ? through : Infinity;
+  const last = observations.first(through + 1) === null ? through : Infinity;
   const holders = operations.flatMap((operation): Holder[] => {
     const { request, answer } = operation;
     if (request.do !== 'lock' || answer?.did !== 'lock' || answer.token > through) return [];
@@ -35,7 +35,9 @@ export function checkLocks(
   for (const holder of holders) {
     const other = tokens.get(holder.token);
     if (other !== undefined)
-      violations.push(violate(`${told(holder)}, and so was ${nameOf(other.operation)}`, holder, other));
+      violations.push(
+        violate(`${describeHolder(holder)}, and so was ${nameOf(other.operation)}`, holder, other),
+      );
     tokens.set(holder.token, holder);
     const early = holders.find(
       ({ name, token, operation }) =>
@@ -44,19 +46,19 @@ export function checkLocks(
     if (early !== undefined)
       violations.push(
         violate(
-          `${told(holder)}, after ${nameOf(early.operation)} had a higher one, ${early.token}`,
+          `${describeHolder(holder)}, after ${nameOf(early.operation)} had a higher one, ${early.token}`,
           holder,
           early,
         ),
       );
     const until = revisionBy(holder.operation.to, makers, last);
-    const before = until > through ? null : whoIsBefore(past, holder, until);
+    const before = until > through ? null : findPredecessor(past, holder, until);
     if (before === null) continue;
     const owner = holders.find(({ key }) => key === before.key);
     const who = owner === undefined ? `the one of token ${before.createRevision}` : nameOf(owner.operation);
     violations.push(
       violate(
-        `${told(holder)}, while ${who} had not let go of it`,
+        `${describeHolder(holder)}, while ${who} had not let go of it`,
         holder,
         ...(owner === undefined ? [] : [owner]),
       ),
@@ -68,13 +70,13 @@ export function checkLocks(
 /** The highest revision that there can have been when the event of index `at` was recorded. */
 function revisionBy(at: number, makers: Replayed['makers'], last: number): number {
   let limit = last;
-  for (const [revision, maker] of makers)
-    if ('from' in maker && maker.from > at) limit = Math.min(limit, revision - 1);
+  for (const [revision, source] of makers)
+    if ('from' in source && source.from > at) limit = Math.min(limit, revision - 1);
   return limit;
 }
 
 /** Somebody who was before a holder in the line at every revision until it was told that it holds the lock. */
-function whoIsBefore(past: Past, { name, key, token }: Holder, until: number): Item | null {
+function findPredecessor(past: VersionedStore, { name, key, token }: Holder, until: number): Item | null {
   let last: Item | null = null;
   const looks = past.revisions.filter(({ revision }) => revision >= token && revision <= until);
   for (const { revision } of looks) {
@@ -87,7 +89,11 @@ function whoIsBefore(past: Past, { name, key, token }: Holder, until: number): I
 }
 
 /** What is written on condition that a lock is held never takes effect after a later holder's. */
-function checkGuarded(past: Past, guarded: string, holders: readonly Holder[]): readonly KeysViolation[] {
+function checkGuarded(
+  past: VersionedStore,
+  guarded: string,
+  holders: readonly Holder[],
+): readonly KeysViolation[] {
   const violations: KeysViolation[] = [];
   const last = new Map<string, number>();
   for (const { revision, changes } of past.revisions)
@@ -103,7 +109,7 @@ function checkGuarded(past: Past, guarded: string, holders: readonly Holder[]): 
   return violations;
 }
 
-function told({ operation, name, token }: Holder): string {
+function describeHolder({ operation, name, token }: Holder): string {
   return `${nameOf(operation)} was told that it holds ${name} with token ${token}`;
 }
 

@@ -1,9 +1,9 @@
 import type { Item, PartResult } from '../../history/keys.ts';
 import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
-import { inOrder, isIn, type Past } from './versioned-store.ts';
+import { inOrder, isIn, type VersionedStore } from './versioned-store.ts';
 
 /** What a transaction must come to. */
-export type Run =
+export type ExpectedResult =
   | {
       readonly isRefused: false;
       readonly succeeded: boolean;
@@ -14,16 +14,16 @@ export type Run =
   | { readonly isRefused: true; readonly why: string };
 
 /** A transaction that must be refused. */
-class Refusal extends Error {}
+class ExpectedRejection extends Error {}
 
 /** Carries out a transaction on the keys as they were before `revision`, which its changes get. */
-export function carryOut(plan: KeysPlan, past: Past, revision: number): Run {
+export function applyTransaction(plan: KeysPlan, past: VersionedStore, revision: number): ExpectedResult {
   const draft = new Draft(past, revision);
   try {
     const { succeeded, results } = draft.choose(plan);
     return { isRefused: false, succeeded, results, changes: draft.changes };
   } catch (error) {
-    if (error instanceof Refusal) return { isRefused: true, why: error.message };
+    if (error instanceof ExpectedRejection) return { isRefused: true, why: error.message };
     throw error;
   }
 }
@@ -32,10 +32,10 @@ const NUMBERS = ['version', 'createRevision', 'modRevision', 'lease'] as const;
 
 class Draft {
   readonly changes = new Map<string, Item>();
-  readonly #past: Past;
+  readonly #past: VersionedStore;
   readonly #revision: number;
 
-  constructor(past: Past, revision: number) {
+  constructor(past: VersionedStore, revision: number) {
     this.#past = past;
     this.#revision = revision;
   }
@@ -76,7 +76,7 @@ class Draft {
     if ('increment' in action) {
       const { increment: key, by = 1 } = action;
       const before = this.#find(key)?.value ?? '0';
-      if (!/^-?\d+$/.test(before)) throw new Refusal(`${key} is no number`);
+      if (!/^-?\d+$/.test(before)) throw new ExpectedRejection(`${key} is no number`);
       const value = Number(before) + by;
       this.#set(key, String(value), null, false);
       return { did: 'add', value };
@@ -100,7 +100,7 @@ class Draft {
 
   #get(action: Extract<KeysAction, { get: unknown }>): PartResult {
     const { get, limit = 0, revision = 0, reverse = false, want = 'values' } = action;
-    if (revision >= this.#revision) throw new Refusal(`revision ${revision} is in the future`);
+    if (revision >= this.#revision) throw new ExpectedRejection(`revision ${revision} is in the future`);
     const all = revision === 0 ? this.#in(get) : this.#past.in(get, revision);
     const items = reverse ? all.toReversed() : all;
     const some = limit === 0 ? items : items.slice(0, limit);
@@ -143,7 +143,7 @@ class Draft {
   }
 
   #change(item: Item): void {
-    if (this.changes.has(item.key)) throw new Refusal(`${item.key} is changed twice`);
+    if (this.changes.has(item.key)) throw new ExpectedRejection(`${item.key} is changed twice`);
     this.changes.set(item.key, item);
   }
 }

@@ -1,5 +1,5 @@
 /** A revision that somebody was told of, at a point of the history. */
-export interface Sighting {
+export interface RevisionObservation {
   readonly at: number;
   /** Nanoseconds since the start of the run. */
   readonly time: number;
@@ -11,29 +11,29 @@ export interface Sighting {
 }
 
 /** Who had seen which revision when. The store never goes back, so whoever asks later must not see less. */
-export class Sightings {
+export class ObservedRevisions {
   /** In the order of the history, each of a higher revision than all before. */
-  readonly #highest: Sighting[] = [];
+  readonly #highest: RevisionObservation[] = [];
 
-  constructor(sightings: readonly Sighting[]) {
-    for (const sighting of [...sightings].sort((a, b) => a.at - b.at))
-      if (sighting.revision > (this.#highest.at(-1)?.revision ?? 0)) this.#highest.push(sighting);
+  constructor(observations: readonly RevisionObservation[]) {
+    for (const observation of [...observations].sort((a, b) => a.at - b.at))
+      if (observation.revision > (this.#highest.at(-1)?.revision ?? 0)) this.#highest.push(observation);
   }
 
   /** The highest revision that was seen before the event of index `at`. */
-  before(at: number): Sighting | null {
+  before(at: number): RevisionObservation | null {
     const highest = this.#highest;
     let [low, high] = [0, highest.length];
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((highest[middle] as Sighting).at < at) low = middle + 1;
+      if ((highest[middle] as RevisionObservation).at < at) low = middle + 1;
       else high = middle;
     }
     return highest[low - 1] ?? null;
   }
 
   /** The first time that a revision of at least `revision` was seen. */
-  first(revision: number): Sighting | null {
-    return this.#highest.find((sighting) => sighting.revision >= revision) ?? null;
+  first(revision: number): RevisionObservation | null {
+    return this.#highest.find((observation) => observation.revision >= revision) ?? null;
   }
 }

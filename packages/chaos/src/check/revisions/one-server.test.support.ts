@@ -24,9 +24,9 @@ function soleNode(machine: KvStateMachine, clock: VirtualClock): KvNode {
     read: (settle) => clock.defer(() => settle({ ok: true, applied: logIndex(index) })),
     status: () => {
       const at = logIndex(index);
-      const places = { snapshot: logIndex(0), applied: at, commit: at, last: at, lost: null };
+      const slots = { snapshot: logIndex(0), applied: at, commit: at, last: at, lost: null };
       const members = { voters: [id], learners: [], configuration: configuration([id]), peers: [] };
-      return { id, role: 'leader', term: term(1), leader: id, ...places, ...members };
+      return { id, role: 'leader', term: term(1), leader: id, ...slots, ...members };
     },
     subscribe: () => () => undefined,
     transferLeadership: () => Promise.resolve(false),
@@ -61,7 +61,7 @@ export async function useServer(
   const recorder = new Recorder(null, () => BigInt(Math.round(clock.monotonicNow() * 1e6)));
   const workload = new KeysWorkload({ ...options, first: 0 });
   const calls = options.roles.map(() => new WireCalls(ask));
-  const carryOut = async (process: number, invocation: ReturnType<KeysWorkload['next']>): Promise<void> => {
+  const execute = async (process: number, invocation: ReturnType<KeysWorkload['next']>): Promise<void> => {
     recorder.invoke(process, invocation);
     const completion = await (calls[process] as WireCalls).call(invocation.request);
     recorder.complete(process, completionOf(completion));
@@ -70,7 +70,7 @@ export async function useServer(
   };
   for (let left = operations; left > 0; left--) {
     const process = left % options.roles.length;
-    await carryOut(process, workload.next(process));
+    await execute(process, workload.next(process));
   }
   for (let left = 400; left > 0; left--) {
     const last = options.roles.flatMap((_, process) => {
@@ -78,7 +78,7 @@ export async function useServer(
       return invocation === null ? [] : [{ process, invocation }];
     });
     if (last.length === 0) break;
-    for (const { process, invocation } of last) await carryOut(process, invocation);
+    for (const { process, invocation } of last) await execute(process, invocation);
   }
   return recorder.events;
 }

@@ -1,5 +1,5 @@
 import type { HistoryEvent, OperationEvent } from '../../history/event.ts';
-import type { KeysAnswer, KeysRequest, ToldRevision, WatchedKeys } from '../../history/keys.ts';
+import type { KeysAnswer, KeysRequest, WatchRevision, WatchedKeys } from '../../history/keys.ts';
 
 /** One operation on ordered keys. */
 export interface KeysOperation {
@@ -27,16 +27,16 @@ export interface KeyWrite {
 }
 
 /** What somebody who watches was told, and at which point of the history. */
-export interface Telling {
+export interface WatchLog {
   readonly name: string;
   readonly watch: WatchedKeys;
   /** The first revision that was wanted. */
   readonly since: number;
-  readonly parts: readonly TellingPart[];
+  readonly parts: readonly WatchBatch[];
 }
 
-export interface TellingPart {
-  readonly told: readonly ToldRevision[];
+export interface WatchBatch {
+  readonly told: readonly WatchRevision[];
   readonly through: number;
   readonly at: number;
   readonly time: number;
@@ -102,19 +102,19 @@ export function keyWritesIn(history: readonly HistoryEvent[]): readonly KeyWrite
 }
 
 /** What each watch was told, in the order of its answers. */
-export function tellingsIn(operations: readonly KeysOperation[]): readonly Telling[] {
-  const tellings = new Map<string, Telling & { readonly parts: TellingPart[] }>();
+export function watchLogsIn(operations: readonly KeysOperation[]): readonly WatchLog[] {
+  const watchLogs = new Map<string, WatchLog & { readonly parts: WatchBatch[] }>();
   for (const { request, answer, process, to: at, ended: time } of operations) {
     if (request.do !== 'watch' || answer?.did !== 'watch') continue;
     const { watch } = request;
     const { told, through } = answer;
     const part = { told, through, at, time };
-    const known = tellings.get(watch.id);
+    const known = watchLogs.get(watch.id);
     if (known !== undefined) known.parts.push(part);
     else {
       // Without a wish, it begins where it says that it is.
       const since = watch.since ?? told[0]?.revision ?? through + 1;
-      tellings.set(watch.id, {
+      watchLogs.set(watch.id, {
         name: `the watch ${watch.id} of process ${process}`,
         watch,
         since,
@@ -122,5 +122,5 @@ export function tellingsIn(operations: readonly KeysOperation[]): readonly Telli
       });
     }
   }
-  return [...tellings.values()];
+  return [...watchLogs.values()];
 }

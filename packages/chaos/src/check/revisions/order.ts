@@ -1,26 +1,26 @@
-import type { Witness } from './change-log.ts';
+import type { ChangeLog } from './change-log.ts';
 import { findDifference } from './compare-results.ts';
-import { carryOut } from './model.ts';
-import { Sightings, type Sighting } from './observed-revisions.ts';
-import { nameOf, type KeysOperation, type KeyWrite, type Telling } from './operations.ts';
+import { applyTransaction } from './model.ts';
+import { ObservedRevisions, type RevisionObservation } from './observed-revisions.ts';
+import { nameOf, type KeysOperation, type KeyWrite, type WatchLog } from './operations.ts';
 import { planOf, type Replayed } from './replay.ts';
 import type { KeysViolation } from './violation.ts';
 
 /** Everything that tells of a revision. */
-export function sightingsIn(
+export function observationsIn(
   operations: readonly KeysOperation[],
   writes: readonly KeyWrite[],
-  tellings: readonly Telling[],
-): Sightings {
-  return new Sightings([
-    ...operations.flatMap((operation): Sighting[] => {
+  watchLogs: readonly WatchLog[],
+): ObservedRevisions {
+  return new ObservedRevisions([
+    ...operations.flatMap((operation): RevisionObservation[] => {
       const { answer, to: at, ended: time, from } = operation;
       const revision =
         answer?.did === 'txn' ? answer.revision : answer?.did === 'lock' ? answer.token : undefined;
       return revision === undefined ? [] : [{ at, time, from, revision, name: nameOf(operation) }];
     }),
     ...writes.map(({ to: at, ended: time, from, revision, name }) => ({ at, time, from, revision, name })),
-    ...tellings.flatMap(({ name, parts }) =>
+    ...watchLogs.flatMap(({ name, parts }) =>
       parts.map(({ told, through, at, time }) => {
         const revision = Math.max(through, told.at(-1)?.revision ?? 0);
         return { at, time, from: null, revision, name };
@@ -30,7 +30,7 @@ export function sightingsIn(
 }
 
 /** Revisions that writes got which began at some point of the history or later. */
-class Later {
+class LaterWrites {
   /** In the order in which they began, with the lowest revision from there on. */
   readonly #writes: readonly { readonly from: number; readonly revision: number }[];
 
@@ -54,15 +54,15 @@ export function checkOrder(
   operations: readonly KeysOperation[],
   writes: readonly KeyWrite[],
   { makers }: Replayed,
-  sightings: Sightings,
+  observations: ObservedRevisions,
 ): readonly KeysViolation[] {
   const violations: KeysViolation[] = [];
   // Operations say more than those who watch, who know of a revision first.
-  const told = sightingsIn(operations, writes, []);
+  const told = observationsIn(operations, writes, []);
   const look = (name: string, from: number, revision: number, isMaker: boolean): void => {
-    const isTooLow = (one: Sighting | null): boolean =>
+    const isTooLow = (one: RevisionObservation | null): boolean =>
       one !== null && (revision < one.revision || (revision === one.revision && isMaker));
-    const before = [told.before(from), sightings.before(from)].find(isTooLow) ?? null;
+    const before = [told.before(from), observations.before(from)].find(isTooLow) ?? null;
     if (before === null) return;
     const what = isMaker ? `made revision ${revision}` : `saw the store at revision ${revision}`;
     violations.push({
@@ -81,9 +81,9 @@ export function checkOrder(
   for (const write of writes) {
     const { name, from, revision } = write;
     look(name, from, revision, true);
-    const maker = makers.get(revision);
+    const source = makers.get(revision);
     const other =
-      names.get(revision)?.name ?? (maker !== undefined && 'from' in maker ? nameOf(maker) : null);
+      names.get(revision)?.name ?? (source !== undefined && 'from' in source ? nameOf(source) : null);
     if (other !== null)
       violations.push({
         check: 'transactions',
@@ -96,17 +96,17 @@ export function checkOrder(
 }
 
 /** Those who were answered without a revision must be right at one that there was meanwhile. */
-export function checkLoose(
+export function checkWithoutRevision(
   operations: readonly KeysOperation[],
   writes: readonly KeyWrite[],
   { past, makers, loose }: Replayed,
-  sightings: Sightings,
-  { since, through }: Witness,
+  observations: ObservedRevisions,
+  { since, through }: ChangeLog,
 ): readonly KeysViolation[] {
-  const made = [...makers].flatMap(([revision, maker]) =>
-    'from' in maker ? [{ from: maker.from, revision }] : [],
+  const made = [...makers].flatMap(([revision, source]) =>
+    'from' in source ? [{ from: source.from, revision }] : [],
   );
-  const later = new Later([...made, ...writes]);
+  const later = new LaterWrites([...made, ...writes]);
   const violations: KeysViolation[] = [];
   for (const operation of loose)
     if (operation.outcome === 'ok' && operation.request.do === 'move' && later.limit(operation.to) <= through)
@@ -118,13 +118,16 @@ export function checkLoose(
   for (const operation of operations) {
     const { request, answer, from, to } = operation;
     if (request.do !== 'read' || answer?.did !== 'txn' || answer.revision !== undefined) continue;
-    const first = Math.max(since - 1, request.isLocal === true ? 0 : (sightings.before(from)?.revision ?? 0));
+    const first = Math.max(
+      since - 1,
+      request.isLocal === true ? 0 : (observations.before(from)?.revision ?? 0),
+    );
     const last = later.limit(to);
     if (last > through) continue;
     const between = past.revisions.filter(({ revision }) => revision > first && revision <= last);
     const plan = planOf(operation) ?? {};
     const differences = [first, ...between.map(({ revision }) => revision)].map((revision) =>
-      findDifference(carryOut(plan, past, revision + 1), answer),
+      findDifference(applyTransaction(plan, past, revision + 1), answer),
     );
     if (differences.includes(null)) continue;
     violations.push({

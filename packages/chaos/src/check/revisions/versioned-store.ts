@@ -2,7 +2,7 @@ import type { Item } from '../../history/keys.ts';
 import type { KeysRange } from '../../history/transaction.ts';
 
 /** All keys as they were at every revision. */
-export class Past {
+export class VersionedStore {
   /** What each key was, oldest first. */
   readonly #items = new Map<string, Item[]>();
   #sorted: string[] | null = null;

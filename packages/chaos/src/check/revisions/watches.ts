@@ -1,7 +1,7 @@
-import type { Item, ToldChange } from '../../history/keys.ts';
-import type { Witness } from './change-log.ts';
+import type { Item, WatchEvent } from '../../history/keys.ts';
+import type { ChangeLog } from './change-log.ts';
 import { areSame, describeChanges, describeItem, isSame } from './compare-results.ts';
-import type { Telling } from './operations.ts';
+import type { WatchLog } from './operations.ts';
 import { nameOf } from './operations.ts';
 import type { Replayed } from './replay.ts';
 import { isIn } from './versioned-store.ts';
@@ -11,9 +11,9 @@ import type { KeysViolation } from './violation.ts';
  * Checks what a watch was told against what happened: revisions in their order, each once and in one piece, none left out whatever
  * became of connections, nothing that was not asked for, keys as they were before, and no progress ahead of what was told.
  */
-export function checkWatch(telling: Telling, replayed: Replayed, witness: Witness): KeysViolation | null {
-  const { name, since, parts } = telling;
-  const wanted = wantedOf(telling, replayed, witness);
+export function checkWatch(watchLog: WatchLog, replayed: Replayed, witness: ChangeLog): KeysViolation | null {
+  const { name, since, parts } = watchLog;
+  const wanted = wantedOf(watchLog, replayed, witness);
   let [last, next] = [since - 1, 0];
   /** What should have been told by now. */
   const missed = (before: number): string | null => {
@@ -22,8 +22,8 @@ export function checkWatch(telling: Telling, replayed: Replayed, witness: Witnes
     return `revision ${missing.revision}, which changed ${describeChanges(missing.changes)}${by(replayed, missing.revision)}`;
   };
   const violation = (what: string, revision: number): KeysViolation => {
-    const maker = replayed.makers.get(revision);
-    const operations = maker !== undefined && 'from' in maker ? [maker.from] : [];
+    const source = replayed.makers.get(revision);
+    const operations = source !== undefined && 'from' in source ? [source.from] : [];
     return { check: 'watches', sentence: `${name} ${what}`, operations };
   };
   for (const { told, through, at } of parts) {
@@ -37,12 +37,12 @@ export function checkWatch(telling: Telling, replayed: Replayed, witness: Witnes
       const left = missed(revision);
       if (left !== null) return violation(`was told of revision ${revision}, but not of ${left}`, revision);
       const right = wanted[next]?.revision === revision ? (wanted[next++]?.changes ?? []) : [];
-      const wrong = compare(changes, right, telling, replayed, revision);
+      const wrong = compare(changes, right, watchLog, replayed, revision);
       if (wrong !== null) return violation(`was told that revision ${revision} changed ${wrong}`, revision);
-      const maker = replayed.makers.get(revision);
-      if (maker !== undefined && 'from' in maker && maker.from > at)
+      const source = replayed.makers.get(revision);
+      if (source !== undefined && 'from' in source && source.from > at)
         return violation(
-          `was told of revision ${revision} before ${nameOf(maker)} had asked for it`,
+          `was told of revision ${revision} before ${nameOf(source)} had asked for it`,
           revision,
         );
       last = revision;
@@ -63,7 +63,7 @@ interface Wanted {
   readonly changes: readonly Item[];
 }
 
-function wantedOf({ watch, since }: Telling, { past }: Replayed, witness: Witness): readonly Wanted[] {
+function wantedOf({ watch, since }: WatchLog, { past }: Replayed, witness: ChangeLog): readonly Wanted[] {
   const { of, only = 'all' } = watch;
   const isWanted = ({ key, version }: Item): boolean =>
     isIn(key, of) && (only === 'all' || (version === 0) === (only === 'deletes'));
@@ -74,9 +74,9 @@ function wantedOf({ watch, since }: Telling, { past }: Replayed, witness: Witnes
 }
 
 function compare(
-  told: readonly ToldChange[],
+  told: readonly WatchEvent[],
   right: readonly Item[],
-  { watch }: Telling,
+  { watch }: WatchLog,
   { past }: Replayed,
   revision: number,
 ): string | null {
@@ -96,7 +96,7 @@ function compare(
 }
 
 function by({ makers }: Replayed, revision: number): string {
-  const maker = makers.get(revision);
-  if (maker === undefined) return '';
-  return 'lease' in maker ? ` by the end of lease ${maker.lease}` : ` by ${nameOf(maker)}`;
+  const source = makers.get(revision);
+  if (source === undefined) return '';
+  return 'lease' in source ? ` by the end of lease ${source.lease}` : ` by ${nameOf(source)}`;
 }

@@ -3,14 +3,14 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const tasks = new Set<() => void>();
 
 /**
- * Calls `tidyUp` if this process ends first, be it by a signal that nobody else listens to: nodes of a cluster must not outlive the
+ * Calls `cleanUp` if this process ends first, be it by a signal that nobody else listens to: nodes of a cluster must not outlive the
  * program that started them. Returns how to call that off.
  */
-export function atProcessEnd(tidyUp: () => void): () => void {
+export function atProcessEnd(cleanUp: () => void): () => void {
   if (tasks.size === 0) listen();
-  tasks.add(tidyUp);
+  tasks.add(cleanUp);
   return () => {
-    if (tasks.delete(tidyUp) && tasks.size === 0) ignore();
+    if (tasks.delete(cleanUp) && tasks.size === 0) ignore();
   };
 }
 

@@ -13,7 +13,7 @@ const PROGRAM = readFileSync(
   'utf8',
 );
 /** Long, as `docker exec` and the start of Node.js take many seconds on a busy computer. */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 const answerSchema = z.object({
   id: z.number(),
@@ -23,7 +23,7 @@ const answerSchema = z.object({
 
 const processesSchema = z.object({ running: z.int(), stopped: z.int() });
 
-interface Waiting {
+interface PendingCall {
   resolve(value: unknown): void;
   reject(error: Error): void;
 }
@@ -32,9 +32,9 @@ interface Waiting {
 export class Agent {
   readonly #container: string;
   readonly #child: ChildProcess;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new Map<number, PendingCall>();
   #last = 0;
-  #complaint = '';
+  #stderrTail = '';
   #ended = false;
 
   private constructor(container: string) {
@@ -48,10 +48,10 @@ export class Agent {
     });
     this.#child.stdin?.on('error', () => undefined);
     this.#child.stderr?.on('data', (chunk: Buffer) => {
-      this.#complaint = `${this.#complaint}${chunk.toString()}`.slice(-1000);
+      this.#stderrTail = `${this.#stderrTail}${chunk.toString()}`.slice(-1000);
     });
     this.#child.once('error', (error) => this.#end(error.message));
-    this.#child.once('close', () => this.#end(this.#complaint.trim() || 'it has ended'));
+    this.#child.once('close', () => this.#end(this.#stderrTail.trim() || 'it has ended'));
     if (this.#child.stdout !== null) {
       createInterface({ input: this.#child.stdout }).on('line', (line) => this.#answer(line));
     }
@@ -101,7 +101,7 @@ export class Agent {
   }
 
   /** Whether a datagram that is named so arrives here within the time. */
-  async hear(name: string, timeoutMs: number): Promise<boolean> {
+  async receive(name: string, timeoutMs: number): Promise<boolean> {
     return (await this.#call({ op: 'hear', name, timeoutMs })) === true;
   }
 
@@ -115,7 +115,7 @@ export class Agent {
   }
 
   async #call(request: Readonly<Record<string, unknown>>): Promise<unknown> {
-    if (this.#ended) throw this.#failure(this.#complaint || 'it has ended');
+    if (this.#ended) throw this.#failure(this.#stderrTail || 'it has ended');
     const id = ++this.#last;
     const answer = this.#wait(id);
     this.#child.stdin?.write(`${JSON.stringify({ id, ...request })}\n`);
@@ -127,7 +127,7 @@ export class Agent {
     try {
       return await new Promise((resolve, reject) => {
         this.#waiting.set(id, { resolve, reject });
-        timer = setTimeout(() => reject(this.#failure('it does not answer')), ANSWER_MS);
+        timer = setTimeout(() => reject(this.#failure('it does not answer')), RESPONSE_TIMEOUT_MS);
       });
     } finally {
       clearTimeout(timer);

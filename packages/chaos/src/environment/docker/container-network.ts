@@ -1,5 +1,5 @@
 import { messageOf } from '../../errors.ts';
-import type { Capability, Carried } from '../environment.ts';
+import type { Capability, LinkTraffic } from '../environment.ts';
 import type { ContainerNode } from './container-node.ts';
 import { createNetwork, networkNames } from './networks.ts';
 import { filterRules, readCounter, type Networks } from './packet-filter.ts';
@@ -24,7 +24,7 @@ export class ContainerNetwork {
     this.#nodes = nodes;
   }
 
-  /** Whether links can be cut; known after {@link ContainerNetwork.tryOut}. */
+  /** Whether links can be cut; known after {@link ContainerNetwork.detectCapability}. */
   get capability(): Capability {
     return this.#capability;
   }
@@ -43,7 +43,7 @@ export class ContainerNetwork {
   }
 
   /** Sets the first filters, which begin to count. */
-  async tryOut(): Promise<void> {
+  async detectCapability(): Promise<void> {
     await this.cut([]).catch((error: unknown) => {
       this.#capability = { available: false, reason: `packet filters do not work here: ${messageOf(error)}` };
     });
@@ -69,7 +69,7 @@ export class ContainerNetwork {
     );
   }
 
-  async witness(): Promise<ReadonlyMap<string, Carried>> {
+  async traffic(): Promise<ReadonlyMap<string, LinkTraffic>> {
     const counts = await Promise.all(
       this.#nodes().map(async (to) => {
         const saved = await to.count();
@@ -84,9 +84,9 @@ export class ContainerNetwork {
 
   /** Sends datagrams from one agent to the other. */
   async probe({ from, to }: ContainerLink): Promise<boolean | undefined> {
-    if (!from.running || !to.hears) return undefined;
+    if (!from.running || !to.isResponsive) return undefined;
     const name = `${from.id}>${to.id} ${performance.now()}`;
-    const [heard] = await Promise.all([to.hear(name, PROBE_MS), from.send(name, to)]);
+    const [heard] = await Promise.all([to.receive(name, PROBE_MS), from.send(name, to)]);
     return heard;
   }
 

@@ -2,7 +2,7 @@ import { appendFile } from 'node:fs/promises';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { emptiedLine } from '../emptied.ts';
-import type { Emptied, Fate, ProcessCount } from '../environment.ts';
+import type { WipeResult, ProcessStatus, ProcessCount } from '../environment.ts';
 import type { ContainerSpec, NodeCommand } from '../system.ts';
 import { Agent } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
@@ -63,7 +63,7 @@ export class ContainerNode {
   }
 
   /** Whether a process runs in it, and is not paused. */
-  get hears(): boolean {
+  get isResponsive(): boolean {
     return this.running && !this.#paused;
   }
 
@@ -95,7 +95,7 @@ export class ContainerNode {
     await docker(['cp', clockFolder, `${name}:${clock.folder}`]);
   }
 
-  /** Resolves when its process runs and all that was cut is cut, or when it has ended at once: {@link ContainerNode.fate} tells which. */
+  /** Resolves when its process runs and all that was cut is cut, or when it has ended at once: {@link ContainerNode.status} tells which. */
   async start(): Promise<void> {
     if (this.running) return;
     await docker(['start', this.name]);
@@ -127,7 +127,7 @@ export class ContainerNode {
     });
   }
 
-  async fate(): Promise<Fate> {
+  async status(): Promise<ProcessStatus> {
     if (!this.#isStarted) return { runs: false };
     const state = await docker(['inspect', '-f', '{{.State.Running}} {{.State.ExitCode}}', this.name]);
     const [running, code] = state.split(' ');
@@ -144,7 +144,7 @@ export class ContainerNode {
   }
 
   /** Kills it, and deletes what it stored. */
-  async empty(): Promise<Emptied> {
+  async empty(): Promise<WipeResult> {
     await this.kill();
     await this.saveLogs();
     const { runId, image, spec } = this.#plan;
@@ -223,8 +223,8 @@ export class ContainerNode {
     return await this.#live?.exists(paths).catch(() => undefined);
   }
 
-  hear(name: string, timeoutMs: number): Promise<boolean | undefined> {
-    return this.#live?.hear(name, timeoutMs) ?? Promise.resolve(undefined);
+  receive(name: string, timeoutMs: number): Promise<boolean | undefined> {
+    return this.#live?.receive(name, timeoutMs) ?? Promise.resolve(undefined);
   }
 
   async send(name: string, to: ContainerNode): Promise<void> {

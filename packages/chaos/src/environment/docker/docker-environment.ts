@@ -8,14 +8,14 @@ import { awaitSetting, checkClockSetting, HOST_CLOCK, readNodeClock } from '../c
 import type {
   Bypass,
   Capability,
-  Carried,
+  LinkTraffic,
   ClockReading,
   ClockSetting,
   NodePool,
-  Emptied,
+  WipeResult,
   Environment,
   EnvironmentOptions,
-  Fate,
+  ProcessStatus,
   FaultClass,
   Link,
   NodeAddress,
@@ -70,16 +70,16 @@ interface DockerOptions extends EnvironmentOptions {
 }
 
 /** A name with where it is, whoever has the name. */
-interface Site extends NodeAddress {
+interface NodeSlot extends NodeAddress {
   readonly hostPort: number;
   /** Of its address in the network of the peers. */
   readonly number: number;
 }
 
 /** How a node finds its cluster; `join`: who takes it in, if it is none of the first. */
-interface Place {
-  readonly peers: readonly Site[];
-  readonly join: readonly Site[] | undefined;
+interface ClusterConfig {
+  readonly peers: readonly NodeSlot[];
+  readonly join: readonly NodeSlot[] | undefined;
 }
 
 class DockerEnvironment implements Environment, NodePool {
@@ -90,13 +90,13 @@ class DockerEnvironment implements Environment, NodePool {
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
   readonly #network: ContainerNetwork;
-  #cancelTidyUp: () => void = () => undefined;
+  #cancelCleanup: () => void = () => undefined;
   readonly #released = new Set<string>();
   readonly #waiting = new Set<string>();
-  readonly #places = new Map<string, Place>();
+  readonly #clusterConfigs = new Map<string, ClusterConfig>();
   /** What was asked last of each container that ends, starts or pauses it. */
-  readonly #turns = new Map<string, Promise<unknown>>();
-  #sites: readonly Site[];
+  readonly #queues = new Map<string, Promise<unknown>>();
+  #slots: readonly NodeSlot[];
   #nodes: readonly ContainerNode[] = [];
   #clocks: Capability = AVAILABLE;
   #clockFolder: TemporaryFolder | undefined;
@@ -107,28 +107,28 @@ class DockerEnvironment implements Environment, NodePool {
     this.description = options.description;
     this.system = options.system;
     this.#options = options;
-    this.#sites = options.nodes.map((id, index) => siteAt(id, index, options.ports[index] as number));
+    this.#slots = options.nodes.map((id, index) => slotAt(id, index, options.ports[index] as number));
     this.#network = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
     this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
   }
 
   get nodes(): readonly NodeAddress[] {
-    return this.#sites
+    return this.#slots
       .filter(({ id }) => !this.#released.has(id))
       .map(({ id, clientUrl }) => ({ id, clientUrl }));
   }
 
   get names(): readonly string[] {
-    return this.#sites.map(({ id }) => id);
+    return this.#slots.map(({ id }) => id);
   }
 
   async start(): Promise<void> {
     await removeLeftovers();
-    this.#cancelTidyUp = removeAtExit({ kind: 'containers', runId: this.#options.runId });
+    this.#cancelCleanup = removeAtExit({ kind: 'containers', runId: this.#options.runId });
     try {
       await this.#create();
       await Promise.all(this.#nodes.map((node) => node.start()));
-      await this.#tryOut();
+      await this.#detectCapabilities();
     } catch (cause) {
       await this.stop().catch(() => undefined);
       throw cause;
@@ -152,38 +152,38 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async kill(node: string): Promise<void> {
-    await this.#inTurn(node, (container) => container.kill());
+    await this.#serialized(node, (container) => container.kill());
   }
 
   async restart(node: string): Promise<void> {
-    await this.#inTurn(node, (container) => container.start());
+    await this.#serialized(node, (container) => container.start());
   }
 
   async replace(node: string): Promise<void> {
-    await this.#inTurn(node, async (container) => {
-      const { peers, join } = this.#places.get(node) as Place;
-      await container.replace(this.#command(this.#site(node), peers, join));
+    await this.#serialized(node, async (container) => {
+      const { peers, join } = this.#clusterConfigs.get(node) as ClusterConfig;
+      await container.replace(this.#command(this.#slot(node), peers, join));
     });
   }
 
   async pause(node: string): Promise<void> {
-    await this.#inTurn(node, (container) => container.pause());
+    await this.#serialized(node, (container) => container.pause());
   }
 
   async resume(node: string): Promise<void> {
-    await this.#inTurn(node, (container) => container.resume());
+    await this.#serialized(node, (container) => container.resume());
   }
 
   async processes(node: string): Promise<ProcessCount> {
-    return await this.#inTurn(node, (container) => container.processes());
+    return await this.#serialized(node, (container) => container.processes());
   }
 
   async cut(links: readonly Link[]): Promise<void> {
     await this.#network.cut(links.map(({ from, to }) => ({ from: this.#node(from), to: this.#node(to) })));
   }
 
-  async witness(): Promise<ReadonlyMap<string, Carried>> {
-    return await this.#network.witness();
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.#network.traffic();
   }
 
   /** The packet filters leave none; see `packet-filter.ts`. */
@@ -196,13 +196,13 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   async add(node: string, join: readonly string[]): Promise<void> {
-    const known = this.#sites.find(({ id }) => id === node);
-    const site = known ?? (await this.#makeSite(node));
-    const members = join.map((id) => this.#site(id));
-    const command = this.#command(site, [...members, site], members);
+    const known = this.#slots.find(({ id }) => id === node);
+    const slot = known ?? (await this.#makeSlot(node));
+    const members = join.map((id) => this.#slot(id));
+    const command = this.#command(slot, [...members, slot], members);
     if (known === undefined) {
-      const container = this.#container(site, command);
-      this.#sites = [...this.#sites, site];
+      const container = this.#container(slot, command);
+      this.#slots = [...this.#slots, slot];
       this.#nodes = [...this.#nodes, container];
       await container.create();
       await this.#network.admit();
@@ -213,7 +213,7 @@ class DockerEnvironment implements Environment, NodePool {
     await this.#node(node).start();
   }
 
-  async empty(node: string): Promise<Emptied> {
+  async empty(node: string): Promise<WipeResult> {
     return await this.#node(node).empty();
   }
 
@@ -222,15 +222,15 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   release(node: string): void {
-    this.#released.add(this.#site(node).id);
+    this.#released.add(this.#slot(node).id);
   }
 
-  async fate(node: string): Promise<Fate> {
-    return await this.#node(node).fate();
+  async fate(node: string): Promise<ProcessStatus> {
+    return await this.#node(node).status();
   }
 
   peerAddress(node: string): string {
-    return `${this.#addressOf(this.#site(node))}:${this.#options.spec.peerPort}`;
+    return `${this.#addressOf(this.#slot(node))}:${this.#options.spec.peerPort}`;
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
@@ -240,7 +240,7 @@ class DockerEnvironment implements Environment, NodePool {
     this.#clockSequence += 1;
     const { path, text } = this.#clock.file(setting, this.#clockSequence, sinceMs);
     await container.write(path, text);
-    if (!container.hears) return;
+    if (!container.isResponsive) return;
     await awaitSetting(() => this.readClock(node), setting, sinceMs, this.#clock.settleMs);
   }
 
@@ -264,7 +264,7 @@ class DockerEnvironment implements Environment, NodePool {
     await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
     await removeRun(this.#options.runId);
     await this.#clockFolder?.remove();
-    this.#cancelTidyUp();
+    this.#cancelCleanup();
   }
 
   async #create(): Promise<void> {
@@ -272,49 +272,49 @@ class DockerEnvironment implements Environment, NodePool {
     await mkdir(join(directory, 'logs'), { recursive: true });
     await this.#network.create(runId);
     this.#clockFolder = await stageClockFiles(directory);
-    const sites = this.#sites;
-    this.#nodes = sites.map((site) => this.#container(site, this.#command(site, sites)));
+    const slots = this.#slots;
+    this.#nodes = slots.map((slot) => this.#container(slot, this.#command(slot, slots)));
     await Promise.all(this.#nodes.map((node) => node.create()));
   }
 
-  async #makeSite(id: string): Promise<Site> {
-    const taken = this.#sites.map(({ hostPort }) => hostPort);
+  async #makeSlot(id: string): Promise<NodeSlot> {
+    const taken = this.#slots.map(({ hostPort }) => hostPort);
     const [port] = await freePorts(1, taken, this.#options.firstPort);
-    return siteAt(id, this.#sites.length, port as number);
+    return slotAt(id, this.#slots.length, port as number);
   }
 
   /** Of a node, in the network of the peers. */
-  #addressOf({ number }: Site): string {
+  #addressOf({ number }: NodeSlot): string {
     return this.#network.address(number);
   }
 
   /** `join`: who takes it in, if it is none of the first. */
-  #command(site: Site, peers: readonly Site[], join?: readonly Site[]): NodeCommand {
+  #command(slot: NodeSlot, peers: readonly NodeSlot[], join?: readonly NodeSlot[]): NodeCommand {
     const { runId, spec } = this.#options;
     const { clientPort, peerPort, dataDir } = spec;
-    this.#places.set(site.id, { peers, join });
-    const find = (peer: Site): string => `${this.#addressOf(peer)}:${peerPort}`;
+    this.#clusterConfigs.set(slot.id, { peers, join });
+    const find = (peer: NodeSlot): string => `${this.#addressOf(peer)}:${peerPort}`;
     return spec.command({
-      id: site.id,
+      id: slot.id,
       clusterId: runId,
       listenClients: `0.0.0.0:${clientPort}`,
       listenPeers: `0.0.0.0:${peerPort}`,
-      clientUrl: site.clientUrl,
+      clientUrl: slot.clientUrl,
       peers: new Map(peers.map((peer) => [peer.id, find(peer)])),
       ...(join === undefined ? {} : { join: join.map(find) }),
       dataDir,
     });
   }
 
-  #container(site: Site, command: NodeCommand): ContainerNode {
+  #container(slot: NodeSlot, command: NodeCommand): ContainerNode {
     if (this.#clockFolder === undefined) throw new Error('the environment has not been started');
     const { runId, image, spec, directory } = this.#options;
-    const { id, hostPort } = site;
-    const others = this.#sites.filter((other) => other.id !== id);
+    const { id, hostPort } = slot;
+    const others = this.#slots.filter((other) => other.id !== id);
     return new ContainerNode({
       ...{ id, runId, hostPort, command, image, spec },
       clockFolder: this.#clockFolder.path,
-      address: this.#addressOf(site),
+      address: this.#addressOf(slot),
       hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
       networks: networkNames(runId),
       clock: this.#clock,
@@ -323,8 +323,8 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   /** Finds out what can be done here. */
-  async #tryOut(): Promise<void> {
-    await this.#network.tryOut();
+  async #detectCapabilities(): Promise<void> {
+    await this.#network.detectCapability();
     const { needs } = this.#clock;
     if (this.#options.spec.keepsClocks === true)
       this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };
@@ -333,20 +333,20 @@ class DockerEnvironment implements Environment, NodePool {
   }
 
   /** Operators and faults may want something of a container at the same time. */
-  async #inTurn<Result>(id: string, act: (container: ContainerNode) => Promise<Result>): Promise<Result> {
+  async #serialized<Result>(id: string, act: (container: ContainerNode) => Promise<Result>): Promise<Result> {
     const container = this.#node(id);
-    const done = (this.#turns.get(id) ?? Promise.resolve()).then(() => act(container));
-    this.#turns.set(
+    const done = (this.#queues.get(id) ?? Promise.resolve()).then(() => act(container));
+    this.#queues.set(
       id,
       done.catch(() => undefined),
     );
     return await done;
   }
 
-  #site(id: string): Site {
-    const site = this.#sites.find((each) => each.id === id);
-    if (site === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
-    return site;
+  #slot(id: string): NodeSlot {
+    const slot = this.#slots.find((each) => each.id === id);
+    if (slot === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
+    return slot;
   }
 
   #node(id: string): ContainerNode {
@@ -356,6 +356,6 @@ class DockerEnvironment implements Environment, NodePool {
   }
 }
 
-function siteAt(id: string, index: number, hostPort: number): Site {
+function slotAt(id: string, index: number, hostPort: number): NodeSlot {
   return { id, clientUrl: `http://127.0.0.1:${hostPort}`, hostPort, number: FIRST_ADDRESS + index };
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-import type { Emptied } from '../environment.ts';
+import type { WipeResult } from '../environment.ts';
 import { docker } from './docker-cli.ts';
 import { labelFlags } from './labels.ts';
 
@@ -22,7 +22,7 @@ export async function emptyVolumes(at: {
   readonly image: string;
   readonly container: string;
   readonly folder: string;
-}): Promise<Emptied> {
+}): Promise<WipeResult> {
   const said = await docker([
     ...['run', '--rm', ...labelFlags(at.runId), '--network', 'none', '--user', '0:0'],
     ...['--volumes-from', at.container, '--entrypoint', 'node', at.image, '-e', PROGRAM, at.folder],

@@ -6,7 +6,7 @@ import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
-import type { Carried, Environment } from '../environment.ts';
+import type { LinkTraffic, Environment } from '../environment.ts';
 import type { ContainerSpec } from '../system.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { readCounter } from './packet-filter.ts';
@@ -52,9 +52,9 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       await rm(directory, { recursive: true });
     });
 
-    const carried = async (link: string): Promise<Carried | undefined> =>
+    const carried = async (link: string): Promise<LinkTraffic | undefined> =>
       (await environment.witness?.())?.get(link);
-    const grows = (link: string, count: keyof Carried): Promise<boolean> =>
+    const grows = (link: string, count: keyof LinkTraffic): Promise<boolean> =>
       until(`bytes that ${count} on ${link}`, async () => ((await carried(link))?.[count] ?? 0) > 0, {
         retryOnError: true,
       });

@@ -1,4 +1,4 @@
-import type { Carried } from '../environment.ts';
+import type { LinkTraffic } from '../environment.ts';
 import type { Subnet } from './networks.ts';
 
 /** The UDP port at which the agents probe each other. */
@@ -56,7 +56,7 @@ export function filterRules(peers: readonly FilteredPeer[], networks: Networks, 
 }
 
 /** The bytes that came from `address` since the rules were set, headers included. `saved`: the output of `iptables-save -c`. */
-export function readCounter(saved: string, address: string): Carried | undefined {
+export function readCounter(saved: string, address: string): LinkTraffic | undefined {
   const rules = saved.matchAll(new RegExp(`^\\[\\d+:(\\d+)\\] -A ${IN} -s ([\\d.]+)/32 -j (\\w+)$`, 'gm'));
   const [, bytes, , target] = [...rules].find(([, , source]) => source === address) ?? [];
   if (bytes === undefined) return undefined;

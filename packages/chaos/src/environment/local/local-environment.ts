@@ -16,15 +16,15 @@ import { countFiles, emptiedLine } from '../emptied.ts';
 import type {
   Bypass,
   Capability,
-  Carried,
+  LinkTraffic,
   ClockReading,
   ClockSetting,
   DiskFault,
   NodePool,
-  Emptied,
+  WipeResult,
   Environment,
   EnvironmentOptions,
-  Fate,
+  ProcessStatus,
   FaultClass,
   Link,
   NodeAddress,
@@ -42,7 +42,7 @@ const PRELOADED = [preloaded('peer-routes.cjs'), preloaded('disk-faults.cjs')];
 const CLOCK_MS = 1000;
 
 /** A name with all that belongs to it, whoever has the name. */
-interface Site extends NodeAddress {
+interface NodeSlot extends NodeAddress {
   /** Of this computer, where the node listens. */
   readonly clientPort: number;
   readonly peerPort: number;
@@ -53,7 +53,7 @@ interface Site extends NodeAddress {
   readonly dataDir: string;
 }
 
-interface LocalNode extends Site {
+interface LocalNode extends NodeSlot {
   readonly waits: boolean;
   readonly process: NodeProcess;
 }
@@ -102,8 +102,8 @@ class LocalEnvironment implements Environment, NodePool {
     const { directory, nodes } = this.#options;
     const folders = ['logs', 'data', 'clocks', 'routes', 'disks'].map((name) => join(directory, name));
     await Promise.all(folders.map((folder) => mkdir(folder, { recursive: true })));
-    const sites = await this.#makeSites(nodes);
-    for (const site of sites) this.#nodes.set(site.id, this.#settle(site, sites));
+    const slots = await this.#makeSlots(nodes);
+    for (const slot of slots) this.#nodes.set(slot.id, this.#createNode(slot, slots));
   }
 
   async start(): Promise<void> {
@@ -155,8 +155,8 @@ class LocalEnvironment implements Environment, NodePool {
     this.#network.cut(links);
   }
 
-  witness(): Promise<ReadonlyMap<string, Carried>> {
-    return Promise.resolve(this.#network.witness());
+  witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return Promise.resolve(this.#network.traffic());
   }
 
   async bypasses(): Promise<readonly Bypass[] | undefined> {
@@ -172,16 +172,16 @@ class LocalEnvironment implements Environment, NodePool {
   async add(node: string, through: readonly string[]): Promise<void> {
     const known = this.#nodes.get(node);
     if (known !== undefined) await this.empty(node);
-    const [site = known] = known === undefined ? await this.#makeSites([node]) : [known];
-    if (site === undefined) throw new Error('a site was asked for, and none was made');
+    const [slot = known] = known === undefined ? await this.#makeSlots([node]) : [known];
+    if (slot === undefined) throw new Error('a site was asked for, and none was made');
     const members = through.map((id) => this.#node(id));
-    const added = this.#settle(site, [...members, site], members);
+    const added = this.#createNode(slot, [...members, slot], members);
     this.#nodes.set(node, added);
     this.#released.delete(node);
     await this.restart(node);
   }
 
-  async empty(node: string): Promise<Emptied> {
+  async empty(node: string): Promise<WipeResult> {
     const { process, dataDir, logFile } = this.#node(node);
     await process.kill();
     const before = await countFiles(dataDir);
@@ -198,7 +198,7 @@ class LocalEnvironment implements Environment, NodePool {
     this.#released.add(this.#node(node).id);
   }
 
-  fate(node: string): Promise<Fate> {
+  fate(node: string): Promise<ProcessStatus> {
     const { running: runs, exitCode } = this.#node(node).process;
     return Promise.resolve({ runs, ...(exitCode === undefined ? {} : { exitCode }) });
   }
@@ -255,12 +255,12 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   /** Ports, files and ways for new names; those that are there learn the ways to them. */
-  async #makeSites(ids: readonly string[]): Promise<Site[]> {
+  async #makeSlots(ids: readonly string[]): Promise<NodeSlot[]> {
     const { directory } = this.#options;
     const known = [...this.#nodes.values()];
     const taken = known.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]);
     const ports = await freePorts(ids.length * 2, taken, this.#options.firstPort);
-    const sites = ids.map((id, index): Site => {
+    const slots = ids.map((id, index): NodeSlot => {
       const clientPort = ports[2 * index] as number;
       return {
         id,
@@ -274,17 +274,17 @@ class LocalEnvironment implements Environment, NodePool {
         dataDir: join(directory, 'data', id),
       };
     });
-    for (const { id, peerPort } of sites) await this.#network.add(id, { host: '127.0.0.1', port: peerPort });
-    const all = [...known, ...sites];
+    for (const { id, peerPort } of slots) await this.#network.add(id, { host: '127.0.0.1', port: peerPort });
+    const all = [...known, ...slots];
     await Promise.all(
-      all.map((site) => replaceFile(site.routesFile, JSON.stringify(this.#routes(site, all)))),
+      all.map((slot) => replaceFile(slot.routesFile, JSON.stringify(this.#routes(slot, all)))),
     );
-    return sites;
+    return slots;
   }
 
   /** Where `from` is led when it connects to an address; see `peer-routes.cjs`. */
-  #routes(from: Site, sites: readonly Site[]): Record<string, number> {
-    const ways = sites.map((to) => {
+  #routes(from: NodeSlot, slots: readonly NodeSlot[]): Record<string, number> {
+    const ways = slots.map((to) => {
       const port = to.id === from.id ? to.peerPort : this.#network.port({ from: from.id, to: to.id });
       return [addressOf(to), port] as const;
     });
@@ -292,9 +292,9 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   /** A node at its site, not started yet. `join`: who takes it in, if it is none of the first. */
-  #settle(site: Site, peers: readonly Site[], join?: readonly Site[]): LocalNode {
-    const { id, clientPort, peerPort, clientUrl, logFile, dataDir } = site;
-    const find = (peer: Site): string =>
+  #createNode(slot: NodeSlot, peers: readonly NodeSlot[], join?: readonly NodeSlot[]): LocalNode {
+    const { id, clientPort, peerPort, clientUrl, logFile, dataDir } = slot;
+    const find = (peer: NodeSlot): string =>
       // A program that cannot be led to a proxy must be sent there.
       this.system.runtime === 'node' || peer.id === id
         ? this.#addressOf(peer)
@@ -311,19 +311,19 @@ class LocalEnvironment implements Environment, NodePool {
     };
     const command = (): NodeCommand => {
       const { argv, env } = this.system.command(context);
-      return { argv, env: { ...this.#variables(site), ...env } };
+      return { argv, env: { ...this.#variables(slot), ...env } };
     };
-    return { ...site, waits: join?.length === 0, process: new NodeProcess(id, command, logFile) };
+    return { ...slot, waits: join?.length === 0, process: new NodeProcess(id, command, logFile) };
   }
 
-  #variables({ clockFile, routesFile, diskFile }: Site): NodeCommand['env'] {
+  #variables({ clockFile, routesFile, diskFile }: NodeSlot): NodeCommand['env'] {
     if (this.system.runtime !== 'node') return {};
     const files = { CHAOS_PEER_ROUTES: routesFile, CHAOS_DISK_FILE: diskFile };
     return { ...shimEnvironment(clockFile, CLOCK_SHIM, PRELOADED), ...files };
   }
 
-  #addressOf(site: Site): string {
-    return this.system.runtime === 'node' ? addressOf(site) : `127.0.0.1:${site.peerPort}`;
+  #addressOf(slot: NodeSlot): string {
+    return this.system.runtime === 'node' ? addressOf(slot) : `127.0.0.1:${slot.peerPort}`;
   }
 
   #node(id: string): LocalNode {
@@ -334,7 +334,7 @@ class LocalEnvironment implements Environment, NodePool {
 }
 
 /** Nobody but the nodes can be led from here to a node, so nobody gets past the proxies by mistake. */
-function addressOf({ id, peerPort }: Site): string {
+function addressOf({ id, peerPort }: NodeSlot): string {
   return `${id}:${peerPort}`;
 }
 

@@ -68,7 +68,7 @@ describe('a proxy without a fault', () => {
       await a.receives(text);
       a.socket.write(`${text}${text}`);
       await b.receives(`${text}${text}`);
-      expect(Object.fromEntries(network.witness())).toEqual({
+      expect(Object.fromEntries(network.traffic())).toEqual({
         'a>b': { arrived: 2 * text.length, lost: 0 },
         'b>a': { arrived: text.length, lost: 0 },
       });
@@ -96,7 +96,7 @@ describe('a proxy without a fault', () => {
   it('reads no faster than the receiver does', async () => {
     const [a, b] = await pair();
     const stream = Buffer.alloc(96 << 20, 'stream');
-    const relayed = (): number => network.witness().get('a>b')?.arrived ?? 0;
+    const relayed = (): number => network.traffic().get('a>b')?.arrived ?? 0;
     b.socket.pause();
     a.socket.end(stream);
     let last = 0;

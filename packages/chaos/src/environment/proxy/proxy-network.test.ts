@@ -78,7 +78,7 @@ describe('a network of proxies', () => {
     return socket;
   };
   const loss = (link: string): Promise<boolean> =>
-    until(`a loss on ${link}`, () => (network.witness().get(link)?.lost ?? 0) > 0);
+    until(`a loss on ${link}`, () => (network.traffic().get(link)?.lost ?? 0) > 0);
 
   it('carries messages, pings and large frames unchanged', async () => {
     const socket = await open();

@@ -1,4 +1,4 @@
-import type { Carried, Link } from '../environment.ts';
+import type { LinkTraffic, Link } from '../environment.ts';
 import type { Channel } from './connection.ts';
 import { LinkProxy, type Destination, type HostPort } from './link-proxy.ts';
 
@@ -44,7 +44,7 @@ export class ProxyNetwork {
   }
 
   /** What the nodes themselves have sent each other since the last cut, whoever dialled. */
-  witness(): ReadonlyMap<string, Carried> {
+  traffic(): ReadonlyMap<string, LinkTraffic> {
     return new Map([...this.#channels].map(([key, { carried }]) => [key, { ...carried }]));
   }
 

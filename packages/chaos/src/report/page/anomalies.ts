@@ -5,7 +5,7 @@ import { button, disclosure, h, listOthers, section } from '@seaworthy/porcupine
 import * as format from './format.ts';
 import { operationAt, operationsByIndex } from './model.ts';
 import type { Timeline } from './timeline.ts';
-import { around, spanOfAlarm } from './span.ts';
+import { around, spanOfViolation } from './span.ts';
 
 /** So many anomalies are told; a broken system has thousands that say the same. The first one is open. */
 const mostShown = 50;
@@ -78,7 +78,7 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
       }),
     ),
     shown.length > 0 &&
-      button('Show in the timeline', () => timeline.showOperations(shown, spanOfAlarm({ from, to }))),
+      button('Show in the timeline', () => timeline.showOperations(shown, spanOfViolation({ from, to }))),
   );
 }
 
@@ -101,7 +101,7 @@ function makeViolation(timeline: Timeline, violation: InvariantViolation): HTMLE
     h('p', { class: 'hint' }, where.join(', ')),
     time !== undefined &&
       button('Show in the timeline', () =>
-        timeline.showOperations([], spanOfAlarm({ from: time, to: time })),
+        timeline.showOperations([], spanOfViolation({ from: time, to: time })),
       ),
   );
 }

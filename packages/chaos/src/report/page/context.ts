@@ -1,6 +1,6 @@
 import { onThemeChange } from '@seaworthy/porcupine/page';
 import type { View } from '@seaworthy/porcupine/page';
-import { alarmsOf, type Alarm } from './draw-marks.ts';
+import { violationMarksOf, type ViolationMark } from './draw-marks.ts';
 import { everything, type Filter, select, type Selection } from './filter.ts';
 import type { Model } from './model.ts';
 import { makeRows, type Row } from './rows.ts';
@@ -13,7 +13,7 @@ import type { Theme } from './theme.ts';
 export class Context {
   readonly model: Model;
   readonly rows: readonly Row[];
-  readonly alarms: readonly Alarm[];
+  readonly alarms: readonly ViolationMark[];
   readonly view: View;
   theme: Theme;
   shades: Shades;
@@ -30,7 +30,7 @@ export class Context {
   constructor(model: Model) {
     this.model = model;
     this.rows = makeRows(model);
-    this.alarms = alarmsOf(model);
+    this.alarms = violationMarksOf(model);
     this.view = viewOfRun(model.duration);
     this.theme = readTheme();
     this.shades = makeShades(this.theme, model.data.operations.functions);
@@ -38,7 +38,7 @@ export class Context {
     onThemeChange(() => {
       this.theme = readTheme();
       this.shades = makeShades(this.theme, model.data.operations.functions);
-      this.#tell('theme');
+      this.#notify('theme');
     });
   }
 
@@ -49,16 +49,16 @@ export class Context {
   setFilter(filter: Filter): void {
     this.filter = filter;
     this.selection = select(this.model, filter);
-    this.#tell('filter');
+    this.#notify('filter');
   }
 
   setCursor(time: number | undefined): void {
     if (time === this.cursor) return;
     this.cursor = time;
-    this.#tell('cursor');
+    this.#notify('cursor');
   }
 
-  #tell(what: 'theme' | 'filter' | 'cursor'): void {
+  #notify(what: 'theme' | 'filter' | 'cursor'): void {
     for (const listener of this.#listeners[what]) listener();
   }
 }

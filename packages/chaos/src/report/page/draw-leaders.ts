@@ -31,13 +31,13 @@ function drawNode(frame: Frame, name: string, top: number, height: number): void
   ctx.font = `11px ${theme.font}`;
   ctx.textAlign = 'center';
   ctx.textBaseline = 'middle';
-  for (const reign of model.data.results.reigns) {
-    if (reign.node !== name) continue;
-    const span = toSpan(frame, reign.from, reign.to);
+  for (const leaderTerm of model.data.results.reigns) {
+    if (leaderTerm.node !== name) continue;
+    const span = toSpan(frame, leaderTerm.from, leaderTerm.to);
     if (span === undefined) continue;
-    ctx.fillStyle = theme.terms[reign.term % theme.terms.length]!;
+    ctx.fillStyle = theme.terms[leaderTerm.term % theme.terms.length]!;
     ctx.fillRect(span.x, top + 1, span.width, height - 3);
-    drawTerm(frame, reign.term, span.x, span.width, top + height / 2);
+    drawTerm(frame, leaderTerm.term, span.x, span.width, top + height / 2);
   }
   for (const fault of model.faults) {
     if (!fault.nodes.includes(name)) continue;

@@ -4,7 +4,7 @@ import type { Lanes } from './lanes.ts';
 import { operationsByIndex, type Model } from './model.ts';
 
 /** Something that broke a promise, on the time axis. */
-export interface Alarm {
+export interface ViolationMark {
   readonly label: string;
   readonly sentence: string;
   readonly from: number;
@@ -13,9 +13,9 @@ export interface Alarm {
 }
 
 /** Anomalies first, then broken invariants whose time is known. */
-export function alarmsOf(model: Model): readonly Alarm[] {
+export function violationMarksOf(model: Model): readonly ViolationMark[] {
   const { linearizability, invariants } = model.data.results;
-  const anomalies = linearizability.anomalies.map((anomaly): Alarm | undefined => {
+  const anomalies = linearizability.anomalies.map((anomaly): ViolationMark | undefined => {
     const operations = operationsByIndex(model, anomaly.operations);
     if (operations.length === 0) return undefined;
     return {
@@ -26,7 +26,7 @@ export function alarmsOf(model: Model): readonly Alarm[] {
       operations,
     };
   });
-  const broken = invariants.violations.map((violation): Alarm | undefined =>
+  const broken = invariants.violations.map((violation): ViolationMark | undefined =>
     violation.time === undefined
       ? undefined
       : {
@@ -41,37 +41,37 @@ export function alarmsOf(model: Model): readonly Alarm[] {
 }
 
 /** A faint band through all lanes for each alarm. */
-export function drawAlarmBands(frame: Frame, lanes: Lanes, alarms: readonly Alarm[]): void {
+export function drawViolationBands(frame: Frame, lanes: Lanes, alarms: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.fillStyle = fade(theme.alarm, 0.07);
-  for (const alarm of alarms) {
-    const { x, right } = extent(frame, alarm);
+  for (const mark of alarms) {
+    const { x, right } = extent(frame, mark);
     ctx.fillRect(x, lanes.axis.height, right - x, lanes.height);
   }
 }
 
 /** A flag on the axis for each alarm; where flags would cover each other, the first one stands. */
-export function drawAlarmFlags(frame: Frame, lanes: Lanes, alarms: readonly Alarm[]): void {
+export function drawViolationFlags(frame: Frame, lanes: Lanes, alarms: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.font = `600 10.5px ${theme.font}`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   let free = -Infinity;
-  for (const alarm of alarms.toSorted((a, b) => a.from - b.from)) {
-    const { x, right } = extent(frame, alarm);
+  for (const mark of alarms.toSorted((a, b) => a.from - b.from)) {
+    const { x, right } = extent(frame, mark);
     ctx.fillStyle = theme.alarm;
     ctx.fillRect(x, lanes.axis.height - 7, right - x, 4);
-    const width = ctx.measureText(alarm.label).width + 10;
+    const width = ctx.measureText(mark.label).width + 10;
     if (x < free || x + width > frame.right) continue;
     ctx.fillRect(x, 2, width, 15);
     ctx.fillRect(x, 2, 1.5, lanes.axis.height - 5);
     ctx.fillStyle = theme.surface;
-    ctx.fillText(alarm.label, x + 5, 10);
+    ctx.fillText(mark.label, x + 5, 10);
     free = x + width + 4;
   }
 }
 
-function extent(frame: Frame, { from, to }: Alarm): { x: number; right: number } {
+function extent(frame: Frame, { from, to }: ViolationMark): { x: number; right: number } {
   const x = Math.max(toX(frame, from), frame.left);
   return { x, right: Math.min(Math.max(toX(frame, to), x + 2), frame.right) };
 }

@@ -1,4 +1,4 @@
-import type { Ending, ExperimentRecord, Results } from '../../check/results.ts';
+import type { FinalState, ExperimentRecord, Results } from '../../check/results.ts';
 import { h, verdictBadge } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
@@ -7,7 +7,7 @@ import type { Model } from './model.ts';
 export function makeHeader(model: Model): HTMLElement {
   const { experiment, results } = model.data;
   const [reason, ...rest] = results.reasons;
-  const others = rest.filter((line) => !isToldBelow(line, results));
+  const others = rest.filter((line) => !isShownBelow(line, results));
   return h(
     'header',
     { class: `masthead verdict-${results.verdict}` },
@@ -38,7 +38,7 @@ export function makeHeader(model: Model): HTMLElement {
 }
 
 /** Anomalies and violations have a section of their own. */
-function isToldBelow(line: string, { linearizability, invariants }: Results): boolean {
+function isShownBelow(line: string, { linearizability, invariants }: Results): boolean {
   const told = [...linearizability.anomalies, ...invariants.violations];
   return told.some(({ sentence }) => sentence !== '' && line.includes(sentence));
 }
@@ -62,7 +62,7 @@ function nodes({ nodes: first, laterNodes: later = [] }: ExperimentRecord): stri
   return later.length === 0 ? names : `${names}, later also ${format.clip(later.join(', '), 60)}`;
 }
 
-function ending({ states, missing }: Ending): string {
+function ending({ states, missing }: FinalState): string {
   if (missing.length > 0) return missing.join('; ');
   const isSame = new Set(states.map(({ hash }) => hash)).size === 1;
   const applied = Math.max(...states.map((state) => state.applied));

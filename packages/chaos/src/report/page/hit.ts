@@ -1,5 +1,5 @@
 import { toX } from '@seaworthy/porcupine/page';
-import type { ClockSample, Reign } from '../../check/results.ts';
+import type { ClockSample, LeaderTerm } from '../../check/results.ts';
 import type { FaultWindow, ReportData } from '../data.ts';
 import { clockScale } from './draw-clocks.ts';
 import type { Frame } from './frame.ts';
@@ -10,7 +10,7 @@ import { firstOpenAt, type Row } from './rows.ts';
 export type Target =
   | { readonly kind: 'operation'; readonly number: number }
   | { readonly kind: 'fault'; readonly fault: FaultWindow }
-  | { readonly kind: 'reign'; readonly reign: Reign }
+  | { readonly kind: 'reign'; readonly reign: LeaderTerm }
   | { readonly kind: 'clock'; readonly sample: ClockSample }
   | { readonly kind: 'note'; readonly note: ReportData['notes'][number] };
 
@@ -31,7 +31,7 @@ export function targetAt(
     band !== undefined && y >= band.top && y < band.top + band.height;
   if (within(lanes.axis)) return noteAt(frame, x);
   if (within(lanes.faults)) return faultAt(frame, lanes, time, y);
-  if (within(lanes.nodes)) return reignAt(frame, lanes, time, y);
+  if (within(lanes.nodes)) return leaderTermAt(frame, lanes, time, y);
   if (within(lanes.clocks)) return clockAt(frame, lanes, x, y);
   if (!within(lanes.rows)) return undefined;
   const row = rows[Math.floor((y - lanes.rows.top) / lanes.rows.rowHeight)];
@@ -56,7 +56,7 @@ function faultAt(frame: Frame, { faults }: Lanes, time: number, y: number): Targ
   return fault === undefined ? undefined : { kind: 'fault', fault };
 }
 
-function reignAt(frame: Frame, { nodes }: Lanes, time: number, y: number): Target | undefined {
+function leaderTermAt(frame: Frame, { nodes }: Lanes, time: number, y: number): Target | undefined {
   const name = nodes.names[Math.floor((y - nodes.top) / nodes.laneHeight)];
   const air = slack / frame.scale;
   const reign = frame.model.data.results.reigns

@@ -10,7 +10,7 @@ import { makeMinimap } from './minimap.ts';
 import { makeModel } from './model.ts';
 import { makePlots } from './plots.ts';
 import { makeTables } from './tables.ts';
-import { spanOfAlarm } from './span.ts';
+import { spanOfViolation } from './span.ts';
 import { Timeline } from './timeline.ts';
 import { makeToolbar } from './toolbar.ts';
 
@@ -27,7 +27,8 @@ function build(): void {
   attachPointer(timeline);
   attachKeyboard(timeline, toolbar.focusSearch);
   const first = context.alarms[0];
-  if (first !== undefined && model.data.results.verdict === 'invalid') context.view.show(spanOfAlarm(first));
+  if (first !== undefined && model.data.results.verdict === 'invalid')
+    context.view.show(spanOfViolation(first));
   const violations = makeViolations(context, timeline);
   root.append(
     makeHeader(model),

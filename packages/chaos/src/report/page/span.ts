@@ -22,7 +22,7 @@ export function around(from: number, to: number, air = 0.35): Span {
 }
 
 /** An alarm with enough around it to see where it stands. */
-export function spanOfAlarm({ from, to }: Span): Span {
+export function spanOfViolation({ from, to }: Span): Span {
   const room = Math.max((to - from) * 0.6, 150e6);
   return { from: from - room, to: to + room };
 }

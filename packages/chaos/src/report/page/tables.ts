@@ -14,7 +14,7 @@ import { chaosClass } from './fault-class.ts';
 export function makeTables(context: Context, timeline: Timeline): HTMLElement[] {
   return [
     faults(context, timeline),
-    h('div', { class: 'columns' }, operations(context), reigns(context, timeline)),
+    h('div', { class: 'columns' }, operations(context), leaderTerms(context, timeline)),
     ...clocks(context),
   ];
 }
@@ -121,7 +121,7 @@ function operations({ model }: Context): HTMLElement {
   );
 }
 
-function reigns({ model }: Context, timeline: Timeline): HTMLElement {
+function leaderTerms({ model }: Context, timeline: Timeline): HTMLElement {
   const rows = model.data.results.reigns.toSorted((a, b) => a.from - b.from);
   return section(
     'reigns',

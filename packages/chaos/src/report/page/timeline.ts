@@ -7,7 +7,7 @@ import { drawClocks } from './draw-clocks.ts';
 import { drawFaults } from './draw-faults.ts';
 import { drawGutter } from './draw-gutter.ts';
 import { drawLeaders } from './draw-leaders.ts';
-import { drawAlarmBands, drawAlarmFlags, drawNotes } from './draw-marks.ts';
+import { drawViolationBands, drawViolationFlags, drawNotes } from './draw-marks.ts';
 import { drawOperations } from './draw-operations.ts';
 import { drawCursor } from './draw-overlay.ts';
 import * as format from './format.ts';
@@ -108,16 +108,16 @@ export class Timeline extends Pane<Target> {
     drawAxis(frame, lanes);
     drawGutter(frame, lanes, rows);
     this.within(frame, 0, lanes.height, () => {
-      const inView = alarms.filter((alarm) => alarm.to >= frame.from && alarm.from <= frame.to);
+      const inView = alarms.filter((mark) => mark.to >= frame.from && mark.from <= frame.to);
       drawShades(frame, lanes);
-      drawAlarmBands(frame, lanes, inView);
+      drawViolationBands(frame, lanes, inView);
       drawFaults(frame, lanes);
       drawLeaders(frame, lanes);
       drawClocks(frame, lanes);
       drawOperations(frame, lanes, { rows, shades, mask: selection.mask });
       drawNotes(frame, lanes);
-      drawAlarmFlags(frame, lanes, inView);
-      const marked = [...inView.flatMap((alarm) => alarm.operations), ...this.#marked];
+      drawViolationFlags(frame, lanes, inView);
+      const marked = [...inView.flatMap((mark) => mark.operations), ...this.#marked];
       for (const number of marked) this.#mark(frame, number, marked.length <= mostCallouts);
     });
   }

@@ -4,7 +4,7 @@ import { button, chips, h, searchBox, select, walkButtons } from '@seaworthy/por
 import { everything, type Filter } from './filter.ts';
 import * as format from './format.ts';
 import { step } from './keyboard.ts';
-import { spanOfAlarm } from './span.ts';
+import { spanOfViolation } from './span.ts';
 import type { Timeline } from './timeline.ts';
 
 export interface Toolbar {
@@ -52,7 +52,7 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
     };
     context.setFilter(isEmpty(filter) ? everything : filter);
   };
-  const say = (): void => {
+  const log = (): void => {
     const { matches, all } = context.selection;
     found.textContent = all
       ? format.plural(model.count, 'operation')
@@ -60,8 +60,8 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
     reset.hidden = isEmpty(context.filter);
   };
   for (const input of [key, process]) input.addEventListener('change', update);
-  context.on('filter', say);
-  say();
+  context.on('filter', log);
+  log();
   return {
     element: h(
       'div',
@@ -86,7 +86,9 @@ function zoomButtons({ view, alarms }: Context, timeline: Timeline): HTMLElement
     'span',
     { class: 'group' },
     first !== undefined &&
-      button('First violation', () => timeline.showOperations([], spanOfAlarm(first)), { class: 'alarm' }),
+      button('First violation', () => timeline.showOperations([], spanOfViolation(first)), {
+        class: 'alarm',
+      }),
     button('−', () => timeline.show(view.zoomed(2)), { attributes: { 'aria-label': 'Zoom out' } }),
     button('+', () => timeline.show(view.zoomed(0.5)), { attributes: { 'aria-label': 'Zoom in' } }),
     button('Whole run', () => timeline.show(view.whole)),

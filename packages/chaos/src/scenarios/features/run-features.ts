@@ -15,7 +15,7 @@ import { Balancer } from '../operators/balancer.ts';
 import { ProcessCluster } from './process-cluster.ts';
 
 const ELECTION_TIMEOUT_MS = 1_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export interface FeaturesOptions {
   readonly seed: number;
@@ -94,7 +94,7 @@ export async function runFeatures({
     const untilMs = nowMs() + limitMs;
     while (violation === null && !condition() && nowMs() < untilMs) {
       signal.throwIfAborted();
-      await delay(LOOK_MS);
+      await delay(POLL_MS);
     }
     return condition();
   };

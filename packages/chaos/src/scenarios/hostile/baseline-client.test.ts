@@ -1,7 +1,7 @@
 import { SeededRandom, settlePromises, VirtualClock } from '@seaworthy/core/testing';
 import { beforeEach, describe, expect, it } from 'vitest';
 
-import { PoliteClient, type Store } from './baseline-client.ts';
+import { BaselineClient, type Store } from './baseline-client.ts';
 
 /** A store that answers after so many milliseconds. */
 class SlowStore implements Store {
@@ -34,12 +34,12 @@ class SlowStore implements Store {
 describe('the polite client', () => {
   let clock: VirtualClock;
   let store: SlowStore;
-  let client: PoliteClient;
+  let client: BaselineClient;
 
   beforeEach(() => {
     clock = new VirtualClock();
     store = new SlowStore(clock);
-    client = new PoliteClient(store, clock, new SeededRandom(1), 100);
+    client = new BaselineClient(store, clock, new SeededRandom(1), 100);
     client.start();
   });
 
@@ -53,7 +53,7 @@ describe('the polite client', () => {
     await pass(1_000);
     client.stop();
     await pass(10);
-    const { waits, troubles } = await client.turnOver();
+    const { waits, troubles } = await client.takeInterval();
     expect(waits.count).toBeGreaterThanOrEqual(99);
     expect(waits.count).toBeLessThanOrEqual(101);
     expect(waits.max).toBe(2);
@@ -62,10 +62,10 @@ describe('the polite client', () => {
 
   it('goes on asking while nobody answers, and blames the time when it asked', async () => {
     await pass(100);
-    const before = client.turnOver();
+    const before = client.takeInterval();
     store.delayMs = 500;
     await pass(100);
-    const stalled = client.turnOver();
+    const stalled = client.takeInterval();
     store.delayMs = 2;
     await pass(1_000);
     expect((await before).waits.max).toBe(2);
@@ -79,7 +79,7 @@ describe('the polite client', () => {
     await pass(50);
     client.stop();
     await pass(10);
-    const { troubles } = await client.turnOver();
+    const { troubles } = await client.takeInterval();
     expect(troubles.length).toBeGreaterThan(3);
     expect(troubles[0]).toBe('out of order');
   });

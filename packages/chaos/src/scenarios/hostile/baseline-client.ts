@@ -11,7 +11,7 @@ export interface Store {
 }
 
 /** How the polite client fared for a while. */
-export interface Stretch {
+export interface Interval {
   readonly waits: Histogram;
   /** Requests that failed for good, or were answered wrongly. */
   readonly troubles: string[];
@@ -24,7 +24,7 @@ const READ_BACK_AT_ONCE = 200;
  * Writes and reads at a modest, steady rate, whether or not the answers come, and notes how long each of them took. Each key is
  * written once, so that there is only one right answer to a read.
  */
-export class PoliteClient {
+export class BaselineClient {
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #random: SeededRandom;
@@ -32,7 +32,7 @@ export class PoliteClient {
   readonly #open = new Set<Promise<void>>();
   /** Keys whose puts were answered. */
   readonly #written: string[] = [];
-  #stretch: Stretch = newStretch();
+  #interval: Interval = newInterval();
   #sent = 0;
   #cancel: Cancel = () => undefined;
 
@@ -54,7 +54,7 @@ export class PoliteClient {
       // After a pause of this very process, the load does not come all at once.
       dueAt = Math.max(dueAt + this.#everyMs, this.#clock.monotonicNow() - this.#everyMs);
       this.#cancel = this.#clock.schedule(Math.max(0, dueAt - this.#clock.monotonicNow()), next);
-      this.#ask();
+      this.#send();
     };
     next();
   }
@@ -64,16 +64,16 @@ export class PoliteClient {
   }
 
   /** Begins another stretch, waits for the last answers of the one before, and tells how that went. */
-  async turnOver(): Promise<Stretch> {
-    const stretch = this.#stretch;
-    this.#stretch = newStretch();
+  async takeInterval(): Promise<Interval> {
+    const stretch = this.#interval;
+    this.#interval = newInterval();
     await Promise.all(this.#open);
     return stretch;
   }
 
   /** Reads everything that was written; answers with what is not as it must be. */
   async readBack(): Promise<string[]> {
-    const { troubles } = (this.#stretch = newStretch());
+    const { troubles } = (this.#interval = newInterval());
     for (let at = 0; at < this.#written.length; at += READ_BACK_AT_ONCE) {
       const keys = this.#written.slice(at, at + READ_BACK_AT_ONCE);
       await Promise.all(keys.map((key) => this.#note(() => this.#read(key))));
@@ -81,7 +81,7 @@ export class PoliteClient {
     return troubles;
   }
 
-  #ask(): void {
+  #send(): void {
     const isPut = this.#sent % 2 === 0 || this.#written.length === 0;
     const key = isPut ? `polite/${this.#sent}` : this.#random.pick(this.#written);
     this.#sent++;
@@ -91,7 +91,7 @@ export class PoliteClient {
   }
 
   async #note(act: () => Promise<void>): Promise<void> {
-    const { waits, troubles } = this.#stretch;
+    const { waits, troubles } = this.#interval;
     const since = this.#clock.monotonicNow();
     await act().catch((error: unknown) => troubles.push(messageOf(error)));
     waits.record(this.#clock.monotonicNow() - since);
@@ -109,6 +109,6 @@ export class PoliteClient {
   }
 }
 
-function newStretch(): Stretch {
+function newInterval(): Interval {
   return { waits: new Histogram(), troubles: [] };
 }

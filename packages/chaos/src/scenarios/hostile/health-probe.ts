@@ -5,7 +5,7 @@ import type { Server } from './servers.ts';
 
 const EVERY_MS = 500;
 /** As orchestrators do unless told otherwise. */
-const PATIENCE_MS = 1_000;
+const TIMEOUT_MS = 1_000;
 /** After so many failures in a row, an orchestrator starts a server again. */
 export const FATAL_FAILURES = 3;
 
@@ -22,7 +22,7 @@ export interface Health {
 /** Asks a server whether it lives as an orchestrator does: again and again, each time over another connection. */
 export class HealthProbe {
   readonly #server: Server;
-  #asked = 0;
+  #probes = 0;
   #failed = 0;
   #inARow = 0;
   #mostInARow = 0;
@@ -34,8 +34,8 @@ export class HealthProbe {
 
   /** What was found out since it was taken last. */
   take(): Health {
-    const health = { asked: this.#asked, failed: this.#failed, inARow: this.#mostInARow, why: this.#why };
-    this.#asked = this.#failed = 0;
+    const health = { asked: this.#probes, failed: this.#failed, inARow: this.#mostInARow, why: this.#why };
+    this.#probes = this.#failed = 0;
     this.#mostInARow = this.#inARow;
     this.#why = null;
     return health;
@@ -44,10 +44,10 @@ export class HealthProbe {
   /** Resolves when the signal is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const failure = await this.#ask();
+      const failure = await this.#probe();
       const lives = failure === null;
       if (!lives) this.#why = `${this.#server.id}: ${failure}`;
-      this.#asked++;
+      this.#probes++;
       this.#failed += Number(!lives);
       this.#inARow = lives ? 0 : this.#inARow + 1;
       this.#mostInARow = Math.max(this.#mostInARow, this.#inARow);
@@ -56,9 +56,9 @@ export class HealthProbe {
   }
 
   /** Null if it lives, or else what is wrong. */
-  #ask(): Promise<string | null> {
+  #probe(): Promise<string | null> {
     return new Promise((resolve) => {
-      const signal = AbortSignal.timeout(PATIENCE_MS);
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
       const asked = get(`http://${this.#server.health}/livez`, { agent: false, signal }, (response) => {
         response.resume();
         const { statusCode } = response;

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 
 import { judgeHostile } from './judge.ts';
-import { tellAlone, tellEnd, tellStep } from './report.ts';
-import type { Fare, HostileResults, ServerResult, StepResult } from './results.ts';
+import { formatBaseline, formatSummary, formatStep } from './report.ts';
+import type { LatencyStats, HostileResults, ServerResult, StepResult } from './results.ts';
 
 const MIB = 1_048_576;
 const reign = { term: 1, leader: 'n1' };
-const waits = (p99Ms: number, requests = 1_000, others = 0.1): Fare => ({
+const waits = (p99Ms: number, requests = 1_000, others = 0.1): LatencyStats => ({
   waits: { requests, medianMs: 1, p99Ms, longestMs: 2 * p99Ms },
   others,
 });
@@ -138,18 +138,18 @@ describe('what is printed', () => {
   it('has a line for each kind', () => {
     const two = { ...step, kinds: [...step.kinds, ...step.kinds] };
     const kind = 'large-puts: 1,234 puts of 1 MiB; responses: done 1,000 (≤ 950 ms), busy 234 (≤ 41 ms)';
-    expect(tellStep(two).split('\n')).toEqual([
+    expect(formatStep(two).split('\n')).toEqual([
       `    1.0 ms     30 ms     60 ms  ${kind}`,
       `                              + ${kind}`,
       '                                2 of 20 health checks failed (n1: no answer)',
     ]);
-    expect(tellAlone(good.alone)).toMatch(/^ {4}1\.0 ms {5}20 ms {5}40 ms {2}nobody else$/m);
+    expect(formatBaseline(good.alone)).toMatch(/^ {4}1\.0 ms {5}20 ms {5}40 ms {2}nobody else$/m);
   });
 
   it('ends with the verdict', () => {
-    expect(tellEnd(good, [])).toMatch(
+    expect(formatSummary(good, [])).toMatch(
       /500 of 500 keys that the well-behaved client wrote\.\nn1: memory 100 MiB before.*\nPASSED$/s,
     );
-    expect(tellEnd(good, ['this', 'that'])).toMatch(/\n- this\n- that\nFAILED$/);
+    expect(formatSummary(good, ['this', 'that'])).toMatch(/\n- this\n- that\nFAILED$/);
   });
 });

@@ -1,4 +1,4 @@
-import type { Fare, HostileResults, ServerResult, StepResult } from './results.ts';
+import type { LatencyStats, HostileResults, ServerResult, StepResult } from './results.ts';
 import type { HostileAnswer } from './job.ts';
 import { HANGING_MS } from './callers/http-call.ts';
 import { FATAL_FAILURES } from './health-probe.ts';
@@ -8,7 +8,7 @@ const MIB = 1_048_576;
 /** What the polite client's 99th percentile may be, over all kinds together. */
 const MOST_MS = 250;
 /** Beside a single kind, and where there is no time for one after the other, it may wait longer by this factor. */
-const LEEWAY = 2;
+const TOLERANCE = 2;
 /** With fewer requests, the 99th percentile is that of a handful. */
 const ENOUGH_REQUESTS = 500;
 /** Where others take more of the processors, nobody knows whom the polite client waited for. */
@@ -21,14 +21,14 @@ const MORE_DESCRIPTORS = 16;
 /** What a server may ever take. */
 const PEAK_BYTES = 768 * MIB;
 /** A server must not say these, whatever it is asked. */
-const NEVER_HEARD = ['internal', '500'];
+const FORBIDDEN_RESPONSES = ['internal', '500'];
 
 /** Why the servers did not stand; nothing if they did. */
 export function judgeHostile(results: HostileResults): string[] {
   const { alone, steps, servers, written, lost, equal, interrupted } = results;
   return [
     ...(interrupted ? ['the run was interrupted'] : []),
-    ...judgeReigns(results),
+    ...judgeLeaderTerms(results),
     ...steps.flatMap((step) => judgeStep(step, alone)),
     ...judgeAll(results),
     ...servers.flatMap(judgeServer),
@@ -40,7 +40,7 @@ export function judgeHostile(results: HostileResults): string[] {
 }
 
 /** Whether the computer was there for this run, so that times mean something. */
-export function isTimely({ others }: Fare): boolean {
+export function isTimely({ others }: LatencyStats): boolean {
   return others <= MOST_OF_OTHERS;
 }
 
@@ -54,10 +54,10 @@ function judgeAll({ steps, beside, alone }: HostileResults): string[] {
   const [worst, second = worst] = steps
     .map(({ polite }) => polite)
     .sort((a, b) => b.waits.p99Ms - a.waits.p99Ms);
-  return judgeWaits('more than one group of kinds', second as Fare, alone, LEEWAY);
+  return judgeWaits('more than one group of kinds', second as LatencyStats, alone, TOLERANCE);
 }
 
-function judgeReigns({ reign: first, steps }: HostileResults): string[] {
+function judgeLeaderTerms({ reign: first, steps }: HostileResults): string[] {
   let before = first;
   return steps.flatMap((step) => {
     const { reign } = step;
@@ -71,11 +71,11 @@ function judgeReigns({ reign: first, steps }: HostileResults): string[] {
   });
 }
 
-function judgeStep(step: StepResult, alone: Fare): string[] {
+function judgeStep(step: StepResult, alone: LatencyStats): string[] {
   const { kinds, polite, troubles, health } = step;
   const name = nameOf(step);
   return [
-    ...(polite.waits.requests < ENOUGH_REQUESTS ? [] : judgeWaits(name, polite, alone, LEEWAY)),
+    ...(polite.waits.requests < ENOUGH_REQUESTS ? [] : judgeWaits(name, polite, alone, TOLERANCE)),
     ...someOf(
       troubles,
       (first) => `${name}: ${troubles.length} requests of the well-behaved client failed: ${first}`,
@@ -87,7 +87,7 @@ function judgeStep(step: StepResult, alone: Fare): string[] {
   ];
 }
 
-function judgeWaits(name: string, beside: Fare, alone: Fare, leeway: number): string[] {
+function judgeWaits(name: string, beside: LatencyStats, alone: LatencyStats, leeway: number): string[] {
   const { p99Ms } = beside.waits;
   const most = leeway * MOST_MS;
   if (p99Ms <= most || !isTimely(beside) || !isTimely(alone)) return [];
@@ -101,7 +101,7 @@ function judgeAnswer(name: string, answer: HostileAnswer): string[] {
   const heard = Object.entries(answer.heard);
   return [
     ...heard
-      .filter(([what]) => NEVER_HEARD.includes(what))
+      .filter(([what]) => FORBIDDEN_RESPONSES.includes(what))
       .map(([what, { count }]) => `${name}: got ${what} ${count} times`),
     ...heard
       .filter(([what, { longestMs }]) => what === 'no answer' || (what === 'busy' && longestMs > HANGING_MS))

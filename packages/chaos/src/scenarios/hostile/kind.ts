@@ -9,7 +9,7 @@ export interface ServerPorts {
 }
 
 /** What the clients of one kind have to do with. */
-export interface Scene {
+export interface KindContext {
   readonly leader: ServerPorts;
   readonly followers: readonly ServerPorts[];
   readonly random: SeededRandom;
@@ -23,16 +23,16 @@ export interface Kind {
   /** What its clients are like, for people. */
   readonly does: string;
   /** Behaves like this until the scene is over. */
-  readonly run: (scene: Scene) => Promise<void>;
+  readonly run: (context: KindContext) => Promise<void>;
 }
 
-export function allServers({ leader, followers }: Scene): readonly ServerPorts[] {
+export function allServers({ leader, followers }: KindContext): readonly ServerPorts[] {
   return [leader, ...followers];
 }
 
 /** So many clients at a time, each of which does the same again and again until the scene is over. */
-export async function crowd(
-  { signal }: Scene,
+export async function runClients(
+  { signal }: KindContext,
   size: number,
   act: (client: number) => Promise<void>,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 import { grouped } from '../../sim/report/summary.ts';
 import type { HostileAnswer } from './job.ts';
 import { isTimely } from './judge.ts';
-import type { Fare, HostileResults, ServerResult, StepResult } from './results.ts';
+import type { LatencyStats, HostileResults, ServerResult, StepResult } from './results.ts';
 
 const MIB = 1_048_576;
 const COLUMN = 10;
@@ -10,7 +10,7 @@ const HEADER = ['median', 'p99', 'longest'].map((name) => name.padStart(COLUMN))
 const INDENT = ' '.repeat(HEADER.length);
 
 /** How the polite client fared alone, above a table of the kinds. */
-export function tellAlone(alone: Fare): string {
+export function formatBaseline(alone: LatencyStats): string {
   return [
     `${HEADER}  latency of the well-behaved client next to:`,
     `${columns(alone)}  nobody else${othersOf(alone)}`,
@@ -18,9 +18,9 @@ export function tellAlone(alone: Fare): string {
 }
 
 /** A line for each kind: how the polite client fared meanwhile, what the clients did, and what they heard. */
-export function tellStep({ kinds, polite, health }: StepResult): string {
+export function formatStep({ kinds, polite, health }: StepResult): string {
   const { asked, failed, why } = health;
-  const [first = '', ...more] = kinds.map(({ name, answer }) => `${name}: ${tellAnswer(answer)}`);
+  const [first = '', ...more] = kinds.map(({ name, answer }) => `${name}: ${formatAnswer(answer)}`);
   return [
     `${columns(polite)}  ${first}`,
     ...more.map((kind) => `${INDENT}+ ${kind}`),
@@ -28,23 +28,23 @@ export function tellStep({ kinds, polite, health }: StepResult): string {
   ].join('\n');
 }
 
-function columns({ waits }: Fare): string {
+function columns({ waits }: LatencyStats): string {
   return [waits.medianMs, waits.p99Ms, waits.longestMs].map((wait) => ms(wait).padStart(COLUMN)).join('');
 }
 
-function othersOf(fare: Fare): string {
-  return isTimely(fare) ? '' : `; other programs used ${Math.round(100 * fare.others)} % of the CPU time`;
+function othersOf(stats: LatencyStats): string {
+  return isTimely(stats) ? '' : `; other programs used ${Math.round(100 * stats.others)} % of the CPU time`;
 }
 
 /** The end of a run. `reasons`: why it failed. */
-export function tellEnd(results: HostileResults, reasons: readonly string[]): string {
+export function formatSummary(results: HostileResults, reasons: readonly string[]): string {
   const { alone, beside, servers, written, lost } = results;
   return [
     `${columns(beside)}  all of them${othersOf(beside)}`,
     `The p99 was ${(beside.waits.p99Ms / alone.waits.p99Ms).toFixed(1)} times the one without other clients.`,
     '',
     `The servers have ${grouped(written - lost.length)} of ${grouped(written)} keys that the well-behaved client wrote.`,
-    ...servers.map(tellServer),
+    ...servers.map(formatServer),
     ...(isTimely(beside) && isTimely(alone)
       ? []
       : ['Other programs kept this computer busy, so latencies are not judged.']),
@@ -53,7 +53,7 @@ export function tellEnd(results: HostileResults, reasons: readonly string[]): st
   ].join('\n');
 }
 
-function tellAnswer(answer: HostileAnswer): string {
+function formatAnswer(answer: HostileAnswer): string {
   if ('error' in answer) return `failed: ${answer.error.split('\n')[0] ?? ''}`;
   const did = Object.entries(answer.did).map(([what, count]) => `${grouped(count)} ${what}`);
   const heard = Object.entries(answer.heard)
@@ -62,7 +62,7 @@ function tellAnswer(answer: HostileAnswer): string {
   return `${did.join(', ')}; responses: ${heard.join(', ') || 'none'}`;
 }
 
-function tellServer({ id, before, after, log }: ServerResult): string {
+function formatServer({ id, before, after, log }: ServerResult): string {
   const warnings = Object.entries(log.warnings).map(([what, count]) => `${what} ${grouped(count)}`);
   const warned = warnings.length === 0 ? '' : `; warned: ${warnings.join(', ')}`;
   if (before === null || after === null)

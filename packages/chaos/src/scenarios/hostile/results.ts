@@ -1,10 +1,10 @@
 import type { Health } from './health-probe.ts';
 import type { HostileAnswer } from './job.ts';
 import type { KindName } from './kinds/index.ts';
-import type { Footprint, LogFindings, Reign } from './server-probes.ts';
+import type { ResourceUsage, LogFindings, CurrentLeader } from './server-probes.ts';
 
 /** How long the polite client waited for its answers, in milliseconds. */
-export interface Waits {
+export interface Latencies {
   readonly requests: number;
   readonly medianMs: number;
   readonly p99Ms: number;
@@ -12,8 +12,8 @@ export interface Waits {
 }
 
 /** How the polite client fared for a while. */
-export interface Fare {
-  readonly waits: Waits;
+export interface LatencyStats {
+  readonly waits: Latencies;
   /** Which part of the processors' time went to processes that have nothing to do with this run. */
   readonly others: number;
 }
@@ -21,13 +21,13 @@ export interface Fare {
 /** What happened while some kinds were there. */
 export interface StepResult {
   readonly kinds: readonly { readonly name: KindName; readonly answer: HostileAnswer }[];
-  readonly polite: Fare;
+  readonly polite: LatencyStats;
   /** Requests of the polite client that failed for good. */
   readonly troubles: readonly string[];
   /** How often a server did not say within a second that it lives. */
   readonly health: Health;
   /** Who led when it was over; null if nobody could tell. */
-  readonly reign: Reign | null;
+  readonly reign: CurrentLeader | null;
 }
 
 export interface ServerResult {
@@ -36,19 +36,19 @@ export interface ServerResult {
   readonly ended: string | null;
   readonly ready: boolean;
   /** While the polite client was alone, and after a rest in the end; null where the system does not tell. */
-  readonly before: Footprint | null;
-  readonly after: Footprint | null;
+  readonly before: ResourceUsage | null;
+  readonly after: ResourceUsage | null;
   readonly log: LogFindings;
 }
 
 /** All that was measured. */
 export interface HostileResults {
   readonly seed: number;
-  readonly alone: Fare;
-  readonly reign: Reign;
+  readonly alone: LatencyStats;
+  readonly reign: CurrentLeader;
   readonly steps: readonly StepResult[];
   /** The polite client, over all steps. */
-  readonly beside: Fare;
+  readonly beside: LatencyStats;
   readonly servers: readonly ServerResult[];
   readonly written: number;
   /** What of that is not there in the end. */

@@ -18,7 +18,7 @@ describe('a run', () => {
     directory = await mkdtemp(join(tmpdir(), 'seaworthy-hostile-'));
     end = new AbortController();
     const ignore = (): void => undefined;
-    options = { plan: PLAN, seed: 1, directory, signal: end.signal, onAlone: ignore, onStep: ignore };
+    options = { plan: PLAN, seed: 1, directory, signal: end.signal, onBaseline: ignore, onStep: ignore };
   });
   afterEach(async () => {
     await rm(directory, { recursive: true });
@@ -41,7 +41,7 @@ describe('a run', () => {
 
   it('ends when it is told to', async () => {
     const plan: HostilePlan = { aloneMs: 0, stepsEndMs: 3_600_000, steps: [['sessions']] };
-    const running = runHostile({ ...options, plan, onAlone: () => end.abort() });
+    const running = runHostile({ ...options, plan, onBaseline: () => end.abort() });
     expect(await running).toMatchObject({ interrupted: true });
   });
 });

@@ -3,10 +3,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { httpStatus } from '../../systems/seaworthy/status.ts';
 import type { Server } from './servers.ts';
 
-const ANSWER_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 
 /** What a server's process takes of its computer. */
-export interface Footprint {
+export interface ResourceUsage {
   readonly residentBytes: number;
   /** The most that it ever took. */
   readonly peakBytes: number;
@@ -16,13 +16,15 @@ export interface Footprint {
 }
 
 /** Null where the system does not tell, as it has no `/proc`. */
-export async function footprintOf({ process: { pid }, health }: Server): Promise<Footprint | null> {
+export async function resourceUsageOf({ process: { pid }, health }: Server): Promise<ResourceUsage | null> {
   try {
     const status = await readFile(`/proc/${pid}/status`, 'utf8');
     const kib = (field: string): number =>
       Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]);
     const { length: descriptors } = await readdir(`/proc/${pid}/fd`);
-    const response = await fetch(`http://${health}/metrics`, { signal: AbortSignal.timeout(ANSWER_MS) });
+    const response = await fetch(`http://${health}/metrics`, {
+      signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
+    });
     const metrics = await response.text();
     const bytes = (name: string): number =>
       Number(new RegExp(`^seaworthy_${name}_bytes (\\d+)`, 'm').exec(metrics)?.[1]);
@@ -34,20 +36,20 @@ export async function footprintOf({ process: { pid }, health }: Server): Promise
 }
 
 /** Who leads, as a server sees it. */
-export interface Reign {
+export interface CurrentLeader {
   readonly term: number;
   readonly leader: string;
 }
 
 /** Rejects where the server does not answer, or knows no leader. */
-export async function reignAt({ clientUrl, id }: Server): Promise<Reign> {
-  const { term, leader } = await httpStatus(clientUrl, AbortSignal.timeout(ANSWER_MS));
+export async function leaderSeenBy({ clientUrl, id }: Server): Promise<CurrentLeader> {
+  const { term, leader } = await httpStatus(clientUrl, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
   if (leader === undefined) throw new Error(`${id} knows no leader`);
   return { term, leader };
 }
 
 export async function isReady({ clientUrl }: Server): Promise<boolean> {
-  const response = await fetch(`${clientUrl}/readyz`, { signal: AbortSignal.timeout(ANSWER_MS) });
+  const response = await fetch(`${clientUrl}/readyz`, { signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) });
   await response.arrayBuffer();
   return response.status === 200;
 }

@@ -44,13 +44,13 @@ export class ServerGroup {
   static async start(directory: string): Promise<ServerGroup> {
     await mkdir(join(directory, 'data'), { recursive: true });
     const ports = await freePorts(3 * IDS.length);
-    const places = IDS.map((id, index) => {
+    const slots = IDS.map((id, index) => {
       const own = { clients: ports[3 * index] as number, peers: ports[3 * index + 1] as number };
       const health = `127.0.0.1:${ports[3 * index + 2]}`;
       return { id, ports: own, health, clientUrl: `http://127.0.0.1:${own.clients}` };
     });
-    const peers = new Map(places.map(({ id, ports: { peers } }) => [id, `127.0.0.1:${peers}`]));
-    const servers = places.map((place): Server => {
+    const peers = new Map(slots.map(({ id, ports: { peers } }) => [id, `127.0.0.1:${peers}`]));
+    const servers = slots.map((place): Server => {
       const system = seaworthyServer({ flags: [...FLAGS, '--listen-health', place.health] });
       const command = system.command({
         id: place.id,

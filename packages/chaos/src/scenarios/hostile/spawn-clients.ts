@@ -14,7 +14,7 @@ const LAST_ANSWERS_MS = 20_000;
  * Lets the clients of one kind loose, in a process of their own. All of its connections end with it, as they do when a program
  * crashes. Whatever goes wrong is an answer too.
  */
-export async function sendCrowd(job: HostileJob, signal: AbortSignal): Promise<HostileAnswer> {
+export async function spawnClients(job: HostileJob, signal: AbortSignal): Promise<HostileAnswer> {
   // A signal that was given before is not heard any more.
   if (signal.aborted) return { error: 'it was interrupted' };
   const worker = new WorkerProcess<HostileJob, HostileAnswer>(WORKER, undefined, true);

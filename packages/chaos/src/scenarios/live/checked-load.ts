@@ -5,26 +5,26 @@ import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 import type { Environment } from '../../environment/environment.ts';
 import { isOfKeys, type HistoryEvent } from '../../history/event.ts';
 import { Recorder } from '../../history/recorder.ts';
-import { WorkloadRun } from '../../run/workload-runner.ts';
-import { CopyReader } from '../../systems/seaworthy/stale-read-client.ts';
+import { WorkloadRunner } from '../../run/workload-runner.ts';
+import { StaleReadClient } from '../../systems/seaworthy/stale-read-client.ts';
 import { makeWorkload } from '../../workload/make-workload.ts';
 import type { Workload } from '../../workload/workload.ts';
 
 /** Answers that no single store could have given. */
-export interface Clash {
+export interface KeyViolation {
   readonly key: string;
   readonly why: string;
   /** So many operations cannot all be right; 0: nobody knows which. */
   readonly operations: number;
 }
 
-export interface Verdict {
+export interface LiveVerdict {
   /** When it began anew, in milliseconds since 1970; null: it began with the cluster. */
   readonly since: number | null;
   /** Since then. */
   readonly operations: number;
   /** Keys whose answers no single store could have given, and why. */
-  readonly invalid: readonly Clash[];
+  readonly invalid: readonly KeyViolation[];
   /** Operations that have no verdict yet, as others are still open. */
   readonly open: number;
   /** Of the last seconds. */
@@ -37,14 +37,14 @@ const PROCESSES = 12;
 const TIMEOUT_MS = 2_000;
 
 /** Clients that use the cluster all the time, and a checker that follows what they are told. */
-export class Load {
+export class CheckedLoad {
   readonly #recorder = new Recorder(null, undefined, null, false);
-  readonly #run: WorkloadRun;
+  readonly #run: WorkloadRunner;
   readonly #seed: number;
   #checker: StreamChecker = createChecker(kv);
   #workload: Workload;
   /** How often the verdict began, and when it did so last; null: with the cluster. */
-  #beginnings = 0;
+  #resets = 0;
   #since: number | null = null;
   /** What each process does: since when, and who judges it. */
   readonly #begun = new Map<number, { readonly at: number; readonly checker: StreamChecker }>();
@@ -56,8 +56,8 @@ export class Load {
   constructor(seed: number, ratePerSecond: number) {
     this.#seed = seed;
     this.#workload = this.#newWorkload();
-    this.#recorder.subscribe((event) => this.#see(event));
-    this.#run = new WorkloadRun({
+    this.#recorder.subscribe((event) => this.#onEvent(event));
+    this.#run = new WorkloadRunner({
       workload: {
         name: 'kv',
         model: 'kv',
@@ -68,7 +68,7 @@ export class Load {
       },
       concurrency: PROCESSES,
       recorder: this.#recorder,
-      makeClient: () => new CopyReader(() => this.readsCopies),
+      makeClient: () => new StaleReadClient(() => this.readsCopies),
       ratePerSecond,
       operationTimeoutMs: TIMEOUT_MS,
       seed,
@@ -83,19 +83,19 @@ export class Load {
   }
 
   /** Judges what is asked from now on, and nothing of what was before: other keys are used, which nobody has written to. */
-  beginAnew(): void {
-    this.#beginnings++;
+  resetVerdict(): void {
+    this.#resets++;
     this.#since = Date.now();
     this.#checker = createChecker(kv);
     this.#workload = this.#newWorkload();
   }
 
   #newWorkload(): Workload {
-    const prefix = this.#beginnings === 0 ? 'k' : `k${this.#beginnings}-`;
-    return makeWorkload('kv', { seed: this.#seed + this.#beginnings, prefix });
+    const prefix = this.#resets === 0 ? 'k' : `k${this.#resets}-`;
+    return makeWorkload('kv', { seed: this.#seed + this.#resets, prefix });
   }
 
-  get verdict(): Verdict {
+  get verdict(): LiveVerdict {
     const { operations, waiting, invalid } = this.#checker.status();
     const now = performance.now();
     this.#done = this.#done.filter(({ at }) => now - at < WINDOW_MS);
@@ -114,7 +114,7 @@ export class Load {
     };
   }
 
-  #see(event: HistoryEvent): void {
+  #onEvent(event: HistoryEvent): void {
     if (event.process === 'nemesis' || isOfKeys(event)) return;
     const now = performance.now();
     if (event.type === 'invoke') this.#begun.set(event.process, { at: now, checker: this.#checker });

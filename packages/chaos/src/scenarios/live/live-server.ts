@@ -7,14 +7,14 @@ import { livePage, LiveSockets, type LiveFeed } from '@seaworthy/kv-server';
 import type { Environment } from '../../environment/environment.ts';
 import { messageOf } from '../../errors.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
-import type { Load } from './checked-load.ts';
-import { deed, type Storm } from './manual-nemesis.ts';
+import type { CheckedLoad } from './checked-load.ts';
+import { faultCommandSchema, type ManualNemesis } from './manual-nemesis.ts';
 
 export interface LiveServerOptions {
   readonly environment: Environment;
   readonly feed: LiveFeed;
-  readonly storm: Storm;
-  readonly load: Load;
+  readonly nemesis: ManualNemesis;
+  readonly load: CheckedLoad;
   /** Only the page knows it, so no other page can hurt the cluster. */
   readonly token: string;
 }
@@ -39,14 +39,14 @@ export function createLiveServer(options: LiveServerOptions): Server {
   });
   const sockets = new LiveSockets(options.feed, systemClock);
   server.on('upgrade', (asked, socket, head) => {
-    if (isForHere(asked) && sockets.isFor(asked)) sockets.upgrade(asked, socket, head);
+    if (isLocalRequest(asked) && sockets.isFor(asked)) sockets.upgrade(asked, socket, head);
     else socket.destroy();
   });
   return server;
 }
 
 /** A page of somebody else's, whose name resolves to this computer, is not to reach it. */
-function isForHere({ headers: { host = '' } }: IncomingMessage): boolean {
+function isLocalRequest({ headers: { host = '' } }: IncomingMessage): boolean {
   return /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/.test(host);
 }
 
@@ -57,7 +57,7 @@ async function answer(
   { html, headers }: ReturnType<typeof livePage>,
 ): Promise<void> {
   const { url = '/', method } = asked;
-  if (!isForHere(asked))
+  if (!isLocalRequest(asked))
     return sendJson(response, 403, { error: 'this server only accepts requests for localhost' });
   if (url === '/') {
     options.feed.prepare();
@@ -65,10 +65,10 @@ async function answer(
   }
   if (url === '/v1/live') return stream(response, options.feed);
   if (url === '/storm' && method === 'GET')
-    return sendJson(response, 200, { ...options.storm.state, verdict: options.load.verdict });
-  if (url === '/storm') return await hurt(asked, response, options);
+    return sendJson(response, 200, { ...options.nemesis.state, verdict: options.load.verdict });
+  if (url === '/storm') return await injectFault(asked, response, options);
   const [, name, path] = OF_NODE.exec(url) ?? [];
-  pass(asked, response, nodeFor(options, name), path ?? url);
+  proxy(asked, response, nodeFor(options, name), path ?? url);
 }
 
 function stream(response: ServerResponse, feed: LiveFeed): void {
@@ -87,10 +87,10 @@ function stream(response: ServerResponse, feed: LiveFeed): void {
   response.on('close', leave);
 }
 
-async function hurt(
+async function injectFault(
   asked: IncomingMessage,
   response: ServerResponse,
-  { storm, token }: LiveServerOptions,
+  { nemesis: storm, token }: LiveServerOptions,
 ): Promise<void> {
   const given = Buffer.from(String(asked.headers['x-storm-token'] ?? ''));
   const known = Buffer.from(token);
@@ -103,27 +103,27 @@ async function hurt(
     if (bytes > MAX_BODY_BYTES) return sendJson(response, 413, { error: 'the body is too long' });
     pieces.push(piece);
   }
-  const parsed = deed.safeParse(JSON.parse(Buffer.concat(pieces).toString()));
+  const parsed = faultCommandSchema.safeParse(JSON.parse(Buffer.concat(pieces).toString()));
   if (!parsed.success)
     return sendJson(response, 400, { error: parsed.error.issues[0]?.message ?? 'an unknown deed' });
-  await storm.act(parsed.data);
+  await storm.apply(parsed.data);
   sendJson(response, 200, storm.state);
 }
 
 /** The one that is named, or one that is not known to be hurt. */
-function nodeFor({ environment, storm }: LiveServerOptions, name: string | undefined): string {
+function nodeFor({ environment, nemesis: storm }: LiveServerOptions, name: string | undefined): string {
   const { stopped, frozen, cut } = storm.state;
-  const isHurt = (id: string): boolean => stopped.includes(id) || frozen.includes(id);
+  const isDown = (id: string): boolean => stopped.includes(id) || frozen.includes(id);
   const cutFrom = (id: string): number => cut.filter(({ from }) => from === id).length;
   const [best] = [...environment.nodes]
-    .filter(({ id }) => (name === undefined ? !isHurt(id) : id === name))
+    .filter(({ id }) => (name === undefined ? !isDown(id) : id === name))
     .sort((a, b) => cutFrom(a.id) - cutFrom(b.id));
   if (best === undefined) throw new Error('no node can be asked');
   return best.clientUrl;
 }
 
 /** Hands a request to a node, and its answer back. */
-function pass(asked: IncomingMessage, response: ServerResponse, node: string, path: string): void {
+function proxy(asked: IncomingMessage, response: ServerResponse, node: string, path: string): void {
   // The path is an option, not resolved as a link: `//host/x` would lead to another host.
   const target = new URL(node);
   const outgoing = request(

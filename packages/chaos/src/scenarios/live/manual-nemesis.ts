@@ -2,12 +2,12 @@ import type { Cancel, Clock, Random } from '@seaworthy/core';
 import { z } from 'zod';
 
 import type { Environment, Link } from '../../environment/environment.ts';
-import type { Load } from './checked-load.ts';
+import type { CheckedLoad } from './checked-load.ts';
 
 const node = z.string().min(1).max(64);
 
 /** What somebody wants done to the cluster. */
-export const deed = z.discriminatedUnion('do', [
+export const faultCommandSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.enum(['stop', 'start', 'freeze', 'thaw']), node }),
   /** The nodes lose sight of all others, and not of each other. */
   z.strictObject({ do: z.literal('cut-off'), nodes: z.array(node).min(1) }),
@@ -23,9 +23,9 @@ export const deed = z.discriminatedUnion('do', [
   /** Hurts the cluster by chance and heals it, until it is told to end. */
   z.strictObject({ do: z.literal('blow'), on: z.boolean() }),
 ]);
-export type Deed = z.infer<typeof deed>;
+export type FaultCommand = z.infer<typeof faultCommandSchema>;
 
-export interface StormState {
+export interface FaultState {
   readonly stopped: readonly string[];
   readonly frozen: readonly string[];
   readonly cut: readonly Link[];
@@ -38,27 +38,27 @@ export interface StormState {
   readonly blows: boolean;
 }
 
-export interface StormOptions {
+export interface ManualNemesisOptions {
   readonly environment: Environment;
-  readonly load: Pick<Load, 'readsCopies' | 'beginAnew'>;
+  readonly load: Pick<CheckedLoad, 'readsCopies' | 'resetVerdict'>;
   readonly clock: Clock;
   readonly random: Random;
   /** Hears in words what was done. */
-  readonly tell: (text: string) => void;
+  readonly onApplied: (text: string) => void;
 }
 
 /** How long a fault of the automatic storm lasts, and the calm after it. */
 const FAULT_MS = 5_000;
-const CALM_MS = 4_000;
+const QUIET_MS = 4_000;
 const SKEW_MS = 60_000;
 /** So much longer each write to a slow disk takes. */
 const SLOW_MS = 150;
 
 /** Hurts a cluster as it is told, and remembers what is to be mended. */
-export class Storm {
+export class ManualNemesis {
   readonly #environment: Environment;
   readonly #stopped = new Set<string>();
-  readonly #frozen = new Set<string>();
+  readonly #paused = new Set<string>();
   readonly #clocks = new Set<string>();
   readonly #disks = new Set<string>();
   #cut: readonly Link[] = [];
@@ -66,17 +66,17 @@ export class Storm {
   #last: Promise<void> = Promise.resolve();
   /** Set while faults come by themselves. */
   #cancel: Cancel | null = null;
-  readonly #options: StormOptions;
+  readonly #options: ManualNemesisOptions;
 
-  constructor(options: StormOptions) {
+  constructor(options: ManualNemesisOptions) {
     this.#options = options;
     this.#environment = options.environment;
   }
 
-  get state(): StormState {
+  get state(): FaultState {
     return {
       stopped: [...this.#stopped].sort(),
-      frozen: [...this.#frozen].sort(),
+      frozen: [...this.#paused].sort(),
       cut: this.#cut,
       clocks: [...this.#clocks].sort(),
       disks: this.#environment.setDisk === undefined ? null : [...this.#disks].sort(),
@@ -92,20 +92,20 @@ export class Storm {
   }
 
   /** Resolves when it is done. */
-  async act(wanted: Deed): Promise<void> {
+  async apply(wanted: FaultCommand): Promise<void> {
     const done = this.#last.then(async () => {
-      await this.#act(wanted);
-      this.#options.tell(inWords(wanted));
+      await this.#apply(wanted);
+      this.#options.onApplied(describeCommand(wanted));
     });
     this.#last = done.catch(() => undefined);
     await done;
   }
 
-  async #act(wanted: Deed): Promise<void> {
+  async #apply(wanted: FaultCommand): Promise<void> {
     const environment = this.#environment;
     switch (wanted.do) {
       case 'stop':
-        await this.#thaw(wanted.node);
+        await this.#resume(wanted.node);
         await environment.kill(wanted.node);
         this.#stopped.add(wanted.node);
         return;
@@ -115,10 +115,10 @@ export class Storm {
       case 'freeze':
         if (this.#stopped.has(wanted.node)) return;
         await environment.pause(wanted.node);
-        this.#frozen.add(wanted.node);
+        this.#paused.add(wanted.node);
         return;
       case 'thaw':
-        return await this.#thaw(wanted.node);
+        return await this.#resume(wanted.node);
       case 'cut-off': {
         const inside = new Set(wanted.nodes);
         const names = environment.nodes.map(({ id }) => id);
@@ -151,33 +151,34 @@ export class Storm {
         return await this.#heal();
       case 'begin-anew':
         await this.#heal();
-        return this.#options.load.beginAnew();
+        return this.#options.load.resetVerdict();
       case 'blow':
         this.end();
-        if (wanted.on) this.#blow(0, false);
+        if (wanted.on) this.#scheduleRandomFault(0, false);
         return;
     }
   }
 
   /** After a while hurts a minority, or heals all. */
-  #blow(afterMs: number, isHurt: boolean): void {
+  #scheduleRandomFault(afterMs: number, isFaultActive: boolean): void {
     this.#cancel = this.#options.clock.schedule(afterMs, () => {
-      const next: Deed = isHurt ? { do: 'heal' } : this.#draw();
+      const next: FaultCommand = isFaultActive ? { do: 'heal' } : this.#draw();
       const goOn = (): void => {
-        if (this.#cancel !== null) this.#blow(isHurt ? CALM_MS : FAULT_MS, !isHurt);
+        if (this.#cancel !== null)
+          this.#scheduleRandomFault(isFaultActive ? QUIET_MS : FAULT_MS, !isFaultActive);
       };
       // What could not be done is healed all the same.
-      void this.act(next).then(goOn, goOn);
+      void this.apply(next).then(goOn, goOn);
     });
   }
 
   /** A fault that a cluster must bear. */
-  #draw(): Deed {
+  #draw(): FaultCommand {
     const names = this.#environment.nodes.map(({ id }) => id);
     const below = (end: number): number => this.#options.random.uint32() % Math.max(1, end);
     const first = below(names.length);
     const [one = '', other = ''] = [names[first], names[(first + 1) % names.length]];
-    const faults: readonly Deed[] = [
+    const faults: readonly FaultCommand[] = [
       { do: 'stop', node: one },
       { do: 'freeze', node: one },
       { do: 'cut-off', nodes: names.length > 4 ? [one, other] : [one] },
@@ -188,8 +189,8 @@ export class Storm {
     return faults[below(faults.length)] ?? { do: 'heal' };
   }
 
-  async #thaw(frozen: string): Promise<void> {
-    if (this.#frozen.delete(frozen)) await this.#environment.resume(frozen);
+  async #resume(frozen: string): Promise<void> {
+    if (this.#paused.delete(frozen)) await this.#environment.resume(frozen);
   }
 
   async #cutLinks(links: readonly Link[]): Promise<void> {
@@ -200,8 +201,8 @@ export class Storm {
   async #heal(): Promise<void> {
     this.#options.load.readsCopies = false;
     await this.#cutLinks([]);
-    for (const each of [...this.#frozen]) await this.#thaw(each);
-    for (const each of [...this.#stopped]) await this.#act({ do: 'start', node: each });
+    for (const each of [...this.#paused]) await this.#resume(each);
+    for (const each of [...this.#stopped]) await this.#apply({ do: 'start', node: each });
     for (const each of [...this.#disks]) {
       await this.#environment.setDisk?.(each, null);
       this.#disks.delete(each);
@@ -213,7 +214,7 @@ export class Storm {
   }
 }
 
-function inWords(done: Deed): string {
+function describeCommand(done: FaultCommand): string {
   switch (done.do) {
     case 'stop':
       return `stopped ${done.node}`;

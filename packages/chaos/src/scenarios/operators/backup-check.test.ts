@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { BackupWriter } from '@seaworthy/client/backup';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { faultOfBackup } from './backup-check.ts';
+import { findBackupProblem } from './backup-check.ts';
 
 it('accepts a backup only if it is whole and current', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backup-check-'));
@@ -18,10 +18,10 @@ it('accepts a backup only if it is whole and current', async () => {
     await writer.finish();
   };
   await write(true);
-  expect(await faultOfBackup(file, 7)).toMatch(/possibly stale/);
+  expect(await findBackupProblem(file, 7)).toMatch(/possibly stale/);
   await write(false);
-  expect(await faultOfBackup(file, 7)).toBeNull();
-  expect(await faultOfBackup(file, 8)).toMatch(/lacks the acknowledged revision 8/);
+  expect(await findBackupProblem(file, 7)).toBeNull();
+  expect(await findBackupProblem(file, 8)).toMatch(/lacks the acknowledged revision 8/);
   await truncate(file, (await stat(file)).size - 1);
-  expect(await faultOfBackup(file, 7)).toMatch(/not whole/);
+  expect(await findBackupProblem(file, 7)).toMatch(/not whole/);
 });

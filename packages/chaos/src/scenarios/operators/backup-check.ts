@@ -1,7 +1,7 @@
 import { BackupError, openBackup } from '@seaworthy/client/backup';
 
 /** What is wrong with a backup that was begun after the write of `revision` was acknowledged; null where it is whole and current. */
-export async function faultOfBackup(file: string, revision: number): Promise<string | null> {
+export async function findBackupProblem(file: string, revision: number): Promise<string | null> {
   try {
     const { header, chunks } = await openBackup(file, null);
     let bytes = 0;

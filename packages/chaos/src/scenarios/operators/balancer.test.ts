@@ -186,16 +186,16 @@ describe('without a majority', () => {
   });
 
   it('a survivor gives root, and nobody else, a backup that is marked as possibly stale', async () => {
-    const site = await startSite();
-    const { access } = site.open();
+    const slot = await startSite();
+    const { access } = slot.open();
     await access.setUser(ROOT.user, { password: ROOT.password, roles: ['root'] });
     await access.setUser('guest', { password: ROOT.password, roles: [] });
     await access.enable();
-    const file = join(site.directory, 'backup');
-    await expect(site.open({ ...ROOT, user: 'guest' }).backup(file)).rejects.toThrow(/lacks the role root/);
-    const endpoints = await loseMajority(site);
+    const file = join(slot.directory, 'backup');
+    await expect(slot.open({ ...ROOT, user: 'guest' }).backup(file)).rejects.toThrow(/lacks the role root/);
+    const endpoints = await loseMajority(slot);
     const take = (who: Partial<ClientOptions>) =>
-      site.open({ endpoints, ...who }).backup(file, { consistency: 'serializable' });
+      slot.open({ endpoints, ...who }).backup(file, { consistency: 'serializable' });
     await expect(take({})).rejects.toMatchObject({ code: 'unauthenticated' });
     await expect(take({ ...ROOT, user: 'guest' })).rejects.toMatchObject({ code: 'permission_denied' });
     await take(ROOT);
@@ -205,15 +205,15 @@ describe('without a majority', () => {
   it.skipIf(spawnSync('etcdctl', ['version']).status !== 0)(
     'etcdctl saves a snapshot, which is marked then and only then',
     async () => {
-      const site = await startSite();
-      const file = join(site.directory, 'snapshot');
+      const slot = await startSite();
+      const file = join(slot.directory, 'snapshot');
       const save = async (endpoint: string): Promise<BackupHeader> => {
         const flags = ['--endpoints', endpoint, '--dial-timeout', '60s', '--command-timeout', '120s'];
         await promisify(execFile)('etcdctl', [...flags, 'snapshot', 'save', file]);
         return await readWhole(file);
       };
-      expect(await save(site.balancer)).toMatchObject({ keys: 20, possiblyStale: false });
-      expect(await save(await loseMajority(site))).toMatchObject({ keys: 20, possiblyStale: true });
+      expect(await save(slot.balancer)).toMatchObject({ keys: 20, possiblyStale: false });
+      expect(await save(await loseMajority(slot))).toMatchObject({ keys: 20, possiblyStale: true });
     },
   );
 });

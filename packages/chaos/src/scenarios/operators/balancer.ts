@@ -6,7 +6,7 @@ export class Balancer {
   readonly #server: Server;
   readonly #targets: readonly URL[];
   readonly #sockets = new Set<Socket>();
-  #turn = 0;
+  #next = 0;
 
   private constructor(clientUrls: readonly string[]) {
     this.#targets = clientUrls.map((url) => new URL(url));
@@ -30,7 +30,7 @@ export class Balancer {
   }
 
   #relay(client: Socket): void {
-    const { hostname, port } = this.#targets[this.#turn++ % this.#targets.length] as URL;
+    const { hostname, port } = this.#targets[this.#next++ % this.#targets.length] as URL;
     const node = connect(Number(port), hostname);
     this.#pipe(client, node);
     this.#pipe(node, client);

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 
 import { packagedServer } from '../../systems/seaworthy/server.ts';
 
-const ANSWER_MS = 1000;
+const RESPONSE_TIMEOUT_MS = 1000;
 /** Every node has it, so that others know it wherever it is. */
 export const PEER_NAME = 'nodes.seaworthy';
 /** The owner of a client certificate that may do everything. */
@@ -62,7 +62,7 @@ export async function shownAt(clientUrl: string, ca: string): Promise<string> {
     return await new Promise((resolve, reject) => {
       socket.once('secureConnect', () => resolve(socket.getPeerCertificate().fingerprint256));
       socket.once('error', reject);
-      socket.setTimeout(ANSWER_MS, () => reject(new Error('no answer')));
+      socket.setTimeout(RESPONSE_TIMEOUT_MS, () => reject(new Error('no answer')));
     });
   } finally {
     socket.destroy();

@@ -12,11 +12,11 @@ import type { NodeCommand, NodeContext, SystemUnderTest } from '../../environmen
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Nemesis, NemesisContext } from '../../nemesis/nemesis.ts';
 import { pauseFor } from '../../util/pause-for.ts';
-import { faultOfBackup } from './backup-check.ts';
+import { findBackupProblem } from './backup-check.ts';
 import { Balancer } from './balancer.ts';
 import { ADMIN, Certificates, PEER_NAME, shownAt } from './certificates.ts';
-import { OperatedClient } from './rollout-client.ts';
-import { CLIENTS, encrypted, Entrance } from './tls-upgrade-connector.ts';
+import { RolloutClient } from './rollout-client.ts';
+import { CLIENTS, encrypted, TlsUpgradeConnector } from './tls-upgrade-connector.ts';
 
 /** Where containers find the folder with what operators give to the nodes. */
 const FOLDER_THERE = '/operators';
@@ -24,20 +24,20 @@ const OLDER = 'older.mjs';
 /** No workload uses this key. */
 const BEFORE_BACKUP = 'operators/before-backup';
 /** Faults may keep what was begun from being done; but they end. */
-const PATIENCE_MS = 60_000;
-const LOOK_MS = 200;
+const TIMEOUT_MS = 60_000;
+const POLL_MS = 200;
 const REST_MS = 1000;
 const BETWEEN_BACKUPS_MS = 3000;
 /** What is told of failed requests, at the most. */
-const MAX_TOLD = 5;
+const MAX_REPORTED = 5;
 
 /** How a node runs: as the cluster began, with and without encryption, and with it alone. */
-type Round = 'as it began' | 'taking both' | 'encrypted';
+type RolloutStage = 'as it began' | 'taking both' | 'encrypted';
 
 export interface OperatorsOptions {
   /** The system that all nodes run in the end; its `reach` must be `entrance`. */
   readonly system: SystemUnderTest;
-  readonly entrance: Entrance;
+  readonly connector: TlsUpgradeConnector;
   /** The program of an older release, in one file, with which the cluster begins. Default: that of `system`. */
   readonly older?: string | undefined;
   /** Of the run. */
@@ -52,24 +52,24 @@ export interface OperatorsOptions {
 export class Operators implements Nemesis {
   readonly names = ['operators'];
   readonly system: SystemUnderTest;
-  readonly #entrance: Entrance;
+  readonly #connector: TlsUpgradeConnector;
   readonly #older: string | undefined;
   readonly #timeLimitMs: number;
-  readonly #rounds = new Map<string, Round>();
-  readonly #clients: OperatedClient[] = [];
+  readonly #stages = new Map<string, RolloutStage>();
+  readonly #clients: RolloutClient[] = [];
   readonly #failures: string[] = [];
   #folder = '';
   #cancelRemoval: (() => void) | undefined;
   #certificates = new Certificates('');
   #ca = '';
-  #works = 0;
+  #tasks = 0;
   #isDone = false;
   #trouble: string | null = null;
   #formerToken: string | null = null;
 
-  constructor({ system, entrance, older, timeLimitMs }: OperatorsOptions) {
+  constructor({ system, connector: entrance, older, timeLimitMs }: OperatorsOptions) {
     this.#timeLimitMs = timeLimitMs;
-    this.#entrance = entrance;
+    this.#connector = entrance;
     this.#older = older;
     const { container } = system;
     this.system = {
@@ -101,8 +101,8 @@ export class Operators implements Nemesis {
   }
 
   readonly makeClient: MakeClient = () => {
-    const client = new OperatedClient({
-      entrance: this.#entrance,
+    const client = new RolloutClient({
+      entrance: this.#connector,
       ca: this.#ca,
       onFailure: (what) => this.#failures.push(what),
     });
@@ -119,11 +119,11 @@ export class Operators implements Nemesis {
   }
 
   /** What did not go as it should, after the end of the nodes. */
-  async windUp(): Promise<readonly string[]> {
-    this.#entrance.close();
+  async tearDown(): Promise<readonly string[]> {
+    this.#connector.close();
     await rm(this.#folder, { recursive: true, force: true });
     this.#cancelRemoval?.();
-    const told = this.#failures.slice(0, MAX_TOLD).join('; ');
+    const told = this.#failures.slice(0, MAX_REPORTED).join('; ');
     return [
       ...(this.#trouble === null ? [] : [`the operators failed: ${this.#trouble}`]),
       ...(this.#isDone ? [] : ['the operators did not finish their work']),
@@ -136,7 +136,7 @@ export class Operators implements Nemesis {
     system: { command(context: NodeContext): NodeCommand },
     folder: string,
   ): NodeCommand {
-    const round = this.#rounds.get(context.id) ?? 'as it began';
+    const round = this.#stages.get(context.id) ?? 'as it began';
     if (round === 'as it began') {
       const { argv, ...rest } = system.command(context);
       return { argv: this.#older === undefined ? argv : argv.with(1, `${folder}/${OLDER}`), ...rest };
@@ -164,15 +164,15 @@ export class Operators implements Nemesis {
         },
       );
       await this.#record(context, 'access', 'clients begin to use TLS and their user', async () => {
-        this.#entrance.encrypt(credentials);
-        await insist(async () => {
+        this.#connector.encrypt(credentials);
+        await retryUntilDeadline(async () => {
           if (!this.#clients.every(({ isUpToDate }) => isUpToDate)) throw new Error('some do not yet');
         });
       });
       for (const node of nodes) await this.#replace(context, node, 'encrypted');
       if (this.#isInterrupted(context)) return;
       await this.#record(context, 'access', 'access control is turned on', async () => {
-        await insist(() => admin.access.enable());
+        await retryUntilDeadline(() => admin.access.enable());
       });
       for (let turn = 0; turn === 0 || !signal.aborted; turn++) {
         await this.#record(context, 'certificates', 'all certificates are renewed', () => this.#renew(nodes));
@@ -194,44 +194,51 @@ export class Operators implements Nemesis {
   }
 
   /** Ends a node and starts it anew, and goes on when it is ready. */
-  async #replace(context: NemesisContext, { id, clientUrl }: NodeAddress, round: Round): Promise<void> {
+  async #replace(
+    context: NemesisContext,
+    { id, clientUrl }: NodeAddress,
+    round: RolloutStage,
+  ): Promise<void> {
     const { environment } = context;
     if (this.#isInterrupted(context)) return;
     const how = round === 'encrypted' ? 'takes only encrypted connections' : 'is replaced by this release';
     const act = async (): Promise<void> => {
-      this.#rounds.set(id, round);
+      this.#stages.set(id, round);
       await replaceIn(environment, id);
-      await insist(() => this.#entrance.getJson(`${clientUrl}/readyz`, AbortSignal.timeout(LOOK_MS * 5)));
+      await retryUntilDeadline(() =>
+        this.#connector.getJson(`${clientUrl}/readyz`, AbortSignal.timeout(POLL_MS * 5)),
+      );
     };
     await this.#record(context, 'replace', `${id} ${how}`, act, [id]);
   }
 
   async #addUsers({ access }: Client): Promise<void> {
     const { user, password } = CLIENTS;
-    await insist(() => access.setUser(ADMIN, { roles: ['root'] }));
-    await insist(() => access.setRole(user, [{ prefix: '', access: 'readwrite' }]));
-    await insist(() => access.setUser(user, { roles: [user], password }));
+    await retryUntilDeadline(() => access.setUser(ADMIN, { roles: ['root'] }));
+    await retryUntilDeadline(() => access.setRole(user, [{ prefix: '', access: 'readwrite' }]));
+    await retryUntilDeadline(() => access.setUser(user, { roles: [user], password }));
     await this.#changeToken(access);
   }
 
   /** The one from before ends a turn later, when nobody uses it any more. */
   async #changeToken(access: Client['access']): Promise<void> {
     const former = this.#formerToken;
-    const { id, token } = await insist(() => access.createToken(CLIENTS.user));
-    this.#entrance.token = token;
+    const { id, token } = await retryUntilDeadline(() => access.createToken(CLIENTS.user));
+    this.#connector.token = token;
     this.#formerToken = id;
     if (former === null) return;
     await delay(REST_MS);
-    await insist(() => access.deleteToken(former));
+    await retryUntilDeadline(() => access.deleteToken(former));
   }
 
   async #renew(nodes: readonly NodeAddress[]): Promise<void> {
-    const show = ({ clientUrl }: NodeAddress): Promise<string> => insist(() => shownAt(clientUrl, this.#ca));
+    const show = ({ clientUrl }: NodeAddress): Promise<string> =>
+      retryUntilDeadline(() => shownAt(clientUrl, this.#ca));
     const before = await Promise.all(nodes.map(show));
     await this.#certificates.make(nodes.map(({ id }) => id));
     await Promise.all(
       nodes.map((node, at) =>
-        insist(async () => {
+        retryUntilDeadline(async () => {
           if ((await show(node)) === before[at]) throw new Error(`${node.id} shows its old certificate`);
         }),
       ),
@@ -241,7 +248,7 @@ export class Operators implements Nemesis {
   async #changeUsers({ access }: Client, nodes: readonly NodeAddress[], turn: number): Promise<void> {
     // The same rights in other words, so that clients notice nothing.
     const middle = String.fromCharCode(97 + (turn % 26));
-    await insist(() =>
+    await retryUntilDeadline(() =>
       access.setRole(CLIENTS.user, [
         { from: '', to: middle, access: 'readwrite' },
         { from: middle, access: 'readwrite' },
@@ -249,12 +256,12 @@ export class Operators implements Nemesis {
     );
     await this.#changeToken(access);
     const guest = `guest-${randomBytes(4).toString('hex')}`;
-    await insist(() => access.setUser(guest, { roles: [] }));
-    const { id, token } = await insist(() => access.createToken(guest));
+    await retryUntilDeadline(() => access.setUser(guest, { roles: [] }));
+    const { id, token } = await retryUntilDeadline(() => access.createToken(guest));
     await this.#expectRefusal(nodes, token, 'permission_denied');
-    await insist(() => access.deleteToken(id));
+    await retryUntilDeadline(() => access.deleteToken(id));
     await this.#expectRefusal(nodes, token, 'unauthenticated');
-    await insist(() => access.deleteUser(guest));
+    await retryUntilDeadline(() => access.deleteUser(guest));
   }
 
   /** Beside the other work, so that backups meet faults and nodes that are being replaced. */
@@ -282,21 +289,21 @@ export class Operators implements Nemesis {
   async #backUp(client: Client): Promise<void> {
     const file = join(this.#folder, 'backup');
     // An attempt that goes on with an interrupted one began after this write, too.
-    const { revision } = await insist(() => client.put(BEFORE_BACKUP, ''));
-    await insist(() => client.backup(file));
-    const fault = await faultOfBackup(file, revision);
+    const { revision } = await retryUntilDeadline(() => client.put(BEFORE_BACKUP, ''));
+    await retryUntilDeadline(() => client.backup(file));
+    const fault = await findBackupProblem(file, revision);
     if (fault !== null) throw new Error(fault);
   }
 
   async #expectRefusal(nodes: readonly NodeAddress[], token: string, code: string): Promise<void> {
-    const stranger = new Entrance();
+    const stranger = new TlsUpgradeConnector();
     stranger.encrypt({ ca: this.#ca });
     stranger.token = token;
     try {
-      await insist(async () => {
+      await retryUntilDeadline(async () => {
         for (const { clientUrl } of nodes) {
           const request = { method: 'GET', url: `${clientUrl}/v1/kv/k` };
-          const { status, body } = await stranger.ask(request, AbortSignal.timeout(LOOK_MS * 5));
+          const { status, body } = await stranger.send(request, AbortSignal.timeout(POLL_MS * 5));
           if (status === 200 || status === 404) this.#failures.push(`a token was taken after: ${code}`);
           if ((body as { code?: string } | undefined)?.code === code) return;
         }
@@ -315,7 +322,7 @@ export class Operators implements Nemesis {
     act: () => Promise<void>,
     nodes: readonly string[] = [],
   ): Promise<void> {
-    const head = { id: `o${++this.#works}`, kind, nodes, description };
+    const head = { id: `o${++this.#tasks}`, kind, nodes, description };
     recorder.startFault({ ...head, status: 'indeterminate', reason: 'it was not done' });
     const begin = performance.now();
     try {
@@ -336,14 +343,14 @@ async function replaceIn(environment: Environment, node: string): Promise<void> 
 }
 
 /** Tries again what a fault may have prevented. */
-async function insist<Result>(act: () => Promise<Result>): Promise<Result> {
-  const end = performance.now() + PATIENCE_MS;
+async function retryUntilDeadline<Result>(act: () => Promise<Result>): Promise<Result> {
+  const end = performance.now() + TIMEOUT_MS;
   for (;;) {
     try {
       return await act();
     } catch (error) {
       if (performance.now() > end) throw error;
-      await delay(LOOK_MS);
+      await delay(POLL_MS);
     }
   }
 }

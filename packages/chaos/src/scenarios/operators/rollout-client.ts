@@ -1,16 +1,17 @@
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
 import { HttpClient } from '../../systems/seaworthy/http-client.ts';
 import { LibraryClient } from '../../systems/seaworthy/library-client.ts';
-import { CLIENTS, encrypted, type Entrance } from './tls-upgrade-connector.ts';
+import { CLIENTS, encrypted, type TlsUpgradeConnector } from './tls-upgrade-connector.ts';
 
 /** A single node is not waited for as long as the cluster is. */
 const ONE_NODE_MS = 10_000;
 /** What clients of a cluster that is well looked after are never told. */
-const FOR_GOOD = /^(?:timeout|unavailable|outcome_unknown|unauthenticated|permission_denied|protocol)\b/;
-const NOT_LET_IN = /^(?:unauthenticated|permission_denied)\b/;
+const PERMANENT_ERRORS =
+  /^(?:timeout|unavailable|outcome_unknown|unauthenticated|permission_denied|protocol)\b/;
+const AUTH_ERRORS = /^(?:unauthenticated|permission_denied)\b/;
 
-export interface OperatedClientOptions {
-  readonly entrance: Entrance;
+export interface RolloutClientOptions {
+  readonly entrance: TlsUpgradeConnector;
   /** The authority of the certificates that servers will have. */
   readonly ca: string;
   /** Is told of each request that failed for good, though its client had repeated it until its time was up. */
@@ -22,13 +23,13 @@ export interface OperatedClientOptions {
  * what was not done, and begin anew, as restarted programs do, when they are to use TLS and the name of a user. The others talk to
  * single nodes, which may refuse.
  */
-export class OperatedClient implements TestClient {
-  readonly #options: OperatedClientOptions;
+export class RolloutClient implements TestClient {
+  readonly #options: RolloutClientOptions;
   #client: LibraryClient | HttpClient | undefined;
   #context: ClientContext | undefined;
   #isEncrypted = false;
 
-  constructor(options: OperatedClientOptions) {
+  constructor(options: RolloutClientOptions) {
     this.#options = options;
   }
 
@@ -43,7 +44,7 @@ export class OperatedClient implements TestClient {
     const { entrance, ca } = this.#options;
     this.#context = context;
     if (context.routing !== 'follow') {
-      this.#client = new HttpClient({ ask: (request, signal) => entrance.ask(request, signal) });
+      this.#client = new HttpClient({ ask: (request, signal) => entrance.send(request, signal) });
       return await this.#client.open({ ...context, timeoutMs: Math.min(ONE_NODE_MS, context.timeoutMs) });
     }
     const settings = { discover: true, attemptTimeoutMs: 1000 };
@@ -81,7 +82,7 @@ export class OperatedClient implements TestClient {
   }
 
   #judge(what: string, { type, error = '' }: StoreCompletion): void {
-    const bad = this.#client instanceof LibraryClient ? FOR_GOOD : NOT_LET_IN;
+    const bad = this.#client instanceof LibraryClient ? PERMANENT_ERRORS : AUTH_ERRORS;
     if (type !== 'ok' && bad.test(error)) this.#options.onFailure(`${what}: ${error}`);
   }
 

@@ -3,14 +3,14 @@ import { Agent as TlsAgent } from 'node:https';
 
 import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
 
-import { ask, type HttpAnswer, type HttpRequest } from '../../clients/json-http-client.ts';
-import type { Reach } from '../../systems/seaworthy/connector.ts';
+import { sendHttp, type HttpAnswer, type HttpRequest } from '../../clients/json-http-client.ts';
+import type { ServerConnector } from '../../systems/seaworthy/connector.ts';
 
 /** The user whom clients are once they have to be somebody, and its password. */
 export const CLIENTS = { user: 'clients', password: 'in the clear, for a cluster of a minute' } as const;
 
 /** How a cluster is reached that changes to TLS while it is used. */
-export class Entrance implements Reach {
+export class TlsUpgradeConnector implements ServerConnector {
   readonly #plain = new PlainAgent({ keepAlive: true });
   #tls: { readonly agent: TlsAgent; readonly admin: ClientTlsOptions } | null = null;
   #token: string | null = null;
@@ -29,14 +29,14 @@ export class Entrance implements Reach {
     this.#token = token;
   }
 
-  async ask(request: HttpRequest, signal: AbortSignal): Promise<HttpAnswer> {
+  async send(request: HttpRequest, signal: AbortSignal): Promise<HttpAnswer> {
     const url = this.#urlOf(request.url);
     const headers = this.#token === null ? {} : { authorization: `Bearer ${this.#token}` };
-    return await ask({ agent: this.#tls?.agent ?? this.#plain, headers }, { ...request, url }, signal);
+    return await sendHttp({ agent: this.#tls?.agent ?? this.#plain, headers }, { ...request, url }, signal);
   }
 
   async getJson(url: string, signal: AbortSignal): Promise<unknown> {
-    const { status, body } = await this.ask({ method: 'GET', url }, signal);
+    const { status, body } = await this.send({ method: 'GET', url }, signal);
     if (status !== 200) throw new Error(`it answers with status ${status}`);
     return body;
   }

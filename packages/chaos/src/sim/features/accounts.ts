@@ -18,7 +18,7 @@ const APP_RIGHTS: readonly Permission[] = [
 const RETRY_MS = 200;
 
 /** Repeats a call until it succeeds. */
-export async function persist<Result>(host: Host, call: () => Promise<Result>): Promise<Result> {
+export async function retryUntilSuccess<Result>(host: Host, call: () => Promise<Result>): Promise<Result> {
   for (;;) {
     const result = await attempt(call());
     if (!isSeaworthyError(result)) return result;
@@ -32,11 +32,11 @@ export function passwordOf(user: string): string {
 
 /** Creates the users, each with a password and a token. */
 export async function createUsers(host: Host, { access }: Client): Promise<Tokens> {
-  await persist(host, () => access.setRole('app', APP_RIGHTS));
-  await persist(host, () => access.setRole('guest', GUEST_RIGHTS));
+  await retryUntilSuccess(host, () => access.setRole('app', APP_RIGHTS));
+  await retryUntilSuccess(host, () => access.setRole('guest', GUEST_RIGHTS));
   const create = async (name: string): Promise<string> => {
-    await persist(host, () => access.setUser(name, { roles: [name], password: passwordOf(name) }));
-    return (await persist(host, () => access.createToken(name))).token;
+    await retryUntilSuccess(host, () => access.setUser(name, { roles: [name], password: passwordOf(name) }));
+    return (await retryUntilSuccess(host, () => access.createToken(name))).token;
   };
   return { root: await create('root'), app: await create('app'), guest: await create('guest') };
 }

@@ -1,33 +1,33 @@
-import { Holders } from './holder-check.ts';
-import { Deadlines } from './liveness-check.ts';
-import { Numbers } from './monotonic-id-check.ts';
+import { HolderCheck } from './holder-check.ts';
+import { LivenessCheck } from './liveness-check.ts';
+import { MonotonicIdCheck } from './monotonic-id-check.ts';
 import type { Violate } from './properties.ts';
-import { Watches } from './watch-check.ts';
-import { Writes } from './write-check.ts';
+import { WatchCheck } from './watch-check.ts';
+import { WriteCheck } from './write-check.ts';
 
 /** All checks of a run. They know what clients were told and what the operator did, and nothing of the servers. */
 export class Checks {
   readonly violate: Violate;
-  readonly deadlines: Deadlines;
-  readonly revisions: Numbers;
-  readonly leaseIds: Numbers;
-  readonly sessionIds: Numbers;
-  readonly writes: Writes;
-  readonly holders: Holders;
-  readonly watches: Watches;
+  readonly deadlines: LivenessCheck;
+  readonly revisions: MonotonicIdCheck;
+  readonly leaseIds: MonotonicIdCheck;
+  readonly sessionIds: MonotonicIdCheck;
+  readonly writes: WriteCheck;
+  readonly holders: HolderCheck;
+  readonly watches: WatchCheck;
   /** For each writer, how many of its writes were acknowledged or failed for good. */
   readonly #answers = new Map<string, number>();
   #cluster = 0;
 
   constructor(boundSeconds: number, violate: Violate) {
     this.violate = violate;
-    this.deadlines = new Deadlines(boundSeconds, violate);
-    this.revisions = new Numbers('revision', violate);
-    this.leaseIds = new Numbers('lease id', violate);
-    this.sessionIds = new Numbers('session id', violate);
-    this.writes = new Writes(this.revisions, violate);
-    this.holders = new Holders(this.deadlines, violate);
-    this.watches = new Watches(this.deadlines, violate);
+    this.deadlines = new LivenessCheck(boundSeconds, violate);
+    this.revisions = new MonotonicIdCheck('revision', violate);
+    this.leaseIds = new MonotonicIdCheck('lease id', violate);
+    this.sessionIds = new MonotonicIdCheck('session id', violate);
+    this.writes = new WriteCheck(this.revisions, violate);
+    this.holders = new HolderCheck(this.deadlines, violate);
+    this.watches = new WatchCheck(this.deadlines, violate);
   }
 
   /** Grows with every restore, recovery and wipe. */

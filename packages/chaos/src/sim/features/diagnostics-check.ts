@@ -3,7 +3,7 @@ import { isSeaworthyError, type Client } from '@seaworthy/client';
 import { attempt } from './host.ts';
 
 /** What `doctor` and `status` get wrong about a cluster whose members all run; null if nothing. */
-export async function whyMisjudged(client: Client): Promise<string | null> {
+export async function findDiagnosticsError(client: Client): Promise<string | null> {
   const findings = await attempt(client.examine());
   if (isSeaworthyError(findings)) return `doctor failed: ${findings.message}`;
   const wrong = findings.find(({ about, level }) => about === 'nodes' && level === 'bad');

@@ -52,12 +52,12 @@ export class EtcdGateway {
   readonly #access: Access;
   /** Null before the first login, and after a server has refused the token. */
   #token: string | null = null;
-  #turn: number;
+  #nextEndpoint: number;
 
   constructor(host: Host, access: Access) {
     this.#host = host;
     this.#access = access;
-    this.#turn = host.random.below(access.endpoints.length);
+    this.#nextEndpoint = host.random.below(access.endpoints.length);
   }
 
   /** One attempt. Of a streaming method, this is the first answer. */
@@ -90,7 +90,7 @@ export class EtcdGateway {
     if (fields.header !== undefined) return fields as EtcdAnswer;
     const isLoggedOut = JSON.stringify(fields).includes(INVALID_TOKEN);
     if (isLoggedOut) this.#token = null;
-    this.#turn++;
+    this.#nextEndpoint++;
     throw new SeaworthyError(
       isLoggedOut ? 'unauthenticated' : 'unavailable',
       `${path} failed: ${JSON.stringify(fields)}`,
@@ -127,7 +127,7 @@ export class EtcdGateway {
           onEvent(event);
         }
       }
-      this.#turn++;
+      this.#nextEndpoint++;
       await this.#host.wait(RECONNECT_MS);
     }
   }
@@ -155,7 +155,7 @@ export class EtcdGateway {
 
   #urlOf(path: string): string {
     const { endpoints } = this.#access;
-    return `${endpoints[this.#turn % endpoints.length]}/v3/${path}`;
+    return `${endpoints[this.#nextEndpoint % endpoints.length]}/v3/${path}`;
   }
 }
 

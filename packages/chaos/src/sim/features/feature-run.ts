@@ -1,13 +1,13 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Features } from '../plan.ts';
-import type { Faults } from '../world/fault-injector.ts';
+import type { FaultInjector } from '../world/fault-injector.ts';
 import { converge } from '../world/finish.ts';
 import { ComputerClock, ProcessClock } from '../world/node-clock.ts';
 import { simulatedAgent } from '../world/simulated-agent.ts';
 import { CLIENT_PORT } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import { whyMisjudged } from './diagnostics-check.ts';
+import { findDiagnosticsError } from './diagnostics-check.ts';
 import { Host } from './host.ts';
 import { Rebuilder } from './rebuilder.ts';
 import { Scenario } from './scenario.ts';
@@ -27,14 +27,14 @@ export class FeatureRun {
   constructor(world: World, features: Features, onNewCluster: () => void) {
     this.#world = world;
     this.#hasBalancer = features.endpoints === 'balancer';
-    const gate = world.clientGate();
+    const loop = world.clientLoop();
     const host = new Host(world, {
-      clock: new ProcessClock(new ComputerClock(world.scheduler, WALL_MS), gate),
+      clock: new ProcessClock(new ComputerClock(world.scheduler, WALL_MS), loop),
       nowMs: () => world.scheduler.nowMs,
       random: new SeededRandom(world.random.uint32()),
       agent: simulatedAgent(),
     });
-    host.onClose(() => gate.close());
+    host.onClose(() => loop.close());
     this.#host = host;
     this.#scenario = new Scenario({
       run: world,
@@ -60,7 +60,7 @@ export class FeatureRun {
   }
 
   /** Ends all faults, lets clients get what they are owed, and demands that all nodes agree. */
-  async finish(faults: Faults): Promise<void> {
+  async finish(faults: FaultInjector): Promise<void> {
     const world = this.#world;
     faults.healAll();
     await this.#scenario.finish((limitMs, condition) =>
@@ -80,7 +80,7 @@ export class FeatureRun {
     let isDone = false;
     this.#host.spawn('the doctor', async () => {
       await using client = this.#scenario.connectRoot(true);
-      why = await whyMisjudged(client);
+      why = await findDiagnosticsError(client);
       isDone = true;
     });
     await world.run(world.scheduler.nowMs + EXAMINATION_MS, () => isDone);

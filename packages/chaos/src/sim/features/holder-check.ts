@@ -1,4 +1,4 @@
-import type { Deadlines } from './liveness-check.ts';
+import type { LivenessCheck } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 
 /** A lease or a lock that a client believes it holds. */
@@ -11,8 +11,8 @@ export interface Holding {
 }
 
 /** Checks that locks exclude each other, and that holders hear of their losses. */
-export class Holders {
-  readonly #deadlines: Deadlines;
+export class HolderCheck {
+  readonly #deadlines: LivenessCheck;
   readonly #violate: Violate;
   readonly #held = new Set<Holding>();
   /** Those that are owed a signal. */
@@ -20,7 +20,7 @@ export class Holders {
   /** Keys of locks that the operator has tried to delete, and whether that was acknowledged. */
   readonly #deletions = new Map<string, boolean>();
 
-  constructor(deadlines: Deadlines, violate: Violate) {
+  constructor(deadlines: LivenessCheck, violate: Violate) {
     this.#deadlines = deadlines;
     this.#violate = violate;
   }

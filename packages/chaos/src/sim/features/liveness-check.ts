@@ -16,7 +16,7 @@ export interface Expectation {
  * Bounds on how long clients wait. Only seconds in which some write was acknowledged count: a cluster without a majority owes
  * nothing, so no outage raises an alarm, however long it lasts.
  */
-export class Deadlines {
+export class LivenessCheck {
   readonly #boundSeconds: number;
   readonly #violate: Violate;
   /** Each with the count of seconds at which it was made. */

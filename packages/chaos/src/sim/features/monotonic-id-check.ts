@@ -1,7 +1,7 @@
 import type { Violate } from './properties.ts';
 
 /** One kind of number that the store gives out, such as revisions, over all clusters of a run. */
-export class Numbers {
+export class MonotonicIdCheck {
   readonly #kind: string;
   readonly #violate: Violate;
   readonly #owners = new Map<number, string>();

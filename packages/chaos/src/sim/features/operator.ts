@@ -39,16 +39,16 @@ export class Operator {
     this.#options = options;
   }
 
-  async carryOut(events: readonly FeatureEvent[]): Promise<void> {
+  async execute(events: readonly FeatureEvent[]): Promise<void> {
     const { run, host } = this.#options;
     for (const event of events.filter(({ atMs }) => atMs < run.plan.durationMs)) {
       await host.wait(event.atMs - host.nowMs);
       run.note(`event ${JSON.stringify(event)}`);
-      await this.#carryOut(event);
+      await this.#execute(event);
     }
   }
 
-  async #carryOut(event: FeatureEvent): Promise<void> {
+  async #execute(event: FeatureEvent): Promise<void> {
     const { run, host, workload, rebuilder } = this.#options;
     switch (event.type) {
       case 'backup':

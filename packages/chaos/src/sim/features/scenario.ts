@@ -1,7 +1,7 @@
 import type { Client } from '@seaworthy/client';
 
 import type { FeatureEvent, Features } from '../plan.ts';
-import { createUsers, NO_TOKENS, persist, type Tokens } from './accounts.ts';
+import { createUsers, NO_TOKENS, retryUntilSuccess, type Tokens } from './accounts.ts';
 import { Checks } from './checks.ts';
 import { etcdClient } from './etcd-client.ts';
 import type { Host } from './host.ts';
@@ -57,14 +57,14 @@ export class Scenario {
     const { run } = this.#options;
     const { deadlines, revisions } = this.#checks;
     const limitMs = FINISH_BOUNDS * 1_000 * boundSeconds(run.plan.electionTimeoutMs);
-    const reach = async (what: string, condition: () => boolean): Promise<void> => {
+    const connector = async (what: string, condition: () => boolean): Promise<void> => {
       if (!(await waitFor(limitMs, condition)))
         run.violate('liveness', `${what} within ${limitMs / 1_000} s of healing`);
     };
-    await reach('the operator did not finish', () => this.#isOperatorDone);
+    await connector('the operator did not finish', () => this.#isOperatorDone);
     const { highest } = revisions;
-    await reach('no write succeeded', () => revisions.highest > highest);
-    await reach('watches and holders did not catch up', deadlines.pending());
+    await connector('no write succeeded', () => revisions.highest > highest);
+    await connector('watches and holders did not catch up', deadlines.pending());
     this.#workload.stop();
   }
 
@@ -78,13 +78,13 @@ export class Scenario {
     const { hasAccessControl, events } = features;
     if (hasAccessControl) this.#tokens = await this.#createUsers();
     const root = this.connectRoot();
-    if (hasAccessControl) await persist(host, () => root.access.enable());
+    if (hasAccessControl) await retryUntilSuccess(host, () => root.access.enable());
     // History begins with feature level 2, as ranges do: no watch can deliver a write from before that.
-    await persist(host, () => root.count({ prefix: 'data/' }));
+    await retryUntilSuccess(host, () => root.count({ prefix: 'data/' }));
     this.#startClients();
     const rebuilder = makeRebuilder(this.#tokens.root, (isEmpty) => checks.onNewCluster(host.nowMs, isEmpty));
     const connectGuest = () => connectLibrary(host, this.#accessOf('guest'));
-    await new Operator({ run, host, checks, workload, rebuilder, root, connectGuest }).carryOut(events);
+    await new Operator({ run, host, checks, workload, rebuilder, root, connectGuest }).execute(events);
     this.#isOperatorDone = true;
   }
 
@@ -113,9 +113,9 @@ export class Scenario {
       const isGuest = hasAccessControl && number % 2 === 1;
       const access = this.#accessOf(isGuest ? 'guest' : 'app');
       // Only the client library learns of other nodes than those that it was given.
-      const place = number % access.endpoints.length;
+      const position = number % access.endpoints.length;
       const known =
-        isNative && endpoints === 'one' ? access.endpoints.slice(place, place + 1) : access.endpoints;
+        isNative && endpoints === 'one' ? access.endpoints.slice(position, position + 1) : access.endpoints;
       workload.addWatcher(
         connect(`${api}-watcher-${number}`, host, { ...access, endpoints: known }),
         isGuest,

@@ -1,6 +1,6 @@
 import type { SeaworthyErrorCode } from '@seaworthy/client';
 
-import type { Deadlines } from './liveness-check.ts';
+import type { LivenessCheck } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change } from './store-client.ts';
 
@@ -29,8 +29,8 @@ export interface OpenWatch extends WatchStart {
 }
 
 /** Checks that every watch delivers what writers were told, or ends for a reason. */
-export class Watches {
-  readonly #deadlines: Deadlines;
+export class WatchCheck {
+  readonly #deadlines: LivenessCheck;
   readonly #violate: Violate;
   readonly #open = new Set<OpenWatch>();
   /** Of the present cluster. */
@@ -39,7 +39,7 @@ export class Watches {
   /** Since when guests certainly lack the right to read; null while they may have it. */
   revokedAtMs: number | null = null;
 
-  constructor(deadlines: Deadlines, violate: Violate) {
+  constructor(deadlines: LivenessCheck, violate: Violate) {
     this.#deadlines = deadlines;
     this.#violate = violate;
   }
@@ -54,7 +54,7 @@ export class Watches {
       isOver: false,
     };
     this.#open.add(watch);
-    for (const change of this.#acknowledged) this.#owe(watch, change);
+    for (const change of this.#acknowledged) this.#expectDelivery(watch, change);
     return watch;
   }
 
@@ -66,7 +66,7 @@ export class Watches {
   /** A write of the present cluster was acknowledged. */
   acknowledged(change: Change): void {
     this.#acknowledged.push(change);
-    for (const watch of this.#open) this.#owe(watch, change);
+    for (const watch of this.#open) this.#expectDelivery(watch, change);
   }
 
   /** `writtenAtMs`: when the write of the change began. */
@@ -123,7 +123,7 @@ export class Watches {
     return code === 'compacted' && (isOfOldCluster || nowMs - readAtMs > RECENT_MS);
   }
 
-  #owe(watch: OpenWatch, change: Change): void {
+  #expectDelivery(watch: OpenWatch, change: Change): void {
     const { revision, value } = change;
     if (watch.isOfOldCluster || revision < watch.since || watch.delivered.has(revision)) return;
     this.#checkSkip(watch, change);

@@ -8,7 +8,7 @@ import { DATA_PREFIX, HELD_PREFIX, type HeldLease, type StoreClient } from './st
 import type { WatchStart } from './watch-check.ts';
 
 /** How often a client that is owed something looks whether it has come. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 const RETRY_MS = 500;
 const SHORT_WATCH_MS = 2_000;
 const LONG_WATCH_MS = 10_000;
@@ -99,7 +99,7 @@ export class Workload {
     this.#host.spawn(name, async () => {
       while (!this.#isStopped) {
         await act();
-        await this.#outwaitQuiet(HEAD_START_MS);
+        await this.#awaitQuietEnd(HEAD_START_MS);
       }
     });
   }
@@ -154,7 +154,7 @@ export class Workload {
     const start = await this.#findStart(client);
     if (start === null) {
       await host.wait(RETRY_MS);
-      return this.#outwaitQuiet(0);
+      return this.#awaitQuietEnd(0);
     }
     const { since } = start;
     const watch = watches.begin({ client: client.name, isGuest, ...start });
@@ -172,10 +172,10 @@ export class Workload {
     });
     await this.#think(host.random.pick(spansMs));
     if (this.#isQuiet) {
-      await this.#outwaitQuiet(0);
+      await this.#awaitQuietEnd(0);
       if (host.random.chance(0.3)) await this.#think(10_000);
     }
-    while (watches.isBehind(watch)) await host.wait(LOOK_MS);
+    while (watches.isBehind(watch)) await host.wait(POLL_MS);
     watches.ended(watch, null, host.nowMs);
     stop.abort();
   }
@@ -219,9 +219,9 @@ export class Workload {
         violate('lease-outlives-login', `${name} has lost its lease: ${reason.message}`);
     });
     await this.#think(lock === null ? 6_000 : 2_500);
-    if (lock === null) await this.#outwaitQuiet(HEAD_START_MS);
+    if (lock === null) await this.#awaitQuietEnd(HEAD_START_MS);
     while (holders.isOwedSignal(holding) || (isKept && !held.signal.aborted && !this.#isStopped))
-      await this.#host.wait(LOOK_MS);
+      await this.#host.wait(POLL_MS);
     holders.released(holding);
     if (held.signal.aborted) this.#run.exercised.losses++;
     this.#run.note(`${name} ${held.signal.aborted ? 'has lost' : 'releases'} ${lock?.key ?? 'its lease'}`);
@@ -253,7 +253,7 @@ export class Workload {
     return this.#host.nowMs < this.#quietUntilMs;
   }
 
-  async #outwaitQuiet(longerMs: number): Promise<void> {
+  async #awaitQuietEnd(longerMs: number): Promise<void> {
     if (this.#isQuiet) await this.#host.wait(this.#quietUntilMs + longerMs - this.#host.nowMs);
   }
 

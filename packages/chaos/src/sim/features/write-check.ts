@@ -1,6 +1,6 @@
 import type { Outcome } from '@seaworthy/client';
 
-import type { Numbers } from './monotonic-id-check.ts';
+import type { MonotonicIdCheck } from './monotonic-id-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change, Reading } from './store-client.ts';
 
@@ -22,15 +22,15 @@ export interface Write {
 }
 
 /** Checks what answers, reads and watches tell of writes against each other. */
-export class Writes {
-  readonly #revisions: Numbers;
+export class WriteCheck {
+  readonly #revisions: MonotonicIdCheck;
   readonly #violate: Violate;
   readonly #byValue = new Map<string, Write>();
   /** Of each key, the latest change that the present cluster is known to hold. */
   #latest = new Map<string, Change>();
   #cluster = 0;
 
-  constructor(revisions: Numbers, violate: Violate) {
+  constructor(revisions: MonotonicIdCheck, violate: Violate) {
     this.#revisions = revisions;
     this.#violate = violate;
   }

@@ -133,5 +133,5 @@ export function violationOf({ faults, durationMs, size }: Plan): Violation | nul
 
 function exhaust(): never {
   const kept: number[][] = [];
-  for (;;) kept.push(Array.from({ length: 1_000_000 }, (_, place) => place + kept.length));
+  for (;;) kept.push(Array.from({ length: 1_000_000 }, (_, position) => position + kept.length));
 }

@@ -69,11 +69,11 @@ export class WorkerPool {
       const task = this.#urgent.shift() ?? this.#waiting.shift();
       if (task === undefined) return;
       if (this.#closed) task.settle({ type: 'abandoned' });
-      else void this.#carryOut(task);
+      else void this.#execute(task);
     }
   }
 
-  async #carryOut({ plan, traceFile, settle }: Task): Promise<void> {
+  async #execute({ plan, traceFile, settle }: Task): Promise<void> {
     const worker = this.#takeWorker();
     this.#busy.add(worker);
     const { limitMs = LIMIT_MS } = this.#options;

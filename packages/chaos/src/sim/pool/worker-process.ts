@@ -8,7 +8,7 @@ import { PROGRESS } from './serve-jobs.ts';
 /** Several times what a run needs, and little enough that as many fit as there are cores. */
 const HEAP_MIB = 1_024;
 /** So much of what a worker said before its end is kept. */
-const LAST_WORDS = 4_000;
+const STDERR_TAIL_LENGTH = 4_000;
 
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
 const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
@@ -34,7 +34,7 @@ interface OpenJob<Answer> {
 /** One child process that does jobs, see `serve-jobs.ts`. */
 export class WorkerProcess<Job extends object, Answer> {
   readonly #child: ChildProcess;
-  #lastWords = '';
+  #stderrTail = '';
   #open: OpenJob<Answer> | null = null;
   #ended = false;
 
@@ -65,7 +65,7 @@ export class WorkerProcess<Job extends object, Answer> {
     if (pid !== undefined)
       this.#child.once('exit', removeAtExit({ kind: 'processes', tree: ProcessTree.of(pid).record }));
     this.#child.stderr?.on('data', (chunk: Buffer) => {
-      this.#lastWords = (this.#lastWords + chunk.toString()).slice(-LAST_WORDS);
+      this.#stderrTail = (this.#stderrTail + chunk.toString()).slice(-STDERR_TAIL_LENGTH);
     });
     this.#child.on('message', (message: Answer | typeof PROGRESS) => {
       if (message === PROGRESS) this.#open?.timer.refresh();
@@ -103,7 +103,7 @@ export class WorkerProcess<Job extends object, Answer> {
 
   #lose(reason: string): void {
     this.#ended = true;
-    const words = this.#lastWords.trim();
+    const words = this.#stderrTail.trim();
     this.#settle()?.reject(new WorkerLostError(`the worker ${reason}${words === '' ? '' : `\n${words}`}`));
   }
 

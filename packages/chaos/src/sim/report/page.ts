@@ -2,8 +2,8 @@ import { basename, dirname } from 'node:path';
 
 import { escapeHtml } from '../../report/html.ts';
 import { formatDuration } from '../../util/temporal.ts';
-import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
-import { EXERCISED, EXERCISED_NAMES, type Remark } from '../tally.ts';
+import type { SeedsResults, FailureReport } from '../run-seeds.ts';
+import { EXERCISED, EXERCISED_NAMES, type SeedNote } from '../tally.ts';
 import { describeFault, describeWorld, scheduleOf } from './describe.ts';
 
 /** More failures than anybody reads make a page that nobody opens. */
@@ -32,18 +32,18 @@ ${done} of ${total} seeds${interrupted ? ', then it was interrupted' : ''} in ${
 (${results.seedsPerSecond.toFixed(1)} per second), ${formatDuration(results.virtualMs)} of virtual time.</p>
 ${failures.slice(0, SHOWN).map(renderFailure).join('\n')}
 ${failures.length > SHOWN ? `<p>${failures.length - SHOWN} more failures are in results.json.</p>` : ''}
-${renderRemarks('Crashed', crashed)}
+${renderNotes('Crashed', crashed)}
 <h2>Exercised</h2>
 <table><thead><tr><th></th><th>total</th><th>in runs</th></tr></thead><tbody>
 ${EXERCISED_NAMES.map((name) => `<tr><td>${EXERCISED[name]}</td><td>${results.exercised[name]}</td><td>${results.runsWith[name]}</td></tr>`).join('\n')}
 </tbody></table>
-${renderRemarks('Unknown', unknown)}
+${renderNotes('Unknown', unknown)}
 <p>All traces together: <code>${results.digest}</code>. <a href="results.json">results.json</a></p>
 </body></html>
 `;
 }
 
-function renderFailure({ seed, violation, plan, shortened, kept }: ToldFailure): string {
+function renderFailure({ seed, violation, plan, shortened, kept }: FailureReport): string {
   const shown = shortened?.plan ?? plan;
   const links =
     kept === null
@@ -63,7 +63,7 @@ function renderLink(path: string): string {
   return `<a href="${escapeHtml(encodeURI(`${basename(dirname(path))}/${file}`))}">${escapeHtml(file)}</a>`;
 }
 
-function renderRemarks(title: string, list: readonly Remark[]): string {
+function renderNotes(title: string, list: readonly SeedNote[]): string {
   if (list.length === 0) return '';
   const items = list
     .slice(0, SHOWN)

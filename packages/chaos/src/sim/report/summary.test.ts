@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { planOf, resultOf } from '../pool/scripted-engine.test.support.ts';
-import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
+import type { SeedsResults, FailureReport } from '../run-seeds.ts';
 import { summarizeSeeds } from './summary.ts';
 
 const { exercised } = resultOf(planOf(1), null);
@@ -30,7 +30,7 @@ const plan = planOf(7, [
   { type: 'transfer', atMs: 12_000.5, to: 'lagging' },
 ]);
 const violation = { property: 'log-matching', message: 'n1 and n2 differ\nin one place', atMs: 12_345.6 };
-const failure: ToldFailure = {
+const failure: FailureReport = {
   seed: 7,
   violation,
   plan,
@@ -93,8 +93,8 @@ describe('the end of many runs', () => {
   });
 
   it('does not drown anybody in failures', () => {
-    const failures = Array.from({ length: 500 }, (_, place) => ({ ...failure, seed: place }));
-    const remarks = Array.from({ length: 500 }, (_, place) => ({ seed: place, reason: 'quiet' }));
+    const failures = Array.from({ length: 500 }, (_, position) => ({ ...failure, seed: position }));
+    const remarks = Array.from({ length: 500 }, (_, position) => ({ seed: position, reason: 'quiet' }));
     const text = summarizeSeeds({ ...results, failures, unknown: remarks, crashed: remarks }, options);
     expect(text.split('\n').length).toBeLessThan(160);
     expect(text).toContain('490 more failures, of seeds 10 (log-matching), 11 (log-matching)');

@@ -1,15 +1,15 @@
 import { relative } from 'node:path';
 
 import { formatDuration } from '../../util/temporal.ts';
-import type { SeedsResults, ToldFailure } from '../run-seeds.ts';
-import { EXERCISED, EXERCISED_NAMES, type Remark } from '../tally.ts';
+import type { SeedsResults, FailureReport } from '../run-seeds.ts';
+import { EXERCISED, EXERCISED_NAMES, type SeedNote } from '../tally.ts';
 import { PHASES } from '../world/phase.ts';
 import { count, describeFault, describeWorld, scheduleOf } from './describe.ts';
 
 /** So many failures are told one by one, and so many seeds listed of those that proved nothing or crashed. */
-const TOLD_FAILURES = 10;
-const TOLD_REMARKS = 5;
-const TOLD_FAULTS = 12;
+const MAX_FAILURES_SHOWN = 10;
+const MAX_NOTES_SHOWN = 5;
+const MAX_FAULTS_SHOWN = 12;
 
 export interface SummaryOptions {
   /** The flags beyond `--seeds` that a seed needs to give the same plan again; null where no seed gives it. */
@@ -26,11 +26,11 @@ export function summarizeSeeds(results: SeedsResults, options: SummaryOptions): 
     '',
     ...exercisedTable(results),
     '',
-    ...metTable(results),
-    ...failures.slice(0, TOLD_FAILURES).flatMap((failure) => [...tellFailure(failure, options), '']),
-    ...others(failures.slice(TOLD_FAILURES)),
-    ...remarks('crashed', crashed, (seed) => replayOf(seed, options)),
-    ...remarks('unknown', unknown),
+    ...faultPhaseTable(results),
+    ...failures.slice(0, MAX_FAILURES_SHOWN).flatMap((failure) => [...formatFailure(failure, options), '']),
+    ...others(failures.slice(MAX_FAILURES_SHOWN)),
+    ...formatNotes('crashed', crashed, (seed) => replayOf(seed, options)),
+    ...formatNotes('unknown', unknown),
     ...(interrupted ? [`Interrupted after ${done} of ${total} seeds.`] : []),
     `${results.verdict.toUpperCase()}: ${counts(results)}`,
     `${count(done, 'seed')} in ${formatDuration(results.wallMs)} (${results.seedsPerSecond.toFixed(1)}/s, ${count(results.workers, 'worker')}), ${formatDuration(results.virtualMs)} of virtual time, ${grouped(results.steps)} steps`,
@@ -55,21 +55,21 @@ function exercisedTable({ exercised, runsWith, done }: SeedsResults): string[] {
   const totalWidth = Math.max(5, ...totals.map((text) => text.length));
   return [
     `${'exercised'.padEnd(width)}  ${'total'.padStart(totalWidth)}  in runs`,
-    ...EXERCISED_NAMES.map((name, place) => {
+    ...EXERCISED_NAMES.map((name, position) => {
       const share = done === 0 ? '' : ` (${Math.round((100 * runsWith[name]) / done)} %)`;
-      return `${EXERCISED[name].padEnd(width)}  ${(totals[place] ?? '').padStart(totalWidth)}  ${runsWith[name]}${share}`;
+      return `${EXERCISED[name].padEnd(width)}  ${(totals[position] ?? '').padStart(totalWidth)}  ${runsWith[name]}${share}`;
     }),
   ];
 }
 
 /** In how many runs each fault came in each phase of the protocol. */
-function metTable({ met }: SeedsResults): string[] {
+function faultPhaseTable({ met }: SeedsResults): string[] {
   const faults = [...new Set(Object.keys(met).map((pair) => pair.split(' × ')[0] ?? ''))].sort();
   if (faults.length === 0) return [];
   const first = 'runs in which a fault came in';
   const width = Math.max(first.length, ...faults.map((fault) => fault.length));
   const row = (name: string, cells: readonly string[]): string =>
-    `${name.padEnd(width)}  ${cells.map((cell, place) => cell.padStart(PHASES[place]?.length ?? 0)).join('  ')}`;
+    `${name.padEnd(width)}  ${cells.map((cell, position) => cell.padStart(PHASES[position]?.length ?? 0)).join('  ')}`;
   return [
     row(first, PHASES),
     ...faults.map((fault) =>
@@ -82,7 +82,7 @@ function metTable({ met }: SeedsResults): string[] {
   ];
 }
 
-function tellFailure(failure: ToldFailure, options: SummaryOptions): string[] {
+function formatFailure(failure: FailureReport, options: SummaryOptions): string[] {
   const { seed, violation, plan, shortened, kept } = failure;
   const shown = shortened?.plan ?? plan;
   const schedule = scheduleOf(shown);
@@ -100,37 +100,37 @@ function tellFailure(failure: ToldFailure, options: SummaryOptions): string[] {
       : [
           `  The same property fails, after ${(shortened.violation.atMs / 1000).toFixed(3)} s, in a shorter schedule${shortened.complete ? '' : ' (there may be shorter ones)'}: ${describeWorld(shown)}`,
         ]),
-    ...schedule.slice(0, TOLD_FAULTS).map((fault) => `    ${describeFault(fault)}`),
-    ...(schedule.length > TOLD_FAULTS ? [`    and ${schedule.length - TOLD_FAULTS} more`] : []),
+    ...schedule.slice(0, MAX_FAULTS_SHOWN).map((fault) => `    ${describeFault(fault)}`),
+    ...(schedule.length > MAX_FAULTS_SHOWN ? [`    and ${schedule.length - MAX_FAULTS_SHOWN} more`] : []),
     ...(typeof kept?.traceFile === 'string' ? [`  Trace:  ${pathFrom(options, kept.traceFile)}`] : []),
     ...(kept?.repeats === false
       ? ['  The run was repeated and had another trace: something here depends on more than the seed.']
       : []),
     ...replays.map(
-      (how, place) => `${place === 0 ? '  Replay:' : '         '} seaworthy-chaos run --env sim ${how}`,
+      (how, position) => `${position === 0 ? '  Replay:' : '         '} seaworthy-chaos run --env sim ${how}`,
     ),
   ];
 }
 
-function others(failures: readonly ToldFailure[]): string[] {
+function others(failures: readonly FailureReport[]): string[] {
   if (failures.length === 0) return [];
   const listed = failures.map(({ seed, violation }) => `${seed} (${violation.property})`);
   return [`${failures.length} more failures, of seeds ${listed.join(', ')}`, ''];
 }
 
-function remarks(
+function formatNotes(
   what: 'crashed' | 'unknown',
-  list: readonly Remark[],
+  list: readonly SeedNote[],
   replay: (seed: number) => string[] = () => [],
 ): string[] {
   if (list.length === 0) return [];
   const told = list
-    .slice(0, TOLD_REMARKS)
+    .slice(0, MAX_NOTES_SHOWN)
     .flatMap(({ seed, reason }) => [
       `${what} seed ${seed}: ${reason}`,
       ...replay(seed).map((how) => `  Replay: seaworthy-chaos run --env sim ${how}`),
     ]);
-  const more = list.slice(TOLD_REMARKS).map(({ seed }) => seed);
+  const more = list.slice(MAX_NOTES_SHOWN).map(({ seed }) => seed);
   return [...told, ...(more.length === 0 ? [] : [`${what} as well: ${more.join(', ')}`]), ''];
 }
 

@@ -3,10 +3,10 @@ import { decides } from '@seaworthy/core/testing';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { demand, reigns, type Seen, type SeenNodes } from './observed-node.ts';
+import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
 /** Watches what is committed: by whom, on whom, and that it stays. */
-export class Commits {
+export class CommitCheck {
   /** The term of each entry that was ever committed by anybody; the place is the index. */
   readonly #terms: number[] = [0];
   /** The term that whoever was first seen to have committed it was in: it committed in that term or before. */
@@ -14,7 +14,7 @@ export class Commits {
   /** The highest index up to which each node was seen to hold what is committed, durably. */
   readonly #held = new Map<string, number>();
   /** Nodes as they were before their disks lost something: what they acknowledged then may still be on its way. */
-  readonly #beforeLoss = new Map<string, Seen[]>();
+  readonly #beforeLoss = new Map<string, ObservedNode[]>();
   readonly #onCommitted: (index: number, term: number, id: string) => void;
 
   /** `onCommitted` hears of every entry that nobody was seen to have committed before. */
@@ -27,10 +27,10 @@ export class Commits {
     return this.#terms.length - 1;
   }
 
-  look(node: Observation, last: Seen | null, log: ObservedLog, seen: SeenNodes): void {
+  check(node: Observation, last: ObservedNode | null, log: ObservedLog, seen: ObservedNodes): void {
     this.#stateMachineSafety(node, last, seen);
     if (node.role === 'leader') this.#leaderCompleteness(node, last);
-    if (reigns(last, node) && node.commit > last.observation.commit) {
+    if (staysLeader(last, node) && node.commit > last.observation.commit) {
       ofOwnTerm(node, log);
       onQuorum(node, last, log, (voter) => [seen.get(voter), ...(this.#beforeLoss.get(voter) ?? [])]);
     }
@@ -38,13 +38,13 @@ export class Commits {
   }
 
   /** What was committed once stays, at its index, on whoever commits it (Raft figure 3, state machine safety). */
-  #stateMachineSafety(node: Observation, last: Seen | null, seen: SeenNodes): void {
+  #stateMachineSafety(node: Observation, last: ObservedNode | null, seen: ObservedNodes): void {
     const from = Math.max(last?.observation.commit ?? 0, node.firstStored - 1) + 1;
     const before = this.highest;
     for (let index = from; index <= node.commit; index++) {
       const term = Number(node.termAt(index));
       const known = this.#terms[index];
-      demand(
+      assertProperty(
         known === undefined || known === term,
         'state-machine-safety',
         () => `${node.id} commits ${term}/${index} where ${known ?? ''}/${index} was committed`,
@@ -61,13 +61,13 @@ export class Commits {
    * A leader holds whatever committed in earlier terms (Raft figure 3, leader completeness). Looked at when it begins to
    * lead: it only appends.
    */
-  #leaderCompleteness(node: Observation, last: Seen | null): void {
-    if (reigns(last, node)) return;
+  #leaderCompleteness(node: Observation, last: ObservedNode | null): void {
+    if (staysLeader(last, node)) return;
     for (let index = node.firstStored; index <= this.highest; index++) {
       const term = this.#terms[index];
       // A leader that was paused as it was elected may learn of it when later terms have committed more.
       if (term === undefined || (this.#committedIn[index] ?? 0) >= node.term) continue;
-      demand(
+      assertProperty(
         node.termAt(index) === term,
         'leader-completeness',
         () => `${node.id}, leader of term ${node.term}, lacks the committed entry ${term}/${index}`,
@@ -76,10 +76,10 @@ export class Commits {
   }
 
   /** The same, from the other side: acknowledgements may reach an old leader when the next one leads already. */
-  #laterLeadersHold({ id, commit, term }: Observation, seen: SeenNodes): void {
+  #laterLeadersHold({ id, commit, term }: Observation, seen: ObservedNodes): void {
     for (const [other, { observation, log }] of seen) {
       if (observation.role !== 'leader' || observation.term <= term || log.first > commit) continue;
-      demand(
+      assertProperty(
         log.at(commit) === this.#terms[commit],
         'leader-completeness',
         () =>
@@ -89,7 +89,7 @@ export class Commits {
   }
 
   /** Demands that whatever is committed is on a majority, to which `node` belongs only with what it has now. */
-  stillHeld(node: Observation, deciders: Configuration | null, seen: SeenNodes): void {
+  stillHeld(node: Observation, deciders: Configuration | null, seen: ObservedNodes): void {
     const index = this.highest;
     const term = this.#terms[index];
     const holds = (voter: string): boolean => {
@@ -97,7 +97,7 @@ export class Commits {
       const log = seen.get(voter)?.log;
       return log !== undefined && (log.first > index || log.at(index) === term);
     };
-    demand(
+    assertProperty(
       deciders === null || decides(deciders, holds),
       'still-held',
       () =>
@@ -106,7 +106,7 @@ export class Commits {
   }
 
   /** What was durable on a node may not be any more. */
-  lost(id: string, before: Seen | undefined): void {
+  lost(id: string, before: ObservedNode | undefined): void {
     if (before !== undefined) this.#beforeLoss.set(id, [...(this.#beforeLoss.get(id) ?? []), before]);
     this.#held.delete(id);
   }
@@ -119,7 +119,7 @@ export class Commits {
     const held = this.#held.get(node.id) ?? 0;
     if (held > 0) {
       const isThere = log.first > held || log.at(held) === this.#terms[held];
-      demand(
+      assertProperty(
         isThere,
         'committed-durable',
         () =>
@@ -136,7 +136,7 @@ export class Commits {
 
 /** Entries of earlier terms commit only along with one of the leader's own term (Raft §5.4.2, figure 8). */
 function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
-  demand(
+  assertProperty(
     log.at(commit) === term,
     'current-term-commit',
     () =>
@@ -151,12 +151,12 @@ function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
  */
 function onQuorum(
   node: Observation,
-  last: Seen,
+  last: ObservedNode,
   log: ObservedLog,
-  statesOf: (voter: string) => readonly (Seen | undefined)[],
+  statesOf: (voter: string) => readonly (ObservedNode | undefined)[],
 ): void {
   const { id, commit, configuration, term } = node;
-  const has = (found: Seen | undefined): boolean => {
+  const has = (found: ObservedNode | undefined): boolean => {
     if (found === undefined) return false;
     return found.log.first > commit || (found.observation.durable >= commit && found.log.at(commit) === term);
   };
@@ -166,7 +166,7 @@ function onQuorum(
   const decided = [configuration, last.observation.configuration].some((deciders) =>
     decides(deciders, holds),
   );
-  demand(
+  assertProperty(
     decided,
     'committed-on-quorum',
     () => `${id} committed ${term}/${commit}, which no majority has durable`,

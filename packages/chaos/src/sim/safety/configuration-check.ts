@@ -2,27 +2,27 @@ import type { Configuration } from '@seaworthy/core';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { demand, reigns, type Seen } from './observed-node.ts';
+import { assertProperty, staysLeader, type ObservedNode } from './observed-node.ts';
 import { disjointMajorities } from './overlap.ts';
 
-interface Placed {
+interface IndexedConfiguration {
   readonly index: number;
   readonly configuration: Configuration;
 }
 
 /** A configuration that a leader was seen to put into its log. */
-interface Proposed extends Placed {
+interface Proposed extends IndexedConfiguration {
   readonly term: number;
 }
 
 /** Watches the configurations that come into effect (thesis §4); every violation is one of `configuration-safety`. */
-export class Configurations {
+export class ConfigurationCheck {
   /** What was in effect at the position of an entry: the same for everybody who has that entry. */
-  readonly #at = new Map<string, Placed>();
+  readonly #at = new Map<string, IndexedConfiguration>();
   /** In the order of their indices, save where logs were cut back. */
   readonly #proposed: Proposed[] = [];
   /** The newest configuration that was committed. */
-  #decided: Placed | null = null;
+  #decided: IndexedConfiguration | null = null;
 
   /** By what decisions are made now, as far as anybody has seen. */
   get decided(): Configuration | null {
@@ -30,11 +30,11 @@ export class Configurations {
   }
 
   /** `changed` says whether the log is another one than at the last look. */
-  look(node: Observation, last: Seen | null, log: ObservedLog, changed: boolean): void {
+  check(node: Observation, last: ObservedNode | null, log: ObservedLog, changed: boolean): void {
     const isOther = last?.observation.configuration !== node.configuration;
     if (!isOther && !changed) return;
     this.#sameForAll(node);
-    if (isOther && reigns(last, node)) this.#proposes(node, last.observation);
+    if (isOther && staysLeader(last, node)) this.#proposes(node, last.observation);
     this.#newestInEffect(node, log);
   }
 
@@ -45,13 +45,13 @@ export class Configurations {
   committed(index: number, term: number, id: string): void {
     const placed = this.#at.get(`${term}/${index}`);
     if (placed === undefined) return;
-    this.#demandOverlap(this.#decided, placed, () => `${id} commits the configuration at ${index}`);
+    this.#assertOverlap(this.#decided, placed, () => `${id} commits the configuration at ${index}`);
     this.#decided = placed;
   }
 
   /** A position in the log determines everything before it, and so the configuration in effect there. */
   #sameForAll({ id, configuration, configurationIndex: index, last, termAt }: Observation): void {
-    demand(
+    assertProperty(
       index <= last,
       'configuration-safety',
       () => `${id} goes by a configuration at ${index}, and its log ends at ${last}`,
@@ -66,8 +66,8 @@ export class Configurations {
     const known = this.#at.get(`${term}/${index}`);
     if (known === undefined) this.#at.set(`${term}/${index}`, { index, configuration });
     else
-      demand(
-        sameDeciders(known.configuration, configuration),
+      assertProperty(
+        sameVoters(known.configuration, configuration),
         'configuration-safety',
         () =>
           `${id} goes by ${describe(configuration)} at ${term}/${index}, where others go by ${describe(known.configuration)}`,
@@ -82,13 +82,13 @@ export class Configurations {
   #proposes(node: Observation, before: Observation): void {
     const { id, term, commit, configuration, configurationIndex: index, termAt } = node;
     if (termAt(index) !== term) return;
-    demand(
+    assertProperty(
       before.configurationIndex <= commit,
       'configuration-safety',
       () =>
         `${id} changes the configuration at ${index}, while the one at ${before.configurationIndex} has not committed`,
     );
-    demand(
+    assertProperty(
       termAt(commit) === term,
       'configuration-safety',
       () => `${id} changes the configuration at ${index} before it has committed anything in term ${term}`,
@@ -96,7 +96,7 @@ export class Configurations {
     const proposed = { index, term, configuration };
     // There can be one in between that was not seen only if it has committed, and then more has than was there before.
     if (commit <= before.last)
-      this.#demandOverlap(
+      this.#assertOverlap(
         { index: before.configurationIndex, configuration: before.configuration },
         proposed,
         () => `${id} changes the configuration at ${index}`,
@@ -109,7 +109,7 @@ export class Configurations {
     const ignored = this.#proposed.findLast(
       ({ index, term }) => index > configurationIndex && log.at(index) === term,
     );
-    demand(
+    assertProperty(
       ignored === undefined,
       'configuration-safety',
       () =>
@@ -117,9 +117,9 @@ export class Configurations {
     );
   }
 
-  #demandOverlap(before: Placed | null, next: Placed, what: () => string): void {
+  #assertOverlap(before: IndexedConfiguration | null, next: IndexedConfiguration, what: () => string): void {
     const apart = before === null ? null : disjointMajorities(before.configuration, next.configuration);
-    demand(
+    assertProperty(
       apart === null,
       'configuration-safety',
       () =>
@@ -128,7 +128,7 @@ export class Configurations {
   }
 }
 
-function sameDeciders(one: Configuration, other: Configuration): boolean {
+function sameVoters(one: Configuration, other: Configuration): boolean {
   return sameNodes(one.voters, other.voters) && sameNodes(one.outgoing, other.outgoing);
 }
 

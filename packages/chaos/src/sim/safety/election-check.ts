@@ -1,7 +1,7 @@
 import { decides } from '@seaworthy/core/testing';
 
 import type { Observation } from '../plan.ts';
-import { demand, reigns, type Seen } from './observed-node.ts';
+import { assertProperty, staysLeader, type ObservedNode } from './observed-node.ts';
 
 interface Leader {
   readonly id: string;
@@ -15,14 +15,14 @@ interface Vote {
 }
 
 /** Watches who is elected, and by whom (Raft §5.2). */
-export class Elections {
+export class ElectionCheck {
   readonly #leaders = new Map<number, Leader>();
   readonly #votes = new Map<string, Vote>();
 
-  look(node: Observation, last: Seen | null): void {
+  check(node: Observation, last: ObservedNode | null): void {
     if (last === null) this.#remembersVote(node);
     else votesOnce(last.observation, node);
-    if (node.role !== 'leader' || reigns(last, node)) return;
+    if (node.role !== 'leader' || staysLeader(last, node)) return;
     this.#electionSafety(node);
     this.#electedByQuorum(node, last);
   }
@@ -30,7 +30,7 @@ export class Elections {
   /** A vote became durable. Nobody votes twice in a term, restarts or not. */
   voted(id: string, term: number, candidate: string): void {
     const before = this.#votes.get(id);
-    demand(
+    assertProperty(
       before === undefined || term > before.term || (term === before.term && candidate === before.candidate),
       'vote-once',
       () =>
@@ -51,12 +51,12 @@ export class Elections {
   #remembersVote({ id, term, votedFor }: Observation): void {
     const vote = this.#votes.get(id);
     if (vote === undefined) return;
-    demand(
+    assertProperty(
       term >= vote.term,
       'monotonic-term',
       () => `${id} voted in term ${vote.term} and came back in term ${term}`,
     );
-    demand(
+    assertProperty(
       term > vote.term || votedFor === vote.candidate,
       'vote-once',
       () =>
@@ -70,12 +70,12 @@ export class Elections {
    */
   #electionSafety({ id, incarnation, term }: Observation): void {
     const leader = this.#leaders.get(term);
-    demand(
+    assertProperty(
       leader === undefined || leader.id === id,
       'election-safety',
       () => `${leader?.id ?? ''} and ${id} lead term ${term}`,
     );
-    demand(
+    assertProperty(
       leader === undefined || leader.incarnation === incarnation,
       'election-safety',
       () => `${id} leads term ${term} once more after a restart`,
@@ -87,7 +87,7 @@ export class Elections {
    * Whoever begins to lead has the votes of a majority, its own perhaps among them, all of them durable; of each half, in a
    * joint configuration. A node that has voted in a later term since may have voted in this one.
    */
-  #electedByQuorum({ id, term, configuration }: Observation, last: Seen | null): void {
+  #electedByQuorum({ id, term, configuration }: Observation, last: ObservedNode | null): void {
     const mayHaveVoted = (voter: string): boolean => {
       const vote = this.#votes.get(voter);
       if (vote === undefined || vote.term < term) return false;
@@ -97,7 +97,7 @@ export class Elections {
     const elected = [configuration, last?.observation.configuration ?? configuration].some((deciders) =>
       decides(deciders, mayHaveVoted),
     );
-    demand(
+    assertProperty(
       elected,
       'elected-by-quorum',
       () => `${id} leads term ${term}, in which no majority had made a vote for it durable`,
@@ -107,7 +107,7 @@ export class Elections {
 
 function votesOnce(before: Observation, { id, term, votedFor }: Observation): void {
   const revoted = term === before.term && before.votedFor !== null && votedFor !== before.votedFor;
-  demand(
+  assertProperty(
     !revoted,
     'vote-once',
     () => `${id} voted for ${before.votedFor ?? ''} and then for ${votedFor ?? 'nobody'} in term ${term}`,

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 
 import type { OperationEvent } from '../../history/event.ts';
-import { Effects } from './exactly-once-check.ts';
+import { ExactlyOnceCheck } from './exactly-once-check.ts';
 
 type Answer = Pick<OperationEvent, 'type'> & Partial<OperationEvent>;
 
 /** Compares an answer with a store that wrote `t` at revision 7. */
 function compare(f: 'put' | 'cas', answer: Answer): void {
-  const effects = new Effects();
+  const effects = new ExactlyOnceCheck();
   effects.written('t', 7);
   const call = {
     index: 0,
@@ -25,7 +25,7 @@ function compare(f: 'put' | 'cas', answer: Answer): void {
 
 describe('the effects of writes', () => {
   it('may be told again, but not happen again', () => {
-    const effects = new Effects();
+    const effects = new ExactlyOnceCheck();
     effects.written('v1', 3);
     effects.written('v1', 3);
     effects.written('v2', 4);

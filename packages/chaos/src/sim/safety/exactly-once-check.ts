@@ -1,5 +1,5 @@
 import { isOfKeys, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
-import { demand } from './observed-node.ts';
+import { assertProperty } from './observed-node.ts';
 
 const PROPERTY = 'applied-once';
 
@@ -8,14 +8,14 @@ const PROPERTY = 'applied-once';
  * second `put` of the same value is visible only if another write and two reads happen to fall around it. Every `put`, `append`
  * and `cas` of the workload writes a token of its own, so each change of a key names the write that made it.
  */
-export class Effects {
+export class ExactlyOnceCheck {
   /** The revision at which each token was written. */
   readonly #revisions = new Map<string, number>();
 
   /** The store wrote `token` at `revision`. Throws if it did so at another revision, too. */
   written(token: string, revision: number): void {
     const first = this.#revisions.get(token) ?? revision;
-    demand(
+    assertProperty(
       first === revision,
       PROPERTY,
       () => `the write of ${token} took effect twice, at revisions ${first} and ${revision}`,
@@ -38,9 +38,9 @@ export class Effects {
     if (written === undefined || type === 'info') return;
     const told = (what: string) => () =>
       `the write of ${token} took effect at revision ${written}, but its client was told ${what}`;
-    demand(type === 'ok', PROPERTY, told(`that it failed (${error})`));
-    demand(f !== 'cas' || value === true, PROPERTY, told('that the comparison failed'));
-    demand((revision ?? written) === written, PROPERTY, told(`revision ${revision}`));
+    assertProperty(type === 'ok', PROPERTY, told(`that it failed (${error})`));
+    assertProperty(f !== 'cas' || value === true, PROPERTY, told('that the comparison failed'));
+    assertProperty((revision ?? written) === written, PROPERTY, told(`revision ${revision}`));
   }
 }
 

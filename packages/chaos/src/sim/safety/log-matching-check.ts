@@ -1,6 +1,6 @@
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { demand } from './observed-node.ts';
+import { assertProperty } from './observed-node.ts';
 
 interface Origin {
   /** The term of the entry before. */
@@ -15,17 +15,17 @@ interface Origin {
  * for ever. By induction, logs that share an entry share everything before it (Raft §5.3, log matching), and comparing
  * neighbours takes the place of comparing logs.
  */
-export class Lineage {
+export class LogMatchingCheck {
   /** By index, then by term: hardly ever more than one. */
   readonly #origins: Map<number, Origin>[] = [];
 
   /** Looks at what is new in a log, which is everything from index `from` on. */
-  look({ id, term, termAt, last }: Observation, log: ObservedLog, from: number): void {
+  check({ id, term, termAt, last }: Observation, log: ObservedLog, from: number): void {
     let parent = termAt(from - 1) ?? 0;
     for (let index = from; index <= last; index++) {
       const own = Number(log.at(index));
       // A leader appends in its own term, not below any before; whoever accepts that is in its term or a later one.
-      demand(
+      assertProperty(
         own >= parent && own <= term,
         'log-terms',
         () => `${id}, in term ${term}, has an entry ${own}/${index} behind one of term ${parent}`,
@@ -40,7 +40,7 @@ export class Lineage {
     const known = origins.get(term);
     if (known === undefined) origins.set(term, { parent, id });
     else
-      demand(
+      assertProperty(
         known.parent === parent,
         'log-matching',
         () =>

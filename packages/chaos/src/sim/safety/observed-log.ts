@@ -7,8 +7,8 @@ export class ObservedLog {
 
   constructor({ firstStored, last, termAt }: Observation) {
     this.#first = firstStored;
-    this.#terms = Array.from({ length: last - firstStored + 1 }, (_, place) =>
-      Number(termAt(firstStored + place)),
+    this.#terms = Array.from({ length: last - firstStored + 1 }, (_, position) =>
+      Number(termAt(firstStored + position)),
     );
   }
 
@@ -34,8 +34,8 @@ export class ObservedLog {
   } {
     if (firstStored > this.last + 1) {
       this.#first = firstStored;
-      this.#terms = Array.from({ length: last - firstStored + 1 }, (_, place) =>
-        Number(termAt(firstStored + place)),
+      this.#terms = Array.from({ length: last - firstStored + 1 }, (_, position) =>
+        Number(termAt(firstStored + position)),
       );
       return { replaced: null, changed: last >= firstStored ? firstStored : null };
     }

@@ -10,7 +10,7 @@ type Halves = Pick<Configuration, 'voters' | 'outgoing'>;
 export function disjointMajorities(one: Halves, other: Halves): [string, string] | null {
   const nodes = [...new Set([...one.voters, ...one.outgoing, ...other.voters, ...other.outgoing])];
   for (let chosen = 0; chosen < 2 ** nodes.length; chosen++) {
-    const inside = new Set<string>(nodes.filter((_, place) => (chosen >> place) & 1));
+    const inside = new Set<string>(nodes.filter((_, position) => (chosen >> position) & 1));
     const outside = new Set<string>(nodes.filter((node) => !inside.has(node)));
     if (decides(one, (node) => inside.has(node)) && decides(other, (node) => outside.has(node)))
       return [[...inside].join(' '), [...outside].join(' ')];

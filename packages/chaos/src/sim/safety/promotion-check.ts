@@ -1,31 +1,31 @@
 import type { Observation } from '../plan.ts';
 import { membersOf } from '../world/members.ts';
-import { demand, reigns, type Seen, type SeenNodes } from './observed-node.ts';
+import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
 /**
  * Watches that whoever comes to vote has what there was when it was taken in (thesis §4.2.1): until then, it would count among
  * those whose answers everybody waits for, and have none to give.
  */
-export class Newcomers {
+export class PromotionCheck {
   /** Where the configuration stands that took each member in. */
   readonly #since = new Map<string, number>();
   /** Who has lost what it had, and knows: its leader may not. */
-  readonly #excused = new Set<string>();
+  readonly #exempt = new Set<string>();
 
   lost(id: string): void {
-    this.#excused.add(id);
+    this.#exempt.add(id);
   }
 
-  look(leader: Observation, last: Seen | null, seen: SeenNodes): void {
-    if (!reigns(last, leader) || last.observation.configuration === leader.configuration) return;
+  check(leader: Observation, last: ObservedNode | null, seen: ObservedNodes): void {
+    if (!staysLeader(last, leader) || last.observation.configuration === leader.configuration) return;
     const { configuration: before, configurationIndex } = last.observation;
     this.#note(membersOf(before), configurationIndex);
     for (const voter of leader.configuration.voters) {
-      if (before.voters.includes(voter) || before.outgoing.includes(voter) || this.#excused.has(voter))
+      if (before.voters.includes(voter) || before.outgoing.includes(voter) || this.#exempt.has(voter))
         continue;
       const since = this.#since.get(voter) ?? configurationIndex;
       const has = seen.get(voter)?.observation.durable ?? 0;
-      demand(
+      assertProperty(
         has >= since,
         'newcomers-caught-up',
         () =>

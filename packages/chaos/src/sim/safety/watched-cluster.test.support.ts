@@ -2,7 +2,7 @@ import { configuration, nodeId, type Configuration } from '@seaworthy/core';
 
 import type { Observation } from '../plan.ts';
 import { ViolationError } from '../world/world.ts';
-import { SafetyWatch } from './safety-watch.ts';
+import { SafetyChecker } from './safety-checker.ts';
 
 /** What a test says of a node; `log` are the terms of its entries from `firstStored` on. */
 export interface Facts extends Omit<Observation, 'id' | 'last' | 'termAt'> {
@@ -37,7 +37,7 @@ export function joint(incoming: readonly string[], outgoing: readonly string[]):
 
 /** A cluster of which a test tells what there is to see, and what the watch makes of it. */
 export class WatchedCluster {
-  readonly watch = new SafetyWatch();
+  readonly watch = new SafetyChecker();
   readonly #facts = new Map<string, Facts>();
   readonly #observations = new Map<string, Observation>();
 

@@ -104,8 +104,8 @@ function chooseFault(
       return { type: 'partition', atMs, forMs, isolate, direction };
     }
     case 'crash': {
-      const everybody = random.chance(0.15);
-      const nodes = everybody
+      const allNodes = random.chance(0.15);
+      const nodes = allNodes
         ? Array.from({ length: plan.size }, (_, position) => position + 1)
         : Array.from({ length: 1 + random.below(2) }, target);
       return { type: 'crash', atMs, forMs, nodes, survival: random.pick([null, 0, 0.5, 1]) };

@@ -3,7 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { chooseFeaturePlan } from '../features/choose-features.ts';
 import type { LinkQuality, Plan } from '../plan.ts';
 import { chooseFaults } from './choose-faults.ts';
-import { roughen } from './choose-stress.ts';
+import { addStress } from './choose-stress.ts';
 
 const ELECTION_TIMEOUT_MS = 500;
 
@@ -46,7 +46,7 @@ export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan
   // People have chances of their own: the weather is the same with and without them.
   const people = new SeededRandom(seed ^ 0x0b5);
   const operated = chooseOperators(people, plan, overrides);
-  return { ...roughen({ ...operated, faults: chooseFaults(random, operated, people) }), ...overrides };
+  return { ...addStress({ ...operated, faults: chooseFaults(random, operated, people) }), ...overrides };
 }
 
 function chooseOperators(people: SeededRandom, plan: Plan, overrides: Partial<Plan>): Plan {

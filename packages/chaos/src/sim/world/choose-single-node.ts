@@ -3,14 +3,14 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { Fault, Moment, Plan } from '../plan.ts';
 
 /** What is under way on a node that has no peers. */
-const MOMENTS_ALONE: readonly Moment[] = ['write', 'sync', 'rename'];
+const SINGLE_NODE_MOMENTS: readonly Moment[] = ['write', 'sync', 'rename'];
 const STEERED_PER_RUN = 2;
 
 /**
  * The faults of a plan that begins with one node. A partition, a transfer or a follower's crash does nothing to such a cluster, and
  * a run that met nothing has no verdict. So faults that need a peer are replaced until one may have joined, and one crash is certain.
  */
-export function hurtOneNode(plan: Plan, faults: readonly Fault[]): readonly Fault[] {
+export function singleNodeFaults(plan: Plan, faults: readonly Fault[]): readonly Fault[] {
   const random = new SeededRandom(plan.seed ^ 0xa10e);
   const growsAtMs = Math.min(...faults.filter(addsMember).map(({ atMs }) => atMs));
   const anyTime = (): number => 2_000 + random.below(Math.max(1, plan.durationMs - 8_000));
@@ -18,8 +18,8 @@ export function hurtOneNode(plan: Plan, faults: readonly Fault[]): readonly Faul
     ...faults.map((fault) => (fault.atMs < growsAtMs ? withoutPeers(random, fault) : fault)),
     crash(random, anyTime()),
     ...Array.from({ length: STEERED_PER_RUN }, () => ({
-      ...chooseHarm(random, anyTime()),
-      when: random.pick(MOMENTS_ALONE),
+      ...chooseDamage(random, anyTime()),
+      when: random.pick(SINGLE_NODE_MOMENTS),
     })),
   ];
 }
@@ -31,14 +31,14 @@ function addsMember(fault: Fault): boolean {
 
 function withoutPeers(random: SeededRandom, fault: Fault): Fault {
   const aimed = aimAtOneNode(random, fault);
-  return fault.when === undefined ? aimed : { ...aimed, when: random.pick(MOMENTS_ALONE) };
+  return fault.when === undefined ? aimed : { ...aimed, when: random.pick(SINGLE_NODE_MOMENTS) };
 }
 
 function aimAtOneNode(random: SeededRandom, fault: Fault): Fault {
   switch (fault.type) {
     case 'partition':
     case 'transfer':
-      return chooseHarm(random, fault.atMs);
+      return chooseDamage(random, fault.atMs);
     case 'crash':
       return { ...fault, nodes: [1] };
     case 'pause':
@@ -53,7 +53,7 @@ function aimAtOneNode(random: SeededRandom, fault: Fault): Fault {
 }
 
 /** No damage to the disk: there is no second copy to repair it from. */
-function chooseHarm(random: SeededRandom, atMs: number): Fault {
+function chooseDamage(random: SeededRandom, atMs: number): Fault {
   const type = random.pick(['crash', 'crash', 'disk-full', 'sync-failure'] as const);
   if (type === 'crash') return crash(random, atMs);
   return type === 'disk-full'

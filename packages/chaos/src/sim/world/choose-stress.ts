@@ -11,7 +11,7 @@ import {
   type Target,
 } from '../plan.ts';
 import { chooseOutages } from './choose-operations.ts';
-import { hurtOneNode } from './choose-single-node.ts';
+import { singleNodeFaults } from './choose-single-node.ts';
 import { INSTANT } from './instant.ts';
 
 /** Faults of which each comes at each moment in some seed, whatever else a plan draws. */
@@ -25,16 +25,16 @@ const SLOW = { heartbeatMs: 250, electionTimeoutMs: 1_250 } as const;
  * What makes plans rougher: limits that are met, clients without manners, and faults that meet each other or wait for something to be
  * under way. It has chances of its own, so that a plan is otherwise what it was without.
  */
-export function roughen(plan: Plan): Plan {
+export function addStress(plan: Plan): Plan {
   const random = new SeededRandom(plan.seed ^ 0x70e6);
   const keys = new SeededRandom(plan.seed ^ 0x6b65);
   const keysLoad = chooseKeysLoad(keys);
   const history = chooseHistory(keys, keysLoad);
   const limits = random.chance(0.5) ? { ...chooseLimits(random), ...history } : null;
   const load = random.chance(0.5) ? chooseLoad(random, plan.link.reordering > 0) : null;
-  const met = plan.faults.flatMap((fault) => meet(random, plan, fault));
+  const met = plan.faults.flatMap((fault) => combineFault(random, plan, fault));
   const faults =
-    plan.size === 1 ? hurtOneNode(plan, met) : [...met, ...steer(random, plan), ...chooseOutages(plan)];
+    plan.size === 1 ? singleNodeFaults(plan, met) : [...met, ...steer(random, plan), ...chooseOutages(plan)];
   const pace = random.chance(0.6) ? SLOW : {};
   // What people do is said over messages alone.
   const mayConnect = plan.changedBy !== 'operators' && plan.isOld !== true && plan.byName !== true;
@@ -92,34 +92,34 @@ function chooseLoad(random: SeededRandom, isUnordered: boolean): Load {
 }
 
 /** A fault may come in the middle of something, or together with another one. */
-function meet(random: SeededRandom, plan: Plan, fault: Fault): readonly Fault[] {
+function combineFault(random: SeededRandom, plan: Plan, fault: Fault): readonly Fault[] {
   const wild = fault.type === 'clock-rate' && plan.leaseDrift === null && random.chance(0.5);
   const plain = wild ? { ...fault, rate: random.pick([0.5, 0.8, 1.25, 2]) } : fault;
   // What people do has its own times.
-  if (!WEATHER.has(fault.type)) return [plain];
+  if (!COMBINABLE.has(fault.type)) return [plain];
   const here = random.chance(0.3) ? { ...plain, when: random.pick(MOMENTS) } : plain;
   if (!random.chance(0.15)) return [here];
   return [
     here,
-    besides(random, fault.atMs + random.pick([0, 1, 30]), random.pick(['crash', 'partition', 'pause'])),
+    extraFault(random, fault.atMs + random.pick([0, 1, 30]), random.pick(['crash', 'partition', 'pause'])),
   ];
 }
 
-const WEATHER: ReadonlySet<Fault['type']> = new Set([...INSTANT, 'transfer', 'snapshot']);
+const COMBINABLE: ReadonlySet<Fault['type']> = new Set([...INSTANT, 'transfer', 'snapshot']);
 
 /** Each seed takes the next few pairs of a fault and a moment, so that every pair comes as often as every other. */
 function steer(random: SeededRandom, plan: Plan): readonly Fault[] {
   const pairs = STEERED.length * MOMENTS.length;
-  return Array.from({ length: STEERED_PER_RUN }, (_, place) => {
-    const pair = (plan.seed * STEERED_PER_RUN + place) % pairs;
+  return Array.from({ length: STEERED_PER_RUN }, (_, position) => {
+    const pair = (plan.seed * STEERED_PER_RUN + position) % pairs;
     const kind = STEERED[pair % STEERED.length] as (typeof STEERED)[number];
     const when = MOMENTS[Math.floor(pair / STEERED.length)] as Moment;
     const atMs = 2_000 + random.below(Math.max(1, plan.durationMs - 8_000));
-    return { ...besides(random, atMs, kind), when };
+    return { ...extraFault(random, atMs, kind), when };
   });
 }
 
-function besides(random: SeededRandom, atMs: number, kind: (typeof STEERED)[number]): Fault {
+function extraFault(random: SeededRandom, atMs: number, kind: (typeof STEERED)[number]): Fault {
   const forMs = random.pick([50, 400, 1_200, 4_000]);
   const node = random.pick<Target>(['here', 'here', 'leader', 'follower', 'random']);
   switch (kind) {

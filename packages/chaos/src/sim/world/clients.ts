@@ -5,12 +5,12 @@ import type { Invocation } from '../../history/recorder.ts';
 import { HttpClient } from '../../systems/seaworthy/http-client.ts';
 import { LibraryClient } from '../../systems/seaworthy/library-client.ts';
 import { KvWorkload } from '../../workload/kv-workload.ts';
-import { Pace } from '../../workload/stagger.ts';
+import { Stagger } from '../../workload/stagger.ts';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { Load } from '../plan.ts';
-import { DirectClient, type Later } from './direct-client.ts';
-import { Gate } from './event-loop.ts';
-import { chanceOf, KeysClients, type MakeProcess } from './keys-clients.ts';
+import { DirectClient, type Schedule } from './direct-client.ts';
+import { EventLoop } from './event-loop.ts';
+import { randomFor, KeysClients, type MakeProcess } from './keys-clients.ts';
 import { shorten, withLongValues } from './long-values.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
 import { simulatedAgent } from './simulated-agent.ts';
@@ -21,22 +21,22 @@ const TIMEOUT_MS = 3_000;
 const USUAL_LOAD: Load = { pipeline: 1, impatience: 0, valueBytes: 0, operationsPerKey: 40 };
 const PROBE_AGAIN_MS = 200;
 /** Whoever gives a call up does so within this. */
-const IMPATIENCE_MS = 30;
+const CANCEL_AFTER_MS = 30;
 /** All calls of a pipeline but the first come in bursts: for so long, and so often, and as fast as this. */
 const BURST_MS = 1_000;
 const BURST_EVERY_MS = 15_000;
 const BURST_RATE = 20;
 /** Where there are lulls, bursts come with faults instead. */
-const BURST_EVERY_RUSHES = 6;
+const PEAK_EVERY_BURSTS = 6;
 
 /** One call at a time. Several may share a client. */
 interface Process {
   readonly number: number;
   readonly client: TestClient;
-  readonly gate: Gate;
+  readonly loop: EventLoop;
   /** Of its calls, as long as it has patience. */
   readonly signal: AbortSignal;
-  readonly pace: Pace;
+  readonly pace: Stagger;
   readonly reads: boolean;
   readonly inBursts: boolean;
 }
@@ -51,7 +51,7 @@ export class Clients {
   readonly #workload: KvWorkload;
   readonly #processes: Process[] = [];
   readonly #load: Load;
-  readonly #whims: SeededRandom;
+  readonly #cancelRandom: SeededRandom;
   readonly #keys: KeysClients | null;
   #stopped = false;
   #open = 0;
@@ -61,25 +61,25 @@ export class Clients {
     this.#world = world;
     this.#recorder = recorder;
     this.#load = plan.load ?? USUAL_LOAD;
-    this.#whims = new SeededRandom(plan.seed ^ 0x1ea);
+    this.#cancelRandom = new SeededRandom(plan.seed ^ 0x1ea);
     const { operationsPerKey, pipeline } = this.#load;
     this.#workload = new KvWorkload({ seed: plan.seed, keys: plan.keys, operationsPerKey });
     const rate = plan.operationsPerSecond / plan.clients;
     let others = plan.clients;
     for (let number = 0; number < plan.clients; number++) {
-      const [client, gate] = this.#makeClient(number);
+      const [client, loop] = this.#makeClient(number);
       // Every fourth only reads: one that also writes waits for a leader that is cut off, and asks it nothing more.
       const begin = (process: number): void => {
         const inBursts = process !== number;
-        const pace = new Pace(plan.seed + process, inBursts ? BURST_RATE : rate, 0);
+        const pace = new Stagger(plan.seed + process, inBursts ? BURST_RATE : rate, 0);
         const { signal } = new AbortController();
         const reads = number % 4 === 3;
-        this.#processes.push({ number: process, client, gate, signal, pace, reads, inBursts });
+        this.#processes.push({ number: process, client, loop, signal, pace, reads, inBursts });
       };
       begin(number);
       for (let call = 1; call < pipeline && number % 2 === 0; call++) begin(others++);
     }
-    const make: MakeProcess = (number) => this.#makeClient(number, chanceOf(plan.seed, number));
+    const make: MakeProcess = (number) => this.#makeClient(number, randomFor(plan.seed, number));
     this.#keys = plan.keysLoad === undefined ? null : new KeysClients(world, recorder, plan.keysLoad, make);
   }
 
@@ -119,15 +119,15 @@ export class Clients {
   }
 
   /** Lets leases end and watches catch up. */
-  comeToRest(onRest: () => void): void {
+  drain(onRest: () => void): void {
     if (this.#keys === null) onRest();
-    else this.#keys.comeToRest(onRest);
+    else this.#keys.drain(onRest);
   }
 
   /** A write by a client that nobody has heard of; tells when it has succeeded. */
   probe(onWritten: () => void): void {
-    const [client, gate] = this.#makeClient(1_000_000);
-    gate.enter();
+    const [client, loop] = this.#makeClient(1_000_000);
+    loop.enter();
     void client.open({
       process: 1_000_000,
       nodes: this.#addresses(),
@@ -136,7 +136,7 @@ export class Clients {
     });
     // Others may take its session away, where there is room for few.
     const write = (): void => {
-      gate.enter();
+      loop.enter();
       const { signal } = new AbortController();
       void client.invoke({ f: 'put', key: 'probe', value: 'written' }, signal).then(({ type }) => {
         if (type === 'ok') onWritten();
@@ -153,51 +153,51 @@ export class Clients {
     const next = (): void => {
       const read = reads.pop();
       if (read === undefined || process === undefined) return onRead();
-      this.#carryOut(process, read, next);
+      this.#execute(process, read, next);
     };
     next();
   }
 
   /** A client, and its process. */
-  #makeClient(number: number, random?: SeededRandom): readonly [TestClient, Gate] {
+  #makeClient(number: number, random?: SeededRandom): readonly [TestClient, EventLoop] {
     const world = this.#world;
     const { scheduler, nodes } = world;
-    const gate = new Gate(scheduler);
+    const loop = new EventLoop(scheduler);
     // Ordered keys are not reached over HTTP here.
     const isAlone = number % 2 === 1 && (random === undefined || world.connections === null);
     if (isAlone) {
       if (world.connections !== null)
-        return [new HttpClient({ agent: simulatedAgent(), clock: scheduler }), gate];
+        return [new HttpClient({ agent: simulatedAgent(), clock: scheduler }), loop];
       const node = nodes[number % world.plan.size];
       if (node === undefined) throw new RangeError(`there is no node for process ${number}`);
-      const later: Later = (delayMs, run) => scheduler.schedule(delayMs, run);
-      return [new DirectClient(world.ask(node), later, TIMEOUT_MS), gate];
+      const later: Schedule = (delayMs, run) => scheduler.schedule(delayMs, run);
+      return [new DirectClient(world.senderTo(node), later, TIMEOUT_MS), loop];
     }
     const client = new LibraryClient({
-      clock: new ProcessClock(new ComputerClock(scheduler, 0), gate),
+      clock: new ProcessClock(new ComputerClock(scheduler, 0), loop),
       random: random ?? new SeededRandom(world.random.uint32()),
       ...(world.connections === null
-        ? { connectSocket: (url, handlers) => world.connect(number, gate, url, handlers).socket }
+        ? { connectSocket: (url, handlers) => world.connect(number, loop, url, handlers).socket }
         : {}),
       fetchJson: () => Promise.reject(new Error('there is no HTTP here')),
     });
-    return [client, gate];
+    return [client, loop];
   }
 
   #next(process: Process): void {
-    const { scheduler, lulls, plan } = this.#world;
+    const { scheduler, throttle: lulls, plan } = this.#world;
     const { nowMs } = scheduler;
     const { pace, inBursts } = process;
     const call = (): void => {
-      if (!this.#stopped) this.#carryOut(process, this.#chooseFor(process), () => this.#next(process));
+      if (!this.#stopped) this.#execute(process, this.#chooseFor(process), () => this.#next(process));
     };
     if (!inBursts) lulls.after(pace.next(nowMs), call);
     else if ((plan.lulls ?? 1) === 1) {
       const waitMs = Math.max(0, BURST_EVERY_MS - (nowMs % BURST_EVERY_MS) - BURST_MS);
       scheduler.schedule(waitMs + pace.next(nowMs + waitMs), call);
-    } else if (lulls.rush !== null && lulls.rush % BURST_EVERY_RUSHES === 0)
+    } else if (lulls.burst !== null && lulls.burst % PEAK_EVERY_BURSTS === 0)
       scheduler.schedule(pace.next(nowMs), call);
-    else lulls.whenStirred(() => this.#next(process));
+    else lulls.onNextBurst(() => this.#next(process));
   }
 
   #chooseFor({ number, reads }: Process): Invocation {
@@ -208,14 +208,14 @@ export class Clients {
 
   /** Ends the wait for one call, now and then. */
   #interest(usual: AbortSignal): AbortSignal {
-    if (this.#load.impatience === 0 || !this.#whims.chance(this.#load.impatience)) return usual;
+    if (this.#load.impatience === 0 || !this.#cancelRandom.chance(this.#load.impatience)) return usual;
     const interest = new AbortController();
-    this.#world.scheduler.schedule(IMPATIENCE_MS * this.#whims.fraction(), () => interest.abort());
+    this.#world.scheduler.schedule(CANCEL_AFTER_MS * this.#cancelRandom.fraction(), () => interest.abort());
     return interest.signal;
   }
 
-  #carryOut({ number, client, gate, signal }: Process, invocation: Invocation, then: () => void): void {
-    gate.enter();
+  #execute({ number, client, loop, signal }: Process, invocation: Invocation, then: () => void): void {
+    loop.enter();
     const operation = withLongValues(toStoreOperation(invocation), this.#load.valueBytes);
     this.#open++;
     this.#recorder.invoke(number, invocation);

@@ -1,34 +1,34 @@
 import net, { Server, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-import { Gate } from './event-loop.ts';
-import { breathe, type Scheduler } from './scheduler.ts';
+import { EventLoop } from './event-loop.ts';
+import { yieldToNode, type Scheduler } from './scheduler.ts';
 
 /** While a way is cut, what is on it is sent again so often, as TCP does. */
-const AGAIN_MS = 50;
+const RETRY_MS = 50;
 
 export interface ConnectionsOptions {
   readonly scheduler: Scheduler;
   readonly delayMs: () => number;
   /** Whether nothing gets from one process to another now. */
-  readonly isCut: (from: Gate, to: Gate) => boolean;
+  readonly isCut: (from: EventLoop, to: EventLoop) => boolean;
 }
 
 interface Listening {
   readonly server: Server;
-  readonly gate: Gate;
+  readonly loop: EventLoop;
 }
 
 /** One end of a connection, as far as Node's HTTP and `ws` look at a `Socket`. */
-class End extends Duplex {
-  readonly gate: Gate;
+class SimulatedSocket extends Duplex {
+  readonly loop: EventLoop;
   readonly remoteAddress: string;
   readonly remotePort = 1;
-  readonly #send: (act: (other: End) => void) => void;
+  readonly #send: (act: (other: SimulatedSocket) => void) => void;
 
-  constructor(gate: Gate, remoteAddress: string, send: (act: (other: End) => void) => void) {
+  constructor(loop: EventLoop, remoteAddress: string, send: (act: (other: SimulatedSocket) => void) => void) {
     super({ allowHalfOpen: true });
-    this.gate = gate;
+    this.loop = loop;
     this.remoteAddress = remoteAddress;
     this.#send = send;
   }
@@ -54,7 +54,7 @@ class End extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.hangUp();
+    this.disconnect();
     done(error);
   }
 
@@ -63,7 +63,7 @@ class End extends Duplex {
   }
 
   /** Tells the other side alone, as when the process of this one is gone. */
-  hangUp(): void {
+  disconnect(): void {
     this.#send((other) => other.fail('ECONNRESET'));
   }
 
@@ -105,8 +105,8 @@ export class Connections {
   readonly #balancers = new Map<string, string[]>();
   readonly #servers: Server[] = [];
   /** Ends of processes that are gone. */
-  readonly #abandoned: End[] = [];
-  readonly #ends = new Set<End>();
+  readonly #abandoned: SimulatedSocket[] = [];
+  readonly #ends = new Set<SimulatedSocket>();
 
   constructor(options: ConnectionsOptions) {
     this.#options = options;
@@ -123,8 +123,8 @@ export class Connections {
     } as typeof before.listen;
     // Hono's adapter for Node waits for a timer without a delay before it sends a stream; a real one fires at no fixed step.
     globalThis.setTimeout = ((run: () => void, ...rest: [delayMs?: number]) =>
-      rest.length === 0 && Gate.current !== null
-        ? Gate.current.schedule('timers', 0, run)
+      rest.length === 0 && EventLoop.current !== null
+        ? EventLoop.current.schedule('timers', 0, run)
         : before.setTimeout(run, ...rest)) as typeof setTimeout;
     return async () => {
       globalThis.setTimeout = before.setTimeout;
@@ -140,17 +140,17 @@ export class Connections {
   }
 
   connect({ host, port }: { readonly host: string; readonly port: number }): Socket {
-    const from = Gate.current ?? new Gate(this.#options.scheduler);
+    const from = EventLoop.current ?? new EventLoop(this.#options.scheduler);
     const found = this.#find(`${host}:${port}`);
-    const to = found?.gate ?? from;
+    const to = found?.loop ?? from;
     const there = this.#lane(from, to);
     const back = this.#lane(to, from);
-    let far: End | null = null;
-    const near = new End(from, host, (act) => there(() => void (far !== null && act(far))));
+    let far: SimulatedSocket | null = null;
+    const near = new SimulatedSocket(from, host, (act) => there(() => void (far !== null && act(far))));
     this.#keep(near);
     there(() => {
       if (found === undefined) return near.fail('ECONNREFUSED');
-      far = new End(to, 'simulated', (act) => back(() => act(near)));
+      far = new SimulatedSocket(to, 'simulated', (act) => back(() => act(near)));
       this.#keep(far);
       found.server.emit('connection', far as unknown as Socket);
     });
@@ -158,23 +158,23 @@ export class Connections {
   }
 
   /** A process is gone, and with it its ends of all connections; the others hear of it. */
-  end(gate: Gate): void {
-    for (const [address, { gate: owner }] of this.#listening)
-      if (owner === gate) this.#listening.delete(address);
+  end(loop: EventLoop): void {
+    for (const [address, { loop: owner }] of this.#listening)
+      if (owner === loop) this.#listening.delete(address);
     for (const end of [...this.#ends]) {
-      if (end.gate !== gate) continue;
+      if (end.loop !== loop) continue;
       this.#ends.delete(end);
       this.#abandoned.push(end);
-      end.hangUp();
+      end.disconnect();
     }
   }
 
   #find(address: string): Listening | undefined {
     const backends = this.#balancers.get(address);
     if (backends === undefined) return this.#listening.get(address);
-    const place = backends.findIndex((backend) => this.#listening.has(backend));
-    const found = this.#listening.get(backends[place] ?? '');
-    backends.push(...backends.splice(0, place + 1));
+    const position = backends.findIndex((backend) => this.#listening.has(backend));
+    const found = this.#listening.get(backends[position] ?? '');
+    backends.push(...backends.splice(0, position + 1));
     return found;
   }
 
@@ -183,29 +183,29 @@ export class Connections {
     for (const server of this.#servers) server.close();
     while (this.#ends.size + this.#abandoned.length > 0) {
       for (const end of [...this.#ends, ...this.#abandoned.splice(0)]) end.destroy();
-      await breathe();
+      await yieldToNode();
     }
   }
 
-  #keep(end: End): void {
+  #keep(end: SimulatedSocket): void {
     this.#ends.add(end);
     end.once('close', () => this.#ends.delete(end));
     end.on('error', () => undefined);
   }
 
   /** Takes things one way, in their order, whatever happens to the way meanwhile. */
-  #lane(from: Gate, to: Gate): (arrive: () => void) => void {
+  #lane(from: EventLoop, to: EventLoop): (arrive: () => void) => void {
     const { scheduler, delayMs, isCut } = this.#options;
     const queue: (() => void)[] = [];
     let lastMs = 0;
     let stuck = 0;
     const again = (): void => {
-      if (isCut(from, to)) scheduler.schedule(AGAIN_MS, again);
+      if (isCut(from, to)) scheduler.schedule(RETRY_MS, again);
       else for (; stuck > 0; stuck--) scheduler.schedule(0, next);
     };
     const next = (): void => {
-      if (!isCut(from, to)) to.pass('connections', queue.shift() as () => void);
-      else if (stuck++ === 0) scheduler.schedule(AGAIN_MS, again);
+      if (!isCut(from, to)) to.dispatch('connections', queue.shift() as () => void);
+      else if (stuck++ === 0) scheduler.schedule(RETRY_MS, again);
     };
     return (arrive) => {
       queue.push(arrive);
@@ -219,10 +219,10 @@ export class Connections {
     const { host, port } = typeof given === 'object' ? given : { host: name, port: given };
     const onceListening = at.find((one) => typeof one === 'function') as (() => void) | undefined;
     const address = `${host}:${port}`;
-    const gate = Gate.current;
-    if (gate === null) throw new Error('nobody runs who could listen');
+    const loop = EventLoop.current;
+    if (loop === null) throw new Error('nobody runs who could listen');
     if (onceListening !== undefined) server.once('listening', onceListening);
-    this.#listening.set(address, { server, gate });
+    this.#listening.set(address, { server, loop });
     this.#servers.push(server);
     const handle = {
       getsockname: (out: Record<string, unknown>) => {

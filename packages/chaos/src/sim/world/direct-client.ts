@@ -5,24 +5,24 @@ import type { KeysRequest } from '../../history/keys.ts';
 import { WireCalls } from '../../systems/seaworthy/wire-calls.ts';
 
 /** Brings one encoded command to a node and its reply back; `null` means that nothing arrived there. */
-export type Ask = (command: Uint8Array, settle: (reply: Reply | null) => void) => void;
+export type SendCommand = (command: Uint8Array, settle: (reply: Reply | null) => void) => void;
 
 /** Calls `run` after so many milliseconds of virtual time, unless the returned function is called first. */
-export type Later = (delayMs: number, run: () => void) => () => void;
+export type Schedule = (delayMs: number, run: () => void) => () => void;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Talks to one node, leader or not, without a session, so that every answer and every refusal of it is seen. */
 export class DirectClient implements TestClient {
-  readonly #ask: Ask;
-  readonly #later: Later;
+  readonly #send: SendCommand;
+  readonly #schedule: Schedule;
   readonly #timeoutMs: number;
   readonly #calls: WireCalls;
 
-  constructor(ask: Ask, later: Later, timeoutMs: number) {
-    this.#ask = ask;
-    this.#later = later;
+  constructor(ask: SendCommand, later: Schedule, timeoutMs: number) {
+    this.#send = ask;
+    this.#schedule = later;
     this.#timeoutMs = timeoutMs;
     this.#calls = new WireCalls(
       (request) =>
@@ -47,8 +47,10 @@ export class DirectClient implements TestClient {
   invoke(operation: StoreOperation): Promise<StoreCompletion> {
     return new Promise((resolve) => {
       const unknown = operation.f === 'get' ? 'fail' : 'info';
-      const cancel = this.#later(this.#timeoutMs, () => resolve({ type: unknown, error: 'no answer came' }));
-      this.#ask(encodeCommand(requestOf(operation)), (reply) => {
+      const cancel = this.#schedule(this.#timeoutMs, () =>
+        resolve({ type: unknown, error: 'no answer came' }),
+      );
+      this.#send(encodeCommand(requestOf(operation)), (reply) => {
         cancel();
         resolve(reply === null ? { type: 'fail', error: 'unreachable' } : completionOf(operation, reply));
       });

@@ -3,7 +3,7 @@ import type { Configuration, NodeId } from '@seaworthy/core';
 import type { SimulatedNode } from './simulated-node.ts';
 
 /** A configuration that somebody goes by, or went by at last. */
-export interface Known {
+export interface KnownConfiguration {
   readonly configuration: Configuration;
   readonly index: number;
   readonly isCommitted: boolean;
@@ -18,8 +18,8 @@ export function canLose(
   founders: readonly NodeId[],
   losing: ReadonlySet<SimulatedNode>,
 ): boolean {
-  const keepers = new Set<string>(
-    nodes.filter((node) => node.isSound && !losing.has(node)).map((node) => node.id),
+  const intact = new Set<string>(
+    nodes.filter((node) => node.hasIntactDisk && !losing.has(node)).map((node) => node.id),
   );
   const known = nodes.flatMap(({ configuration }) => configuration ?? []);
   const decided = Math.max(0, ...known.filter(({ isCommitted }) => isCommitted).map(({ index }) => index));
@@ -28,6 +28,6 @@ export function canLose(
     .flatMap(({ configuration: { voters, outgoing, target } }) => [voters, outgoing, target?.voters ?? []])
     .filter((half) => half.length > 0);
   return (halves.length === 0 ? [founders] : halves).every(
-    (half) => half.filter((id) => keepers.has(id)).length * 2 > half.length,
+    (half) => half.filter((id) => intact.has(id)).length * 2 > half.length,
   );
 }

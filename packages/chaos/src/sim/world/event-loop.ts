@@ -4,7 +4,7 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import type { Scheduler } from './scheduler.ts';
 
 /** Something that waits for a paused process, and what it came from: a peer, a client, the disk, its own timers. */
-interface Held {
+interface QueuedTask {
   readonly source: string;
   readonly run: () => void;
 }
@@ -13,18 +13,18 @@ interface Held {
  * What stands between a process and everything that happens to it: while the process is paused, nothing gets through,
  * and after its end nothing ever does.
  */
-export class Gate {
+export class EventLoop {
   /** The one whose process runs now, with all that follows from what got through last. */
-  static current: Gate | null = null;
+  static current: EventLoop | null = null;
   readonly #scheduler: Scheduler;
-  readonly #onPass: () => void;
-  #held: Held[] | null = null;
+  readonly #afterTask: () => void;
+  #queued: QueuedTask[] | null = null;
   #closed = false;
 
   /** `onPass` is called after everything that got through. */
   constructor(scheduler: Scheduler, onPass: () => void = () => undefined) {
     this.#scheduler = scheduler;
-    this.#onPass = onPass;
+    this.#afterTask = onPass;
   }
 
   get isClosed(): boolean {
@@ -32,29 +32,29 @@ export class Gate {
   }
 
   get isPaused(): boolean {
-    return this.#held !== null;
+    return this.#queued !== null;
   }
 
-  pass(source: string, run: () => void): void {
+  dispatch(source: string, run: () => void): void {
     if (this.#closed) return;
-    if (this.#held !== null) {
-      this.#held.push({ source, run });
+    if (this.#queued !== null) {
+      this.#queued.push({ source, run });
       return;
     }
     this.enter();
     run();
-    this.#onPass();
+    this.#afterTask();
   }
 
   /** What is begun from here on is the doing of this process. */
   enter(): void {
-    Gate.current = this;
+    EventLoop.current = this;
   }
 
   schedule(source: string, delayMs: number, run: () => void): Cancel {
     let cancelled = false;
     const cancel = this.#scheduler.schedule(delayMs, () =>
-      this.pass(source, () => {
+      this.dispatch(source, () => {
         if (!cancelled) run();
       }),
     );
@@ -65,11 +65,11 @@ export class Gate {
   }
 
   defer(source: string, run: () => void): void {
-    this.#scheduler.defer(() => this.pass(source, run));
+    this.#scheduler.defer(() => this.dispatch(source, run));
   }
 
   pause(): void {
-    this.#held ??= [];
+    this.#queued ??= [];
   }
 
   /**
@@ -77,18 +77,18 @@ export class Gate {
    * chance, as with a process that finds all its timers due and all its sockets readable.
    */
   resume(random: SeededRandom): void {
-    let held = this.#held ?? [];
-    this.#held = null;
+    let held = this.#queued ?? [];
+    this.#queued = null;
     while (held.length > 0) {
       const { source } = random.pick(held);
       for (const one of held)
-        if (one.source === source) this.#scheduler.schedule(0, () => this.pass(source, one.run));
+        if (one.source === source) this.#scheduler.schedule(0, () => this.dispatch(source, one.run));
       held = held.filter((one) => one.source !== source);
     }
   }
 
   close(): void {
     this.#closed = true;
-    this.#held = null;
+    this.#queued = null;
   }
 }

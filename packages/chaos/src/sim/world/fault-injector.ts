@@ -11,7 +11,7 @@ import { findNodes } from './targets.ts';
 import type { World } from './world.ts';
 
 /** After so long a damaged computer loses its power, and after as long again it is back. */
-const RELAPSE_MS = 500;
+const RECRASH_MS = 500;
 
 const UPGRADE_MS = 100;
 
@@ -36,7 +36,7 @@ const DISTURBING: ReadonlySet<Fault['type']> = new Set([
 ]);
 
 /** Does to the world what a plan says, at its times. */
-export class Faults {
+export class FaultInjector {
   readonly #world: World;
   /** Which directions between nodes each partition that lasts has cut. */
   readonly #cuts = new Map<string, number>();
@@ -46,21 +46,21 @@ export class Faults {
     this.#world = world;
     this.#operators =
       world.plan.changedBy === 'operators' ? new Operators(world, () => this.#cuts.size > 0) : null;
-    world.crew = this.#operators;
+    world.nodeListener = this.#operators;
   }
 
   schedule(faults: readonly Fault[]): void {
-    const { scheduler, lulls } = this.#world;
+    const { scheduler, throttle: lulls } = this.#world;
     for (const fault of faults) {
-      if (DISTURBING.has(fault.type)) scheduler.schedule(fault.atMs - LEAD_MS, () => lulls.stir());
+      if (DISTURBING.has(fault.type)) scheduler.schedule(fault.atMs - LEAD_MS, () => lulls.startBurst());
       if (fault.type === 'old-disk')
-        scheduler.schedule(fault.copiedMs, () => this.#operators?.oldDisks.keepCopy(fault));
+        scheduler.schedule(fault.copiedMs, () => this.#operators?.staleDisks.keepCopy(fault));
       else scheduler.schedule(fault.atMs, () => this.#await(fault));
     }
   }
 
   #await(fault: Fault): void {
-    const { moments, scheduler } = this.#world;
+    const { triggers: moments, scheduler } = this.#world;
     if (fault.when === undefined) return this.#begin(fault, null);
     moments.wait(fault.when, (here) => {
       const isClean = fault.type === 'crash' && fault.survival === null;
@@ -76,7 +76,7 @@ export class Faults {
 
   /** Ends everything that lasts, and starts everybody who can be started. */
   healAll(): void {
-    const { network, nodes, moments } = this.#world;
+    const { network, nodes, triggers: moments } = this.#world;
     moments.clear();
     this.#cuts.clear();
     this.#world.cuts.clear();
@@ -97,15 +97,15 @@ export class Faults {
   /** `here`: where that came which the fault waited for. */
   #begin(fault: Fault, here: SimulatedNode | null): void {
     const world = this.#world;
-    if (this.#operators?.oldDisks.needsCalm === true && DISTURBING.has(fault.type)) return;
+    if (this.#operators?.staleDisks.isPending === true && DISTURBING.has(fault.type)) return;
     world.note(`fault ${JSON.stringify(fault)}${here === null ? '' : ` at ${here.id}`}`);
-    world.met.add(`${fault.type} × ${phaseOf(world.nodes)}`);
-    world.here = here;
-    this.#carryOut(fault);
-    world.here = null;
+    world.faultPhases.add(`${fault.type} × ${phaseOf(world.nodes)}`);
+    world.triggerNode = here;
+    this.#execute(fault);
+    world.triggerNode = null;
   }
 
-  #carryOut(fault: Fault): void {
+  #execute(fault: Fault): void {
     const world = this.#world;
     const { exercised } = world;
     switch (fault.type) {
@@ -171,7 +171,7 @@ export class Faults {
         return;
       case 'snapshot':
         this.#with(fault.node, (node) =>
-          node.gate.pass('operator', () => void node.server?.node?.takeSnapshot()),
+          node.loop.dispatch('operator', () => void node.server?.node?.takeSnapshot()),
         );
         return;
       case 'membership':
@@ -183,7 +183,7 @@ export class Faults {
       case 'old-disk':
         return;
       case 'copied-disk':
-        this.#operators?.oldDisks.copy(fault);
+        this.#operators?.staleDisks.copy(fault);
         return;
       case 'wrong-list':
         this.#operators?.relist(fault);
@@ -275,10 +275,10 @@ export class Faults {
       return;
     }
     for (const node of fault.nodes.flatMap((target) => world.find(target) ?? [])) {
-      if (!node.isOld) continue;
+      if (!node.isOldRelease) continue;
       world.note(`${node.id} is upgraded`);
       if (node.state !== 'down') node.crash(null);
-      node.isOld = false;
+      node.isOldRelease = false;
       world.scheduler.schedule(UPGRADE_MS, () => node.start());
     }
   }
@@ -295,10 +295,10 @@ export class Faults {
     if (kind === 'bit-rot') node.disk.rot({ random });
     else if (kind === 'torn-write') node.disk.tearNext({ random });
     else node.disk.misdirectNext({ random });
-    world.scheduler.schedule(RELAPSE_MS, () => {
+    world.scheduler.schedule(RECRASH_MS, () => {
       if (node.state !== 'up') return;
       node.crash({ random: new SeededRandom(world.random.uint32()), chance: 1 });
-      world.scheduler.schedule(RELAPSE_MS, () => node.start());
+      world.scheduler.schedule(RECRASH_MS, () => node.start());
     });
   }
 
@@ -307,7 +307,7 @@ export class Faults {
     const heir = this.#world.find(to);
     const raft = leader?.server?.node;
     if (leader === undefined || heir === undefined || raft === null || raft === undefined) return;
-    leader.gate.pass('operator', () => void raft.transferLeadership(heir.id));
+    leader.loop.dispatch('operator', () => void raft.transferLeadership(heir.id));
   }
 
   #changeMembers({ add, addLearners, remove }: Fault & { readonly type: 'membership' }): void {
@@ -342,7 +342,7 @@ export class Faults {
         change('remove', node);
     }
     const told = (outcome: string): void => world.note(`${leader.id} change of the members: ${outcome}`);
-    leader.gate.pass(
+    leader.loop.dispatch(
       'operator',
       () =>
         void raft.changeMembership(changes).then(

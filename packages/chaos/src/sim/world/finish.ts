@@ -1,5 +1,5 @@
 import type { Clients } from './clients.ts';
-import type { Faults } from './fault-injector.ts';
+import type { FaultInjector } from './fault-injector.ts';
 import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
@@ -12,7 +12,7 @@ const CATCH_UP_TIMEOUTS = 60;
  * Ends all faults and demands that the cluster goes on: a leader, a write by somebody new, the same state on every
  * member, and every key readable.
  */
-export async function finish(world: World, faults: Faults, clients: Clients): Promise<void> {
+export async function finish(world: World, faults: FaultInjector, clients: Clients): Promise<void> {
   const { electionTimeoutMs } = world.plan;
   clients.stop();
   faults.healAll();
@@ -28,7 +28,7 @@ export async function finish(world: World, faults: Faults, clients: Clients): Pr
   if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => read)))
     return world.violate('liveness', 'not every key could be read after healing');
   let rests = false;
-  clients.comeToRest(() => (rests = true));
+  clients.drain(() => (rests = true));
   if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => rests)))
     return world.violate('liveness', 'leases did not end, or a watch did not catch up, after healing');
   await converge(world, () => faults.whyUnsettled());

@@ -4,10 +4,10 @@ import type { KeysCompletion, TestClient } from '../../clients/client.ts';
 import type { KeysInvocation, Recorder } from '../../history/recorder.ts';
 import { completionOf } from '../../workload/keys/keys-generator.ts';
 import { KeysWorkload } from '../../workload/keys/keys-workload.ts';
-import { Pace } from '../../workload/stagger.ts';
+import { Stagger } from '../../workload/stagger.ts';
 import type { KeysWorkloadName } from '../../workload/workload.ts';
 import type { KeysLoad } from '../plan.ts';
-import type { Gate } from './event-loop.ts';
+import type { EventLoop } from './event-loop.ts';
 import type { World } from './world.ts';
 
 /** What each does; those at odd places talk to one node, leader or not, and the others use the client library. */
@@ -26,17 +26,17 @@ const ROLES: readonly KeysWorkloadName[] = [
 /** The numbers of their processes begin here. */
 const FIRST = 10_000;
 /** Between two looks whether everything has come to rest. */
-const REST_MS = 100;
+const DRAIN_MS = 100;
 
 interface Process {
   readonly number: number;
   readonly client: TestClient;
-  readonly gate: Gate;
+  readonly loop: EventLoop;
   readonly signal: AbortSignal;
 }
 
 /** Makes a client and its process; see `Clients`. */
-export type MakeProcess = (number: number) => readonly [TestClient, Gate];
+export type MakeProcess = (number: number) => readonly [TestClient, EventLoop];
 
 /** Clients of a run that use ordered keys. */
 export class KeysClients {
@@ -52,11 +52,14 @@ export class KeysClients {
     this.#world = world;
     this.#recorder = recorder;
     this.#load = load;
-    const roles = Array.from({ length: load.clients }, (_, place) => ROLES[place % ROLES.length] ?? 'txn');
+    const roles = Array.from(
+      { length: load.clients },
+      (_, position) => ROLES[position % ROLES.length] ?? 'txn',
+    );
     this.#workload = new KeysWorkload({ ...load, seed: world.plan.seed, roles, first: FIRST });
-    this.#processes = roles.map((_, place) => {
-      const [client, gate] = make(FIRST + place);
-      return { number: FIRST + place, client, gate, signal: new AbortController().signal };
+    this.#processes = roles.map((_, position) => {
+      const [client, loop] = make(FIRST + position);
+      return { number: FIRST + position, client, loop, signal: new AbortController().signal };
     });
   }
 
@@ -65,14 +68,14 @@ export class KeysClients {
   }
 
   start(context: Omit<Parameters<TestClient['open']>[0], 'process'>): void {
-    const { plan, scheduler, lulls } = this.#world;
+    const { plan, scheduler, throttle: lulls } = this.#world;
     const rate = this.#load.operationsPerSecond / this.#load.clients;
     for (const process of this.#processes) {
       void process.client.open({ ...context, process: process.number });
-      const pace = new Pace(plan.seed + process.number, rate, 0);
+      const pace = new Stagger(plan.seed + process.number, rate, 0);
       const next = (): void => {
         lulls.after(pace.next(scheduler.nowMs), () => {
-          if (!this.#stopped) this.#carryOut(process, this.#workload.next(process.number), next);
+          if (!this.#stopped) this.#execute(process, this.#workload.next(process.number), next);
         });
       };
       next();
@@ -89,23 +92,23 @@ export class KeysClients {
   }
 
   /** Lets leases end and watches catch up. */
-  comeToRest(onRest: () => void): void {
+  drain(onRest: () => void): void {
     let left = 1;
     const done = (): void => {
-      if (--left === 0) this.#world.scheduler.schedule(REST_MS, () => this.comeToRest(onRest));
+      if (--left === 0) this.#world.scheduler.schedule(DRAIN_MS, () => this.drain(onRest));
     };
     for (const process of this.#processes) {
       const invocation = this.#workload.last(process.number);
       if (invocation === null) continue;
       left++;
-      this.#carryOut(process, invocation, done);
+      this.#execute(process, invocation, done);
     }
     if (left === 1) onRest();
     else done();
   }
 
-  #carryOut({ number, client, gate, signal }: Process, invocation: KeysInvocation, then: () => void): void {
-    gate.enter();
+  #execute({ number, client, loop, signal }: Process, invocation: KeysInvocation, then: () => void): void {
+    loop.enter();
     this.#open++;
     this.#recorder.invoke(number, invocation);
     this.#world.note(`client ${number} ${invocation.f} ${invocation.key} ${String(invocation.value)}`);
@@ -123,6 +126,6 @@ export class KeysClients {
 }
 
 /** A source of chance that does not depend on what other clients draw. */
-export function chanceOf(seed: number, number: number): SeededRandom {
+export function randomFor(seed: number, number: number): SeededRandom {
   return new SeededRandom((seed ^ 0x6b65) + number);
 }

@@ -4,7 +4,7 @@ import { INITIAL_SETTINGS, type Address, type KvServerOptions } from '@seaworthy
 import type { Limits, Plan } from '../plan.ts';
 
 /** What a server is told of its cluster when it is started. Every node listens at a host of its name. */
-export type Launch =
+export type LaunchMode =
   /** `--cluster` names these. */
   | { readonly type: 'listed'; readonly members: readonly NodeId[] }
   /** Nothing. */
@@ -31,7 +31,7 @@ export function addressOf(host: string): string {
   return `${host}:${PORT}`;
 }
 
-export function launchOptions(launch: Launch, name: NodeId): Partial<KvServerOptions> {
+export function launchOptions(launch: LaunchMode, name: NodeId): Partial<KvServerOptions> {
   switch (launch.type) {
     case 'listed':
       return { members: listOf(launch.members) };
@@ -49,7 +49,7 @@ export function launchOptions(launch: Launch, name: NodeId): Partial<KvServerOpt
 }
 
 /** Whom a server is told of. */
-export function hostsIn(launch: Launch): readonly NodeId[] {
+export function hostsIn(launch: LaunchMode): readonly NodeId[] {
   if ('members' in launch) return launch.members;
   if (launch.type === 'found') return launch.at;
   return launch.type === 'joins' ? launch.by : [];

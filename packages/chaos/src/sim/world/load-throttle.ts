@@ -5,9 +5,9 @@ import type { Scheduler } from './scheduler.ts';
 /** Clients are stirred so long before a fault, so that it meets calls at every stage. */
 export const LEAD_MS = 100;
 /** How long they stay at their full rate. */
-const RUSH_MS = 250;
+const BURST_MS = 250;
 
-interface Resting {
+interface IdleClient {
   readonly cancel: Cancel;
   readonly wake: () => void;
 }
@@ -16,12 +16,12 @@ interface Resting {
  * Lets clients rest while nothing happens to the cluster. Calls take most of the time of a run, and those that meet no fault
  * and no change of leaders all go the same way.
  */
-export class Lulls {
+export class LoadThrottle {
   readonly #scheduler: Scheduler;
   readonly #slowdown: number;
-  readonly #resting = new Set<Resting>();
-  #rushEndMs = 0;
-  #rushes = 0;
+  readonly #idle = new Set<IdleClient>();
+  #burstEndMs = 0;
+  #bursts = 0;
 
   /** `slowdown`: how many times as long a client waits in a lull; with 1 there is none. */
   constructor(scheduler: Scheduler, slowdown: number) {
@@ -30,40 +30,40 @@ export class Lulls {
   }
 
   /** The number of the rush that is going on, from 1; null in a lull. */
-  get rush(): number | null {
-    return this.#scheduler.nowMs < this.#rushEndMs ? this.#rushes : null;
+  get burst(): number | null {
+    return this.#scheduler.nowMs < this.#burstEndMs ? this.#bursts : null;
   }
 
   /** Something happens, or is about to. */
-  stir(): void {
-    if (this.rush === null) this.#rushes++;
-    this.#rushEndMs = this.#scheduler.nowMs + RUSH_MS;
-    for (const { cancel, wake } of this.#resting) {
+  startBurst(): void {
+    if (this.burst === null) this.#bursts++;
+    this.#burstEndMs = this.#scheduler.nowMs + BURST_MS;
+    for (const { cancel, wake } of this.#idle) {
       cancel();
       wake();
     }
-    this.#resting.clear();
+    this.#idle.clear();
   }
 
   /** Calls `run` after `waitMs`; where that is in a lull, much later or in the next rush. */
   after(waitMs: number, run: () => void): void {
     const scheduler = this.#scheduler;
-    if (this.#slowdown === 1 || scheduler.nowMs + waitMs < this.#rushEndMs) {
+    if (this.#slowdown === 1 || scheduler.nowMs + waitMs < this.#burstEndMs) {
       scheduler.schedule(waitMs, run);
       return;
     }
-    const resting: Resting = {
-      cancel: scheduler.schedule(Math.max(RUSH_MS, waitMs * this.#slowdown), () => {
-        this.#resting.delete(resting);
+    const idle: IdleClient = {
+      cancel: scheduler.schedule(Math.max(BURST_MS, waitMs * this.#slowdown), () => {
+        this.#idle.delete(idle);
         run();
       }),
-      wake: () => scheduler.schedule(waitMs % RUSH_MS, run),
+      wake: () => scheduler.schedule(waitMs % BURST_MS, run),
     };
-    this.#resting.add(resting);
+    this.#idle.add(idle);
   }
 
   /** Calls `run` when clients are stirred the next time. */
-  whenStirred(run: () => void): void {
-    this.#resting.add({ cancel: () => undefined, wake: () => this.#scheduler.schedule(0, run) });
+  onNextBurst(run: () => void): void {
+    this.#idle.add({ cancel: () => undefined, wake: () => this.#scheduler.schedule(0, run) });
   }
 }

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import type { Gate } from './event-loop.ts';
+import type { EventLoop } from './event-loop.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** The clocks of one computer: they may run at a wrong rate, and the wall clock may jump. They outlive processes. */
@@ -43,11 +43,11 @@ export class ComputerClock {
 /** The clock that one process sees, on a computer whose clocks may be wrong. */
 export class ProcessClock implements Clock {
   readonly #computer: ComputerClock;
-  readonly #gate: Gate;
+  readonly #loop: EventLoop;
 
-  constructor(computer: ComputerClock, gate: Gate) {
+  constructor(computer: ComputerClock, loop: EventLoop) {
     this.#computer = computer;
-    this.#gate = gate;
+    this.#loop = loop;
   }
 
   monotonicNow(): number {
@@ -59,10 +59,10 @@ export class ProcessClock implements Clock {
   }
 
   schedule(delayMs: number, run: () => void): Cancel {
-    return this.#gate.schedule('timers', Math.max(0, delayMs) / this.#computer.rate, run);
+    return this.#loop.schedule('timers', Math.max(0, delayMs) / this.#computer.rate, run);
   }
 
   defer(run: () => void): void {
-    this.#gate.defer('timers', run);
+    this.#loop.defer('timers', run);
   }
 }

@@ -20,7 +20,7 @@ export function observe(node: SimulatedNode, before: Observation | undefined): O
     role: view.role,
     term: view.term,
     votedFor: view.votedFor,
-    snapshot: standsOn(inspection),
+    snapshot: hasSameLog(inspection),
     applied,
     commit: view.commit,
     durable: view.durable,
@@ -45,7 +45,7 @@ export function describe(observation: Observation): string {
 }
 
 /** While a received snapshot is being restored, the state still stands on what was applied before. */
-function standsOn({ view, applied }: NodeInspection): number {
+function hasSameLog({ view, applied }: NodeInspection): number {
   return Math.min(view.snapshot, applied);
 }
 
@@ -55,7 +55,7 @@ function shows(observation: Observation, inspection: NodeInspection): boolean {
     observation.role === view.role &&
     observation.term === view.term &&
     observation.votedFor === view.votedFor &&
-    observation.snapshot === standsOn(inspection) &&
+    observation.snapshot === hasSameLog(inspection) &&
     observation.applied === applied &&
     observation.commit === view.commit &&
     observation.durable === view.durable &&

@@ -5,23 +5,23 @@ import type { MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Fault } from '../plan.ts';
 import { canLose } from './disk-quorum.ts';
-import { addressOf, hostsIn, outgrownExpect, type Launch } from './launch-options.ts';
+import { addressOf, hostsIn, outgrownExpect, type LaunchMode } from './launch-options.ts';
 import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
-import { OldDisks, type Hands } from './stale-disks.ts';
+import { StaleDisks, type OperatorActions } from './stale-disks.ts';
 import type { World } from './world.ts';
 
 /** People read what a server said before they do anything. */
-const READING_MS = 1_000;
+const REACTION_MS = 1_000;
 const STARTING_MS = 100;
-const ANSWER_MS = 20_000;
+const RESPONSE_TIMEOUT_MS = 20_000;
 
-type Of<Type extends Fault['type']> = Fault & { readonly type: Type };
+type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
 
 /** What people know of one computer. */
-interface Post {
+interface HostPlan {
   /** How its server is started when nobody makes a mistake. */
-  readonly usual: Launch;
+  readonly usual: LaunchMode;
   /** Whether it shall be a member. */
   readonly wanted: boolean;
   /** Whether somebody asked for its removal, which may be heard of late. */
@@ -35,49 +35,51 @@ type Remedy = 'command' | 'disk' | 'none';
  * The people who run the cluster: they add and remove nodes while it storms, make mistakes, and then do what the server tells them.
  * No mistake takes more disks than a majority of the voters can spare.
  */
-export class Operators implements Hands {
+export class Operators implements OperatorActions {
   readonly #world: World;
   /** What they do with copies of disks. */
-  readonly oldDisks: OldDisks;
+  readonly staleDisks: StaleDisks;
   readonly #transport: MemoryTransport;
-  readonly #posts = new Map<SimulatedNode, Post>();
+  readonly #hostPlans = new Map<SimulatedNode, HostPlan>();
 
   constructor(world: World, hasCuts: () => boolean) {
     this.#world = world;
-    this.oldDisks = new OldDisks(world, this, hasCuts);
+    this.staleDisks = new StaleDisks(world, this, hasCuts);
     this.#transport = world.network.transport(nodeId('operators'), { address: 'operators:1' });
     const expect = outgrownExpect(world.plan);
     for (const node of world.nodes) {
       if (expect !== null && node.launch?.type === 'found') node.launch = { ...node.launch, expect };
       const { launch } = node;
       const usual = launch ?? { type: 'joins', by: world.founders, as: 'voter' };
-      this.#posts.set(node, { usual, wanted: launch !== null, removable: false });
+      this.#hostPlans.set(node, { usual, wanted: launch !== null, removable: false });
     }
   }
 
   /** Disks are emptied, as many of these as can be spared, and the servers started with the same command. */
-  empty({ nodes, forMs }: Of<'emptied-disk'>): void {
+  empty({ nodes, forMs }: FaultOf<'emptied-disk'>): void {
     const chosen = new Set<SimulatedNode>();
     for (const node of nodes.flatMap((target) => this.#world.find(target) ?? [])) {
       // One of release 0.1.0 would not notice, and vote as if nothing had happened.
-      const isMember = this.#post(node).wanted && node.state !== 'refused' && !node.isOld;
+      const isMember = this.#hostPlan(node).wanted && node.state !== 'refused' && !node.isOldRelease;
       if (isMember && this.#canLose(node, chosen)) chosen.add(node);
     }
     for (const node of chosen) {
-      this.blunder(`the disk of ${node.id} is emptied`);
+      this.recordMistake(`the disk of ${node.id} is emptied`);
       this.kill(node);
       this.#renew(node, forMs);
     }
   }
 
   /** A server is started anew with another list of members than it had. */
-  relist({ node: target, list, forMs }: Of<'wrong-list'>): void {
+  relist({ node: target, list, forMs }: FaultOf<'wrong-list'>): void {
     const world = this.#world;
     const node = world.find(target);
     // Without data, a list is all that a node knows.
     if (node === undefined || !this.isMember(node)) return;
     const members = world.founders;
-    this.blunder(`${node.id} is started with ${list === 'none' ? 'no list' : `a list that is ${list}`}`);
+    this.recordMistake(
+      `${node.id} is started with ${list === 'none' ? 'no list' : `a list that is ${list}`}`,
+    );
     this.kill(node);
     const others = members.filter((name) => name !== node.host);
     switch (list) {
@@ -93,20 +95,20 @@ export class Operators implements Hands {
     }
     world.scheduler.schedule(STARTING_MS, () => node.start());
     world.scheduler.schedule(forMs, () => {
-      if (node.state !== 'refused') node.launch = this.#post(node).usual;
+      if (node.state !== 'refused') node.launch = this.#hostPlan(node).usual;
     });
   }
 
   /** A computer that belongs to no cluster gets a server that is to join this one. */
-  join({ node: number, as, replaces, invited }: Of<'join'>): void {
+  join({ node: number, as, replaces, invited }: FaultOf<'join'>): void {
     const world = this.#world;
     const node = world.nodes[number - 1];
-    if (node === undefined || this.#post(node).wanted) return;
-    const usual: Launch = { type: 'joins', by: invited ? [] : this.#someMembers(), as };
+    if (node === undefined || this.#hostPlan(node).wanted) return;
+    const usual: LaunchMode = { type: 'joins', by: invited ? [] : this.#someMembers(), as };
     const found = replaces === null || !invited ? undefined : world.find(replaces);
     const replaced = found === node ? undefined : found;
-    if (replaced !== undefined) this.#note(replaced, { removable: true });
-    this.#note(node, { usual, wanted: true, removable: false });
+    if (replaced !== undefined) this.#updatePlan(replaced, { removable: true });
+    this.#updatePlan(node, { usual, wanted: true, removable: false });
     this.kill(node);
     this.#renew(node, STARTING_MS, replaced);
   }
@@ -114,46 +116,50 @@ export class Operators implements Hands {
   /** Tells a member to add a node that waits, until it is one. */
   #inviteLater(node: SimulatedNode, as: 'voter' | 'learner', replaced?: SimulatedNode): void {
     const { disk } = node;
-    this.#world.scheduler.schedule(READING_MS, () => {
-      if (node.disk !== disk || !this.#post(node).wanted || node.configuration !== null) return;
+    this.#world.scheduler.schedule(REACTION_MS, () => {
+      if (node.disk !== disk || !this.#hostPlan(node).wanted || node.configuration !== null) return;
       const change = { type: 'add', address: addressOf(node.host), role: as, replaces: replaced?.id ?? null };
       // Whom it was to replace may be gone.
-      this.#ask(change, `add ${node.host}`, () => this.#inviteLater(node, as));
+      this.#requestChange(change, `add ${node.host}`, () => this.#inviteLater(node, as));
     });
   }
 
   /** One of the commands `seaworthy member remove`, `promote` and `move-leader`. */
-  change({ change, member }: Of<'member'>): void {
+  change({ change, member }: FaultOf<'member'>): void {
     const node = this.#world.find(member);
     if (node === undefined) return;
     switch (change) {
       case 'remove':
-        this.#note(node, { removable: true });
-        return this.#ask({ type: 'remove', id: node.id }, `remove ${node.id}`);
+        this.#updatePlan(node, { removable: true });
+        return this.#requestChange({ type: 'remove', id: node.id }, `remove ${node.id}`);
       case 'promote':
-        return this.#ask({ type: 'promote', id: node.id, replaces: null }, `promote ${node.id}`);
+        return this.#requestChange({ type: 'promote', id: node.id, replaces: null }, `promote ${node.id}`);
       case 'lead':
-        return this.#ask({ type: 'lead', to: node.id }, `move the leader to ${node.id}`);
+        return this.#requestChange({ type: 'lead', to: node.id }, `move the leader to ${node.id}`);
     }
   }
 
   /** Asks any server for a change, as the command line does. */
-  #ask(change: object, what: string, then: () => void = () => undefined): void {
+  #requestChange(change: object, what: string, then: () => void = () => undefined): void {
     const world = this.#world;
     const asked = world.find('random');
     if (asked === undefined) return then();
-    const told = (outcome: string): void => {
+    const report = (outcome: string): void => {
       world.note(`operators ${what}: ${outcome}`);
       then();
     };
     void this.#transport
       .open()
       .then(() =>
-        this.#transport.ask(addressOf(asked.host), { ask: 'change', relayed: false, change }, ANSWER_MS),
+        this.#transport.ask(
+          addressOf(asked.host),
+          { ask: 'change', relayed: false, change },
+          RESPONSE_TIMEOUT_MS,
+        ),
       )
       .then(
-        (answer) => told(JSON.stringify(answer)),
-        (error: unknown) => told(String(error)),
+        (answer) => report(JSON.stringify(answer)),
+        (error: unknown) => report(String(error)),
       );
   }
 
@@ -162,27 +168,27 @@ export class Operators implements Hands {
     const world = this.#world;
     world.exercised.refusals++;
     world.note(`${node.id} ends: ${error === null ? 'removed' : `${error.code}: ${error.message}`}`);
-    const isCopy = this.oldDisks.isCopy(node);
-    this.oldDisks.refused(node);
+    const isCopy = this.staleDisks.isCopy(node);
+    this.staleDisks.refused(node);
     if (isCopy) return;
     const remedy = this.#remedyFor(node, error);
     if (remedy === null)
       return world.violate('false-refusal', `${node.id} ended without anybody's mistake: ${String(error)}`);
-    if (remedy === 'none') return this.#note(node, { wanted: false });
-    world.scheduler.schedule(READING_MS, () => this.#obey(node, remedy));
+    if (remedy === 'none') return this.#updatePlan(node, { wanted: false });
+    world.scheduler.schedule(REACTION_MS, () => this.#applyRemedy(node, remedy));
   }
 
   /** What people have to do after a refusal; null if it does not follow from anything that they did. */
   #remedyFor(node: SimulatedNode, error: MembershipError | null): Remedy | null {
-    const { removable, usual } = this.#post(node);
+    const { removable, usual } = this.#hostPlan(node);
     switch (error?.code) {
       case undefined:
       case 'removed':
         return removable ? 'none' : null;
       case 'outdated':
-        return node.doubtful ? 'disk' : null;
+        return node.isSuspect ? 'disk' : null;
       case 'contradiction':
-        if (isStrange(node.launched)) return 'command';
+        if (listsUnknownMember(node.launched)) return 'command';
         return removable ? 'none' : null;
       case 'member_not_found':
         // Whom it was to replace left before.
@@ -192,16 +198,16 @@ export class Operators implements Hands {
     }
   }
 
-  #obey(node: SimulatedNode, remedy: Exclude<Remedy, 'none'>): void {
+  #applyRemedy(node: SimulatedNode, remedy: Exclude<Remedy, 'none'>): void {
     if (node.state !== 'refused') return;
     if (remedy === 'command') {
-      node.correct(this.#post(node).usual);
+      node.correct(this.#hostPlan(node).usual);
       node.start();
       return;
     }
     // Its copy, if there is one, will be noticed.
-    if (this.oldDisks.hasCopy(node)) return;
-    const newest = this.oldDisks.takeNewest(node);
+    if (this.staleDisks.hasCopy(node)) return;
+    const newest = this.staleDisks.takeNewest(node);
     if (newest === null) return this.#renew(node, 0);
     node.replaceDisk(newest);
     node.start();
@@ -209,53 +215,54 @@ export class Operators implements Hands {
 
   /** A disk is beyond repair: the server begins anew on an empty one. */
   lost(node: SimulatedNode): void {
-    this.#world.scheduler.schedule(READING_MS, () => {
+    this.#world.scheduler.schedule(REACTION_MS, () => {
       if (node.state === 'lost') this.#renew(node, 0);
     });
   }
 
   /** Somebody heard the node, whose disk is doubtful, and did not refuse it. */
   admitted(node: SimulatedNode): void {
-    this.oldDisks.admitted(node);
+    this.staleDisks.admitted(node);
   }
 
   /** Everything that people began comes to its end. */
   settle(): void {
-    this.oldDisks.settle();
-    for (const [node, { usual, wanted }] of this.#posts) {
+    this.staleDisks.settle();
+    for (const [node, { usual, wanted }] of this.#hostPlans) {
       if (!wanted) continue;
       if (node.state !== 'refused') node.launch = usual;
       node.start();
     }
-    this.tidy();
+    this.removeLeftovers();
   }
 
   /** Removes members whose computers are to have none any more: a node that was emptied before its removal leaves one behind. */
-  tidy(): void {
-    this.#world.scheduler.schedule(READING_MS, () => this.tidy());
+  removeLeftovers(): void {
+    this.#world.scheduler.schedule(REACTION_MS, () => this.removeLeftovers());
     const members = this.#world.leader?.configuration?.configuration;
     if (members === undefined) return;
-    const wanted = [...this.#posts].filter(([, post]) => post.wanted);
-    for (const [node] of wanted) this.#showTheWay(node);
+    const wanted = [...this.#hostPlans].filter(([, post]) => post.wanted);
+    for (const [node] of wanted) this.#repointJoin(node);
     // Whoever votes takes the place of those who had its name.
     const left = membersOf(members).find((id) =>
       wanted.every(([node, { usual }]) => node.id !== id && !(id.startsWith(node.host) && votes(usual))),
     );
-    if (left !== undefined) this.#ask({ type: 'remove', id: left }, `remove ${left}, which is left over`);
+    if (left !== undefined)
+      this.#requestChange({ type: 'remove', id: left }, `remove ${left}, which is left over`);
   }
 
   /** A node without data waits for ever, and says so, if all whom it was told of have left. People name another member then. */
-  #showTheWay(node: SimulatedNode): void {
+  #repointJoin(node: SimulatedNode): void {
     const { nodes, leader } = this.#world;
-    const { usual } = this.#post(node);
+    const { usual } = this.#hostPlan(node);
     if (leader === undefined || node.configuration !== null || isInvited(usual)) return;
     const known = hostsIn(usual);
     const isWayIn = (other: SimulatedNode): boolean =>
-      this.#post(other).wanted && other.configuration !== null;
+      this.#hostPlan(other).wanted && other.configuration !== null;
     if (nodes.some((other) => known.includes(other.host) && isWayIn(other))) return;
     this.#world.note(`${node.id} is told to join by ${leader.id}`);
     node.launch = { type: 'joins', by: [leader.host], as: votes(usual) ? 'voter' : 'learner' };
-    this.#note(node, { usual: node.launch });
+    this.#updatePlan(node, { usual: node.launch });
     this.kill(node);
     node.start();
   }
@@ -266,7 +273,7 @@ export class Operators implements Hands {
     if (configuration === undefined) return 'nobody leads';
     const members: readonly string[] = membersOf(configuration);
     const ids = new Set<string>();
-    for (const [node, { wanted, usual }] of this.#posts) {
+    for (const [node, { wanted, usual }] of this.#hostPlans) {
       if (!wanted) continue;
       ids.add(node.id);
       if (!members.includes(node.id)) return `${node.id} (${node.state}) should be a member`;
@@ -276,7 +283,7 @@ export class Operators implements Hands {
     return left === undefined ? null : `${left} is a member and does not exist any more`;
   }
 
-  blunder(what: string): void {
+  recordMistake(what: string): void {
     this.#world.exercised.mistakes++;
     this.#world.note(what);
   }
@@ -290,14 +297,14 @@ export class Operators implements Hands {
   /** Starts the server on an empty disk. */
   #renew(node: SimulatedNode, afterMs: number, replaced?: SimulatedNode): void {
     // Who began the cluster alone would begin another one.
-    if (this.#world.founders.join() === node.host && this.#post(node).usual.type !== 'joins')
-      this.#note(node, {
+    if (this.#world.founders.join() === node.host && this.#hostPlan(node).usual.type !== 'joins')
+      this.#updatePlan(node, {
         usual: { type: 'joins', by: this.#world.nodes.slice(1).map(({ host }) => host), as: 'voter' },
       });
-    const { usual } = this.#post(node);
+    const { usual } = this.#hostPlan(node);
     node.replaceDisk(null);
     // People take the newest release for a new node.
-    node.isOld = false;
+    node.isOldRelease = false;
     node.launch = usual;
     this.#world.scheduler.schedule(afterMs, () => node.start());
     if (isInvited(usual)) this.#inviteLater(node, usual.as, replaced);
@@ -305,7 +312,7 @@ export class Operators implements Hands {
 
   #someMembers(): readonly NodeId[] {
     const { random, nodes } = this.#world;
-    const wanted = nodes.filter((node) => this.#post(node).wanted).map(({ host }) => host);
+    const wanted = nodes.filter((node) => this.#hostPlan(node).wanted).map(({ host }) => host);
     return wanted.filter(() => random.chance(0.7)).concat(wanted.slice(0, 1));
   }
 
@@ -315,7 +322,9 @@ export class Operators implements Hands {
   }
 
   isMember(node: SimulatedNode): boolean {
-    return this.#post(node).wanted && node.isSound && node.configuration !== null && !node.isOld;
+    return (
+      this.#hostPlan(node).wanted && node.hasIntactDisk && node.configuration !== null && !node.isOldRelease
+    );
   }
 
   #canLose(node: SimulatedNode, losing: ReadonlySet<SimulatedNode> = new Set()): boolean {
@@ -323,23 +332,23 @@ export class Operators implements Hands {
     return canLose(nodes, founders, new Set([...losing, node]));
   }
 
-  #post(node: SimulatedNode): Post {
-    return this.#posts.get(node) as Post;
+  #hostPlan(node: SimulatedNode): HostPlan {
+    return this.#hostPlans.get(node) as HostPlan;
   }
 
-  #note(node: SimulatedNode, changes: Partial<Post>): void {
-    this.#posts.set(node, { ...this.#post(node), ...changes });
+  #updatePlan(node: SimulatedNode, changes: Partial<HostPlan>): void {
+    this.#hostPlans.set(node, { ...this.#hostPlan(node), ...changes });
   }
 }
 
-function votes(launch: Launch): boolean {
+function votes(launch: LaunchMode): boolean {
   return launch.type !== 'joins' || launch.as === 'voter';
 }
 
-function isInvited(launch: Launch): launch is Launch & { readonly type: 'joins' } {
+function isInvited(launch: LaunchMode): launch is LaunchMode & { readonly type: 'joins' } {
   return launch.type === 'joins' && launch.by.length === 0;
 }
 
-function isStrange(launch: Launch | null): boolean {
+function listsUnknownMember(launch: LaunchMode | null): boolean {
   return launch?.type === 'listed' && launch.members.some((name) => name === 'stranger');
 }

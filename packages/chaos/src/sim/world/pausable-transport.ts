@@ -3,18 +3,18 @@ import type { PeerHooks } from '@seaworthy/transport-ws';
 import type { MemoryNetwork, MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Moment } from '../plan.ts';
-import type { Gate } from './event-loop.ts';
+import type { EventLoop } from './event-loop.ts';
 
-export interface GatedTransportOptions {
+export interface PausableTransportOptions {
   readonly id: NodeId;
   /** Where the computer is in the network. */
-  readonly place: NodeId;
+  readonly host: NodeId;
   readonly address: string;
   readonly hooks: PeerHooks | null;
   /** Whom it takes for peers from the start on. */
   readonly peers: readonly NodeId[];
   readonly network: MemoryNetwork;
-  readonly gate: Gate;
+  readonly loop: EventLoop;
   /** Called before something is sent that a fault may have waited for. */
   readonly onMoment: (moment: Moment) => void;
 }
@@ -28,34 +28,34 @@ const MOMENT_OF: Readonly<Partial<Record<Message['type'], Moment>>> = {
 };
 
 /** A transport through which everything reaches only a process that runs. */
-export class GatedTransport {
+export class PausableTransport {
   readonly #transport: MemoryTransport;
   readonly #hooks: PeerHooks | null;
-  readonly #gate: Gate;
+  readonly #loop: EventLoop;
   readonly #onMoment: (moment: Moment) => void;
 
-  constructor({ id, place, address, hooks, peers, network, gate, onMoment }: GatedTransportOptions) {
-    this.#gate = gate;
+  constructor({ id, host, address, hooks, peers, network, loop, onMoment }: PausableTransportOptions) {
+    this.#loop = loop;
     this.#onMoment = onMoment;
     this.#hooks = hooks;
-    this.#transport = network.transport(place, {
+    this.#transport = network.transport(host, {
       address,
       // As over sockets, whom nobody has told of is refused.
       knows: peers,
-      isAwake: () => !gate.isPaused,
+      isAwake: () => !loop.isPaused,
       ...(hooks === null ? {} : this.#guard(hooks)),
     });
-    if (id !== place) this.#transport.rename(id);
+    if (id !== host) this.#transport.rename(id);
   }
 
   #guard(hooks: PeerHooks): PeerHooks {
     return {
       facts: hooks.facts,
       judge: hooks.judge,
-      onObjection: (peer, objection) => this.#gate.pass(peer, () => hooks.onObjection(peer, objection)),
+      onObjection: (peer, objection) => this.#loop.dispatch(peer, () => hooks.onObjection(peer, objection)),
       answer: (question, from) =>
         new Promise((resolve, reject) => {
-          this.#gate.pass(from, () => void hooks.answer(question, from).then(resolve, reject));
+          this.#loop.dispatch(from, () => void hooks.answer(question, from).then(resolve, reject));
         }),
     };
   }
@@ -75,18 +75,21 @@ export class GatedTransport {
   }
 
   start(handler: TransportHandler): Promise<void> {
-    const gate = this.#gate;
+    const loop = this.#loop;
     return this.#transport.start({
-      onMessage: (from, message) => gate.pass(from, () => handler.onMessage(from, message)),
+      onMessage: (from, message) => loop.dispatch(from, () => handler.onMessage(from, message)),
       onSnapshotOffer: (from, offer) =>
         new Promise((resolve, reject) => {
-          gate.pass(from, () => void handler.onSnapshotOffer(from, offer).then(resolve, reject));
+          loop.dispatch(from, () => void handler.onSnapshotOffer(from, offer).then(resolve, reject));
         }),
       onSnapshot: (from, offer, offset, chunks) =>
         new Promise((resolve, reject) => {
-          gate.pass(from, () => void handler.onSnapshot(from, offer, offset, chunks).then(resolve, reject));
+          loop.dispatch(
+            from,
+            () => void handler.onSnapshot(from, offer, offset, chunks).then(resolve, reject),
+          );
         }),
-      onUnreachable: (peer) => gate.pass(peer, () => handler.onUnreachable(peer)),
+      onUnreachable: (peer) => loop.dispatch(peer, () => handler.onUnreachable(peer)),
     });
   }
 
@@ -97,7 +100,7 @@ export class GatedTransport {
   async ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown> {
     const asked = this.#transport.ask(address, question, timeoutMs);
     await new Promise<void>((heard) => {
-      const hear = (): void => this.#gate.pass(address, heard);
+      const hear = (): void => this.#loop.dispatch(address, heard);
       asked.then(hear, hear);
     });
     return await asked;
@@ -105,12 +108,12 @@ export class GatedTransport {
 
   readonly send: MemoryTransport['send'] = (to, message) => {
     const moment = MOMENT_OF[message.type];
-    if (moment !== undefined && !this.#gate.isClosed) this.#onMoment(moment);
-    if (!this.#gate.isClosed) this.#transport.send(to, message);
+    if (moment !== undefined && !this.#loop.isClosed) this.#onMoment(moment);
+    if (!this.#loop.isClosed) this.#transport.send(to, message);
   };
 
   readonly sendSnapshot: MemoryTransport['sendSnapshot'] = (to, offer, read) => {
-    if (!this.#gate.isClosed) this.#onMoment('snapshot');
+    if (!this.#loop.isClosed) this.#onMoment('snapshot');
     return this.#transport.sendSnapshot(to, offer, read);
   };
 

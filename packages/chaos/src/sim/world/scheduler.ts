@@ -109,6 +109,6 @@ export function settlePromises(): Promise<void> {
 }
 
 /** Gives the event loop a turn, for signals and the like. */
-export function breathe(): Promise<void> {
+export function yieldToNode(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -5,19 +5,19 @@ import { isOfKeys } from '../../history/event.ts';
 import { Recorder } from '../../history/recorder.ts';
 import { FeatureRun } from '../features/feature-run.ts';
 import type { Features, Plan, RunResult } from '../plan.ts';
-import { SafetyWatch } from '../safety/safety-watch.ts';
+import { SafetyChecker } from '../safety/safety-checker.ts';
 import { Clients } from './clients.ts';
-import { Faults } from './fault-injector.ts';
+import { FaultInjector } from './fault-injector.ts';
 import { finish } from './finish.ts';
 import { installInstantScrypt } from './instant-scrypt.ts';
-import { Witnesses } from './node-watchers.ts';
-import { breathe } from './scheduler.ts';
-import { World, type Watch } from './world.ts';
+import { NodeWatchers } from './node-watchers.ts';
+import { yieldToNode } from './scheduler.ts';
+import { World, type InvariantChecker } from './world.ts';
 
 export interface SimulateOptions {
   /** Hears every line of the trace. */
   readonly trace?: (line: string) => void;
-  readonly watch?: Watch;
+  readonly watch?: InvariantChecker;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: () => void;
 }
@@ -28,12 +28,12 @@ const CHECKER_BYTES = 256 * 1024 * 1024;
 
 /** Runs a plan to its end or to its first violation. */
 export async function simulate(plan: Plan, options: SimulateOptions = {}): Promise<RunResult> {
-  const { watch = new SafetyWatch(), trace, onProgress } = options;
+  const { watch = new SafetyChecker(), trace, onProgress } = options;
   // Refusals are errors, thousands in a run; nobody reads where they come from.
   const { stackTraceLimit } = Error;
   if (trace === undefined) Error.stackTraceLimit = 0;
   try {
-    const world = new World({ plan, watch, trace, onProgress });
+    const world = new World({ plan, checker: watch, trace, onProgress });
     return await (plan.features === undefined ? play(world) : playFeatures(world, plan.features));
   } finally {
     Error.stackTraceLimit = stackTraceLimit;
@@ -44,8 +44,8 @@ async function play(world: World): Promise<RunResult> {
   const { plan } = world;
   const recorder = new Recorder(null, () => BigInt(Math.round(world.scheduler.nowMs * 1e6)));
   const clients = new Clients(world, recorder);
-  const faults = new Faults(world);
-  const witnesses = new Witnesses(world, recorder);
+  const faults = new FaultInjector(world);
+  const witnesses = new NodeWatchers(world, recorder);
   const leave = world.connections?.install();
   try {
     for (const node of world.nodes) node.start();
@@ -59,14 +59,14 @@ async function play(world: World): Promise<RunResult> {
   } finally {
     world.endTrace();
     clients.close();
-    await breathe();
+    await yieldToNode();
     await leave?.();
   }
 }
 
 async function playFeatures(world: World, features: Features): Promise<RunResult> {
-  const run = new FeatureRun(world, features, () => world.replaceWatch(new SafetyWatch()));
-  const faults = new Faults(world);
+  const run = new FeatureRun(world, features, () => world.replaceChecker(new SafetyChecker()));
+  const faults = new FaultInjector(world);
   const restoreScrypt = installInstantScrypt();
   const leave = world.connections?.install();
   try {
@@ -79,7 +79,7 @@ async function playFeatures(world: World, features: Features): Promise<RunResult
   } finally {
     world.endTrace();
     run.close();
-    await breathe();
+    await yieldToNode();
     await leave?.();
     restoreScrypt();
   }
@@ -93,7 +93,7 @@ function resultOf(world: World, unknown: string | null): RunResult {
     reason: unknown,
     violation: world.violation,
     exercised: { ...world.exercised },
-    met: [...world.met].sort(),
+    met: [...world.faultPhases].sort(),
     traceHash: world.traceHash,
     steps: world.steps,
     virtualMs: world.scheduler.nowMs,
@@ -101,8 +101,8 @@ function resultOf(world: World, unknown: string | null): RunResult {
 }
 
 /** Checks the history. Says why there is no verdict, if there is none. */
-function judge(world: World, recorder: Recorder, witnesses: Witnesses): string | null {
-  const why = judgeKeys(world, recorder, witnesses);
+function judge(world: World, recorder: Recorder, witnesses: NodeWatchers): string | null {
+  const why = checkOrderedKeys(world, recorder, witnesses);
   if (world.violation !== null) return null;
   let looks = 0;
   const history = readHistory(
@@ -121,11 +121,15 @@ function judge(world: World, recorder: Recorder, witnesses: Witnesses): string |
     return null;
   }
   if (result.verdict === 'unknown') return `the history could not be judged (${result.reason ?? ''})`;
-  return why ?? whyNothingProven(world);
+  return why ?? whyInconclusive(world);
 }
 
 /** Checks what happened to ordered keys. */
-function judgeKeys(world: World, { events }: Recorder, { tellings }: Witnesses): string | null {
+function checkOrderedKeys(
+  world: World,
+  { events }: Recorder,
+  { watchLogs: tellings }: NodeWatchers,
+): string | null {
   const { faults, durationMs, limits } = world.plan;
   const rates = faults.map((fault) => (fault.type === 'clock-rate' ? fault.rate : 1));
   const clocks = { rate: Math.max(1, ...rates), faults: [], healedAt: durationMs * 1e6 };
@@ -138,7 +142,7 @@ function judgeKeys(world: World, { events }: Recorder, { tellings }: Witnesses):
   return first === undefined ? (results.reason ?? null) : null;
 }
 
-function whyNothingProven({ exercised }: World): string | null {
+function whyInconclusive({ exercised }: World): string | null {
   if (exercised.operations === 0) return 'no operation succeeded';
   const { elections, truncations, snapshotsInstalled, configurations, recoveries } = exercised;
   const met = elections > 1 || truncations + snapshotsInstalled + configurations + recoveries > 0;

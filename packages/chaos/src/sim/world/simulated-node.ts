@@ -12,11 +12,11 @@ import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import type { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import type { Limits, Moment } from '../plan.ts';
-import type { Known } from './disk-quorum.ts';
-import { Gate } from './event-loop.ts';
-import { addressOf, launchOptions, limitOptions, type Launch } from './launch-options.ts';
+import type { KnownConfiguration } from './disk-quorum.ts';
+import { EventLoop } from './event-loop.ts';
+import { addressOf, launchOptions, limitOptions, type LaunchMode } from './launch-options.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
-import { GatedTransport } from './pausable-transport.ts';
+import { PausableTransport } from './pausable-transport.ts';
 import type { Scheduler } from './scheduler.ts';
 
 /** Small, so that a run of a minute goes through many of them. */
@@ -40,7 +40,7 @@ export interface SimulatedNodeOptions {
   readonly host: NodeId;
   /** What its server is called. Default: as the computer. */
   readonly name?: NodeId;
-  readonly launch: Launch | null;
+  readonly launch: LaunchMode | null;
   /** Whether there may be others to get from what a damaged disk lost. */
   readonly repair: boolean;
   /** Whether the server ends when its cluster removes it, as the daemon does. */
@@ -63,12 +63,12 @@ export interface SimulatedNodeOptions {
   /** Called when something is under way that a fault may have waited for. */
   readonly onMoment: (node: SimulatedNode, moment: Moment) => void;
   /** The node did what it must not. */
-  readonly onWrong: (property: string, message: string) => void;
+  readonly onViolation: (property: string, message: string) => void;
   /** Called after everything that happened to the node. */
   readonly onStep: (node: SimulatedNode) => void;
   readonly onEvent: (node: SimulatedNode, event: NodeEvent) => void;
   /** What the server tells people. */
-  readonly onSaid: (node: SimulatedNode, message: string) => void;
+  readonly onWarning: (node: SimulatedNode, message: string) => void;
   /** The process ended, or did not start, for a reason that nobody gave it. */
   readonly onUnexpected: (node: SimulatedNode, error: Error) => void;
   /** The server ended, as it cannot take its place; null: its cluster has removed it. */
@@ -89,14 +89,14 @@ export class SimulatedNode {
   readonly host: NodeId;
   readonly computer: ComputerClock;
   /** The command line with which the server is started the next time; null as long as nobody wants to start it. */
-  launch: Launch | null;
+  launch: LaunchMode | null;
   /** The one with which it was started last. */
-  #launched: Launch | null = null;
+  #launched: LaunchMode | null = null;
   readonly #name: NodeId;
   #disk: SimulatedFileSystem;
   readonly #options: SimulatedNodeOptions;
-  #gate: Gate;
-  #transport: GatedTransport | null = null;
+  #loop: EventLoop;
+  #transport: PausableTransport | null = null;
   #id: NodeId;
   #server: KvServer | null = null;
   #native: NativeDoor | null = null;
@@ -107,11 +107,11 @@ export class SimulatedNode {
   /** Whether the disk was damaged, so that the server may refuse to start. */
   damaged = false;
   /** Whether other processes may have used what is on the disk, or the server a later state of it: others may refuse it. */
-  doubtful = false;
+  isSuspect = false;
   /** Whether its server is of release 0.1.0, which kept nothing of its members beside the log. */
-  isOld = false;
+  isOldRelease = false;
   /** Whether its disk is doubtful, and nobody has talked to it since. */
-  isUnjudged = false;
+  awaitsAdmission = false;
   /** Whether a sync was made to fail, so that the server must end. */
   #expectsFailure = false;
   /** Whether the server found damage at its start, and gets what it lost from its peers. */
@@ -119,7 +119,7 @@ export class SimulatedNode {
   #isPaused = false;
   /** Whether the last process ended by itself. */
   #hasEnded = false;
-  #configuration: Known | null = null;
+  #configuration: KnownConfiguration | null = null;
   #isEmptied = false;
   /** How far the log was durable, and in which term, when the process last ended. */
   #before: { readonly durable: number; readonly term: number } = { durable: 0, term: 0 };
@@ -134,32 +134,32 @@ export class SimulatedNode {
     this.#id = name;
     this.computer = new ComputerClock(scheduler, 1_700_000_000_000 + random.below(2_000) - 1_000);
     this.#disk = this.#emptyDisk();
-    this.#gate = new Gate(scheduler);
-    this.#gate.close();
+    this.#loop = new EventLoop(scheduler);
+    this.#loop.close();
   }
 
   /** The member of the cluster whose data the disk holds, as far as anybody has heard. */
   get id(): NodeId {
     // A server goes by its name until it has read which member it is.
-    const told = this.#transport?.id ?? this.#server?.node?.id ?? this.#name;
-    return told === this.#name ? this.#id : told;
+    const reported = this.#transport?.id ?? this.#server?.node?.id ?? this.#name;
+    return reported === this.#name ? this.#id : reported;
   }
 
   /** Whether the disk holds what the member has promised. */
-  get isSound(): boolean {
+  get hasIntactDisk(): boolean {
     const hasData = !this.#isEmptied || this.configuration !== null;
-    return hasData && !this.damaged && !this.doubtful && this.#state !== 'lost';
+    return hasData && !this.damaged && !this.isSuspect && this.#state !== 'lost';
   }
 
   /** What the member goes by, or went by at last. */
-  get configuration(): Known | null {
+  get configuration(): KnownConfiguration | null {
     const view = this.#server?.node?.inspect().view;
     if (view === undefined) return this.#configuration;
     const { configuration, configurationIndex: index, commit } = view;
     return { configuration, index, isCommitted: index <= commit };
   }
 
-  get launched(): Launch | null {
+  get launched(): LaunchMode | null {
     return this.#launched;
   }
 
@@ -184,8 +184,8 @@ export class SimulatedNode {
     return this.#isPaused;
   }
 
-  get gate(): Gate {
-    return this.#gate;
+  get loop(): EventLoop {
+    return this.#loop;
   }
 
   /** The running server, or null. */
@@ -208,31 +208,36 @@ export class SimulatedNode {
     this.#incarnation++;
     this.#isRepaired = false;
     const { scheduler, random, onStep, onRepaired } = this.#options;
-    const gate = new Gate(scheduler, () => onStep(this));
-    this.#gate = gate;
-    const clock = new ProcessClock(this.computer, gate);
+    const loop = new EventLoop(scheduler, () => onStep(this));
+    this.#loop = loop;
+    const clock = new ProcessClock(this.computer, loop);
     const chance = new SeededRandom(random.uint32());
-    const begin = (): Promise<KvServer> => this.#startServer(launch, gate, clock, chance);
+    const begin = (): Promise<KvServer> => this.#startServer(launch, loop, clock, chance);
     // What listens belongs to whoever runs then: several nodes may be started at once.
     const started = this.#options.hasConnections
-      ? new Promise<void>((resolve) => gate.schedule('start', 0, resolve)).then(begin)
+      ? new Promise<void>((resolve) => loop.schedule('start', 0, resolve)).then(begin)
       : begin();
     started.then(
       (server) => {
-        if (gate.isClosed) return;
+        if (loop.isClosed) return;
         this.#server = server;
         this.#state = 'up';
         if (this.#isRepaired) onRepaired(this);
-        else if (this.#hasLostItsEnd()) this.#giveUp();
+        else if (this.#hasLostLogTail()) this.#markLost();
         onStep(this);
       },
       (error: unknown) => {
-        if (!gate.isClosed) this.#onFailure(error as Error);
+        if (!loop.isClosed) this.#onFailure(error as Error);
       },
     );
   }
 
-  #startServer(launch: Launch, gate: Gate, clock: ProcessClock, random: SeededRandom): Promise<KvServer> {
+  #startServer(
+    launch: LaunchMode,
+    loop: EventLoop,
+    clock: ProcessClock,
+    random: SeededRandom,
+  ): Promise<KvServer> {
     const options = this.#options;
     const { endsWhenRemoved, heartbeatMs, electionTimeoutMs, snapshotEveryEntries, keepEntries } = options;
     const { maxClockDrift, forwardProposals, maxAppendBytes, maxLogMemoryBytes, limits } = options;
@@ -258,44 +263,44 @@ export class SimulatedNode {
       random,
       openStorage: async () => {
         const { note, ...storage } = await this.#openStorage(name, clock, random);
-        return this.isOld ? storage : { ...storage, note };
+        return this.isOldRelease ? storage : { ...storage, note };
       },
       ...(options.hasConnections
         ? { listenClients: { host, port: CLIENT_PORT } }
-        : this.#doorsFor(name, gate)),
+        : this.#inMemoryListeners(name, loop)),
       // It may have ended within the step that this comes from.
       onEvent: (event) => {
-        if (!gate.isClosed) options.onEvent(this, event);
+        if (!loop.isClosed) options.onEvent(this, event);
       },
       onWarning: ({ component, message }) => {
-        if (component === 'server') options.onSaid(this, message);
+        if (component === 'server') options.onWarning(this, message);
       },
       onFailure: (error) => {
-        if (!gate.isClosed) this.#onFailure(error);
+        if (!loop.isClosed) this.#onFailure(error);
       },
-      ...(endsWhenRemoved ? { onRemoved: () => this.#onRemoved(gate) } : {}),
+      ...(endsWhenRemoved ? { onRemoved: () => this.#onRemoved(loop) } : {}),
     });
   }
 
   /** Messages in the place of connections. */
-  #doorsFor(name: NodeId, gate: Gate): Pick<KvServerOptions, 'createTransport' | 'openDoors'> {
+  #inMemoryListeners(name: NodeId, loop: EventLoop): Pick<KvServerOptions, 'createTransport' | 'openDoors'> {
     const { network, onMoment } = this.#options;
     const { host } = this;
     const launch = this.#launched;
     return {
       createTransport: (hooks) => {
-        const transport = new GatedTransport({
+        const transport = new PausableTransport({
           id: name,
-          place: host,
+          host,
           address: addressOf(host),
           hooks,
-          peers: this.isOld && launch !== null && 'members' in launch ? launch.members : [],
+          peers: this.isOldRelease && launch !== null && 'members' in launch ? launch.members : [],
           network,
-          gate,
+          loop,
           onMoment: (moment) => onMoment(this, moment),
         });
         this.#transport = transport;
-        return this.isOld ? transport.released : transport;
+        return this.isOldRelease ? transport.released : transport;
       },
       openDoors: (native) => {
         this.#native = native;
@@ -318,7 +323,7 @@ export class SimulatedNode {
         if (code !== 'log_damaged' && code !== 'snapshot_damaged') return;
         this.#isRepaired = true;
         if (!this.damaged)
-          this.#options.onWrong(
+          this.#options.onViolation(
             'false-damage',
             `${this.id} found damage on a disk that nobody harmed: ${message}`,
           );
@@ -329,13 +334,13 @@ export class SimulatedNode {
 
   /** Every step of the protocol must be one that Raft has. */
   #follow(begin: NodeInspection): StepWatch {
-    const { maxClockDrift, onWrong } = this.#options;
+    const { maxClockDrift, onViolation } = this.#options;
     const model = new StepModel({ ...begin, hasLeases: maxClockDrift !== null });
     return (input, effects, view) => {
       try {
         model.look(input, effects, view);
       } catch (error) {
-        onWrong('known-steps', String((error as Error).message));
+        onViolation('known-steps', String((error as Error).message));
       }
     };
   }
@@ -344,33 +349,33 @@ export class SimulatedNode {
    * The format cannot tell a damaged last write from one that a power cut tore: the log then ends before what was
    * acknowledged, and a node that does not know it would vote as if it never had.
    */
-  #hasLostItsEnd(): boolean {
+  #hasLostLogTail(): boolean {
     const { last = 0, term = 0 } = this.#server?.node?.status() ?? {};
     return this.damaged && (last < this.#before.durable || term < this.#before.term);
   }
 
-  #giveUp(): void {
+  #markLost(): void {
     this.#end('lost');
     this.#options.onLost(this);
   }
 
   /** People have done what the server told them; it can be started again. */
-  correct(launch: Launch | null = this.launch): void {
+  correct(launch: LaunchMode | null = this.launch): void {
     this.launch = launch;
     if (this.#state === 'refused') this.#state = 'down';
   }
 
   /** Another disk takes the place of the one there was; an empty one if none is given. The server must not run. */
   replaceDisk(disk: SimulatedFileSystem | null): void {
-    if (!this.#gate.isClosed) throw new Error(`${this.host} still runs`);
+    if (!this.#loop.isClosed) throw new Error(`${this.host} still runs`);
     this.#disk = disk?.copy({ before: (operation) => this.#delay(operation) }) ?? this.#emptyDisk();
     this.#state = 'down';
     this.damaged = false;
     this.#before = { durable: 0, term: 0 };
     if (disk !== null) return;
     this.#isEmptied = true;
-    this.doubtful = false;
-    this.isUnjudged = false;
+    this.isSuspect = false;
+    this.awaitsAdmission = false;
     this.#configuration = null;
     this.#id = this.#name;
   }
@@ -393,25 +398,25 @@ export class SimulatedNode {
   /** Stops the process as an operator would. */
   stop(): void {
     const server = this.server;
-    const gate = this.#gate;
+    const loop = this.#loop;
     if (server === null || this.#isPaused || this.#state === 'stopping') return;
     // It does not wait for a slow disk for ever, and may end with its lock held.
     this.#hasEnded = true;
     this.#state = 'stopping';
     void server.stop().then(() => {
-      if (!gate.isClosed) this.#end();
+      if (!loop.isClosed) this.#end();
     });
   }
 
   pause(): void {
-    if (this.#gate.isClosed) return;
+    if (this.#loop.isClosed) return;
     this.#isPaused = true;
-    this.#gate.pause();
+    this.#loop.pause();
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.#gate.resume(this.#options.random);
+    this.#loop.resume(this.#options.random);
   }
 
   failNextSync(): void {
@@ -429,7 +434,7 @@ export class SimulatedNode {
     // What is left on a disk that is beyond repair is not held against the node.
     if (becomes !== 'lost') this.#options.onEnding(this);
     this.#isPaused = false;
-    this.#gate.close();
+    this.#loop.close();
     this.#state = becomes;
     this.#configuration = this.configuration;
     this.#id = this.id;
@@ -439,13 +444,13 @@ export class SimulatedNode {
     this.#options.onDown(this);
   }
 
-  #onRemoved(gate: Gate): void {
+  #onRemoved(loop: EventLoop): void {
     const server = this.#server;
-    if (gate.isClosed || server === null) return;
+    if (loop.isClosed || server === null) return;
     this.#hasEnded = true;
     this.#state = 'stopping';
     void server.stop().then(() => {
-      if (!gate.isClosed) this.#refuse(null);
+      if (!loop.isClosed) this.#refuse(null);
     });
   }
 
@@ -458,8 +463,8 @@ export class SimulatedNode {
     this.#hasEnded = true;
     // A damaged disk may have lost the last entry that it acknowledged, which only the leader can tell.
     if (error instanceof MembershipError)
-      return error.code === 'outdated' && this.damaged && !this.doubtful
-        ? this.#giveUp()
+      return error.code === 'outdated' && this.damaged && !this.isSuspect
+        ? this.#markLost()
         : this.#refuse(error);
     const expected = this.damaged || this.#expectsFailure;
     this.#end();
@@ -468,7 +473,7 @@ export class SimulatedNode {
       return;
     }
     if (this.damaged) {
-      this.#giveUp();
+      this.#markLost();
       return;
     }
     this.#expectsFailure = this.disk.capacityBytes !== Infinity;
@@ -477,13 +482,13 @@ export class SimulatedNode {
 
   /** A process that has ended never comes back from a call. */
   #delay(operation: string): Promise<void> {
-    const gate = this.#gate;
+    const loop = this.#loop;
     const moment = MOMENT_OF[operation];
-    if (moment !== undefined && !gate.isClosed) this.#options.onMoment(this, moment);
-    if (gate.isClosed) return new Promise(() => undefined);
+    if (moment !== undefined && !loop.isClosed) this.#options.onMoment(this, moment);
+    if (loop.isClosed) return new Promise(() => undefined);
     const slow = operation === 'datasync' || operation === 'syncDirectory';
     if (!slow && this.diskFactor === 1) return Promise.resolve();
     const usual = slow ? 0.2 + this.#options.random.fraction() : 0.05;
-    return new Promise((resolve) => gate.schedule('disk', usual * this.diskFactor, resolve));
+    return new Promise((resolve) => loop.schedule('disk', usual * this.diskFactor, resolve));
   }
 }

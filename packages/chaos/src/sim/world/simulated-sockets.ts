@@ -1,7 +1,7 @@
 import type { Socket, SocketHandlers } from '@seaworthy/client';
 import type { ClientSocket, ClientSocketHandlers } from '@seaworthy/kv-server';
 
-import type { Gate } from './event-loop.ts';
+import type { EventLoop } from './event-loop.ts';
 
 /** How what clients and servers say to each other fares. */
 export interface ClientNetwork {
@@ -10,13 +10,13 @@ export interface ClientNetwork {
   reaches(client: number, node: number): boolean;
 }
 
-/** One connection between a client and a node, each behind a gate of its own. Nothing is reordered on it. */
+/** One connection between a client and a node, each behind a loop of its own. Nothing is reordered on it. */
 export class Connection {
   readonly #network: ClientNetwork;
   readonly #client: number;
   readonly #node: number;
-  readonly #near: Gate;
-  readonly #far: Gate;
+  readonly #near: EventLoop;
+  readonly #far: EventLoop;
   #clientHandlers: SocketHandlers | null;
   #serverHandlers: ClientSocketHandlers | null = null;
   #toServerAtMs = 0;
@@ -27,15 +27,15 @@ export class Connection {
     network: ClientNetwork,
     client: number,
     node: number,
-    gates: { readonly near: Gate; readonly far: Gate; readonly nowMs: () => number },
+    loops: { readonly near: EventLoop; readonly far: EventLoop; readonly nowMs: () => number },
     handlers: SocketHandlers,
   ) {
     this.#network = network;
     this.#client = client;
     this.#node = node;
-    this.#near = gates.near;
-    this.#far = gates.far;
-    this.#now = gates.nowMs;
+    this.#near = loops.near;
+    this.#far = loops.far;
+    this.#now = loops.nowMs;
     this.#clientHandlers = handlers;
   }
 

@@ -5,20 +5,20 @@ import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 
-type Of<Type extends Fault['type']> = Fault & { readonly type: Type };
+type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
 
 /** What operators know and do. */
-export interface Hands {
+export interface OperatorActions {
   /** Whether it is a member, on the disk that it always had. */
   isMember(node: SimulatedNode): boolean;
   /** Whether a majority of the voters would still have their disks without that of `node`. */
   canSpare(node: SimulatedNode): boolean;
-  blunder(what: string): void;
+  recordMistake(what: string): void;
   kill(node: SimulatedNode): void;
 }
 
 /** What the others know of a node whose disk is to be examined. */
-interface Trail {
+interface PeerKnowledge {
   /** The newest start that they saw. */
   readonly start: string;
   /** Up to where its leader knows it to have had what is committed. */
@@ -31,24 +31,24 @@ interface Trail {
  * Old copies of disks that are put back, and second servers on copies. Nobody can notice what nobody saw: they come when all
  * members hear each other, and nothing else goes wrong until they have been judged.
  */
-export class OldDisks {
+export class StaleDisks {
   readonly #world: World;
-  readonly #hands: Hands;
+  readonly #operators: OperatorActions;
   readonly #hasCuts: () => boolean;
   /** Second servers, each with the node whose disk was copied. */
   readonly #copies = new Map<SimulatedNode, SimulatedNode>();
   /** Who came back with an older disk and has not been judged yet. */
-  readonly #examined = new Map<SimulatedNode, Trail>();
+  readonly #examined = new Map<SimulatedNode, PeerKnowledge>();
   /** The disks that older ones took the place of. */
   readonly #newest = new Map<SimulatedNode, SimulatedFileSystem>();
 
-  constructor(world: World, hands: Hands, hasCuts: () => boolean) {
+  constructor(world: World, operators: OperatorActions, hasCuts: () => boolean) {
     this.#world = world;
-    this.#hands = hands;
+    this.#operators = operators;
     this.#hasCuts = hasCuts;
   }
 
-  get needsCalm(): boolean {
+  get isPending(): boolean {
     return this.#copies.size + this.#examined.size > 0;
   }
 
@@ -62,45 +62,50 @@ export class OldDisks {
   }
 
   /** Makes a copy of a disk now, to be put back later. */
-  keepCopy({ node: target, copiedMs, atMs, forMs }: Of<'old-disk'>): void {
+  keepCopy({ node: target, copiedMs, atMs, forMs }: FaultOf<'old-disk'>): void {
     const node = this.#world.find(target);
-    if (node === undefined || !this.#hands.isMember(node)) return;
+    if (node === undefined || !this.#operators.isMember(node)) return;
     const { id } = node;
     const copy = node.disk.copy();
     this.#world.scheduler.schedule(Math.max(0, atMs - copiedMs), () => {
-      if (node.id !== id || !this.#hands.isMember(node) || !this.#isSeen() || !this.#hands.canSpare(node))
+      if (
+        node.id !== id ||
+        !this.#operators.isMember(node) ||
+        !this.#isFullyConnected() ||
+        !this.#operators.canSpare(node)
+      )
         return;
       const start = newestStart(node);
-      this.#hands.kill(node);
+      this.#operators.kill(node);
       this.#world.scheduler.schedule(forMs, () => this.#putBack(node, copy, start));
     });
   }
 
   #putBack(node: SimulatedNode, copy: SimulatedFileSystem, start: string): void {
     if (node.state !== 'down') return;
-    if (this.#isSeen(node) && this.#hands.canSpare(node)) {
-      this.#hands.blunder(`an old copy of its disk is put back on ${node.id}`);
+    if (this.#isFullyConnected(node) && this.#operators.canSpare(node)) {
+      this.#operators.recordMistake(`an old copy of its disk is put back on ${node.id}`);
       const { peers = [], commit = 0 } = this.#world.leader?.server?.node?.inspect().view ?? {};
       const match = peers.find(({ id }) => id === node.id)?.match ?? 0;
       this.#examined.set(node, { start, committed: Math.min(match, commit), newest: node.disk });
       this.#newest.set(node, node.disk);
       node.replaceDisk(copy);
-      node.doubtful = true;
-      node.isUnjudged = true;
+      node.isSuspect = true;
+      node.awaitsAdmission = true;
     }
     node.start();
   }
 
   /** Others talk to a node whose disk is doubtful: they must not know of anything that it lacks. */
   admitted(node: SimulatedNode): void {
-    const trail = this.#examined.get(node);
+    const knowledge = this.#examined.get(node);
     this.#examined.delete(node);
-    if (trail === undefined) return;
+    if (knowledge === undefined) return;
     const { starts = '', reached = '' } = node.facts;
-    if (starts.includes(trail.start) && Number(reached) >= trail.committed) return;
+    if (starts.includes(knowledge.start) && Number(reached) >= knowledge.committed) return;
     this.#world.violate(
       'unnoticed',
-      `${node.id} takes part with an old disk, up to ${reached} of ${trail.committed}, started ${starts} after ${trail.start}`,
+      `${node.id} takes part with an old disk, up to ${reached} of ${knowledge.committed}, started ${starts} after ${knowledge.start}`,
     );
   }
 
@@ -117,13 +122,18 @@ export class OldDisks {
   }
 
   /** Starts a second server on a copy of a disk; people find out later. */
-  copy({ node: target, forMs }: Of<'copied-disk'>): void {
+  copy({ node: target, forMs }: FaultOf<'copied-disk'>): void {
     const world = this.#world;
     const node = world.find(target);
-    if (node === undefined || !this.#hands.isMember(node) || !this.#isSeen() || !this.#hands.canSpare(node))
+    if (
+      node === undefined ||
+      !this.#operators.isMember(node) ||
+      !this.#isFullyConnected() ||
+      !this.#operators.canSpare(node)
+    )
       return;
-    this.#hands.blunder(`a second server is started on a copy of the disk of ${node.id}`);
-    node.doubtful = true;
+    this.#operators.recordMistake(`a second server is started on a copy of the disk of ${node.id}`);
+    node.isSuspect = true;
     const copy = world.startCopy(node);
     this.#copies.set(copy, node);
     world.scheduler.schedule(forMs, () => this.#find(copy));
@@ -134,7 +144,7 @@ export class OldDisks {
     if (node === undefined) return;
     if (copy.server?.node?.id !== undefined && node.state === 'up')
       return this.#world.violate('unnoticed', `${node.id} takes part twice, and neither server was refused`);
-    this.#hands.kill(copy);
+    this.#operators.kill(copy);
     this.#copies.delete(copy);
     if (node.state !== 'refused') return;
     // The others know the copy as the newest.
@@ -148,11 +158,11 @@ export class OldDisks {
   }
 
   /** Whether all members but `away` are there and hear each other. */
-  #isSeen(away?: SimulatedNode): boolean {
+  #isFullyConnected(away?: SimulatedNode): boolean {
     const { leader, nodes } = this.#world;
     const configuration = leader?.configuration;
-    if (nodes.some(({ isOld }) => isOld)) return false;
-    if (leader === undefined || !configuration?.isCommitted || this.#hasCuts() || this.needsCalm)
+    if (nodes.some(({ isOldRelease }) => isOldRelease)) return false;
+    if (leader === undefined || !configuration?.isCommitted || this.#hasCuts() || this.isPending)
       return false;
     const members: readonly string[] = membersOf(configuration.configuration);
     const here = nodes.filter((node) => node !== away && members.includes(node.id));

@@ -4,15 +4,18 @@ import type { Target } from '../plan.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
 /** Whom there is to choose from. */
-interface Scene {
+interface TargetContext {
   readonly nodes: readonly SimulatedNode[];
   readonly random: SeededRandom;
   /** Where that is under way for which the fault at hand has waited. */
-  readonly here: SimulatedNode | null;
+  readonly triggerNode: SimulatedNode | null;
 }
 
 /** Whoever `target` means now. */
-export function findNode(target: Target, { nodes, random, here }: Scene): SimulatedNode | undefined {
+export function findNode(
+  target: Target,
+  { nodes, random, triggerNode }: TargetContext,
+): SimulatedNode | undefined {
   if (typeof target === 'number') return nodes[target - 1];
   const up = nodes.filter((node) => node.state === 'up');
   const status = (node: SimulatedNode): { role: string; term: number; last: number } | undefined =>
@@ -28,21 +31,21 @@ export function findNode(target: Target, { nodes, random, here }: Scene): Simula
     case 'lagging':
       return [...others].sort((a, b) => (status(a)?.last ?? 0) - (status(b)?.last ?? 0))[0];
     case 'here':
-      return here ?? up[random.below(Math.max(1, up.length))];
+      return triggerNode ?? up[random.below(Math.max(1, up.length))];
     case 'random':
       return up[random.below(Math.max(1, up.length))];
     case 'newcomers':
-      return newcomersOf(nodes)[0];
+      return addedNodesOf(nodes)[0];
   }
 }
 
 /** All whom `target` means now. */
-export function findNodes(target: Target, scene: Scene): readonly SimulatedNode[] {
-  return target === 'newcomers' ? newcomersOf(scene.nodes) : [findNode(target, scene) ?? []].flat();
+export function findNodes(target: Target, context: TargetContext): readonly SimulatedNode[] {
+  return target === 'newcomers' ? addedNodesOf(context.nodes) : [findNode(target, context) ?? []].flat();
 }
 
 /** Those whom a change of the members that is under way makes voters. */
-function newcomersOf(nodes: readonly SimulatedNode[]): readonly SimulatedNode[] {
+function addedNodesOf(nodes: readonly SimulatedNode[]): readonly SimulatedNode[] {
   const known = nodes.flatMap(({ configuration }) => configuration ?? []);
   const [newest] = known.sort((a, b) => b.index - a.index);
   const { voters = [], outgoing = [] } = newest?.configuration ?? {};

@@ -9,20 +9,20 @@ import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 import type { Observation, Plan, Target, Violation } from '../plan.ts';
 import { nothingExercised, type Counts } from '../tally.ts';
 import { Connections } from './connections.ts';
-import type { Ask } from './direct-client.ts';
-import { Gate } from './event-loop.ts';
-import { Moments } from './fault-triggers.ts';
-import { hostsTo, type Launch } from './launch-options.ts';
-import { Lulls } from './load-throttle.ts';
+import type { SendCommand } from './direct-client.ts';
+import { EventLoop } from './event-loop.ts';
+import { FaultTriggers } from './fault-triggers.ts';
+import { hostsTo, type LaunchMode } from './launch-options.ts';
+import { LoadThrottle } from './load-throttle.ts';
 import { hasSameMembers } from './members.ts';
 import { describe, observe } from './observe.ts';
-import { breathe, Scheduler, settlePromises } from './scheduler.ts';
+import { yieldToNode, Scheduler, settlePromises } from './scheduler.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
 import { Connection } from './simulated-sockets.ts';
 import { findNode } from './targets.ts';
 
 /** What is checked after every step. */
-export interface Watch {
+export interface InvariantChecker {
   /** Looks at the nodes that something just happened to. Throws at the first thing that must not be. */
   observe(nodes: readonly Observation[]): void;
   /** A node's vote became durable. */
@@ -33,7 +33,7 @@ export interface Watch {
   returned(node: Observation): void;
 }
 
-/** Found by a {@link Watch}, or by the world itself. */
+/** Found by a {@link InvariantChecker}, or by the world itself. */
 export class ViolationError extends Error {
   override readonly name = 'ViolationError';
   readonly property: string;
@@ -46,14 +46,14 @@ export class ViolationError extends Error {
 
 export interface WorldOptions {
   readonly plan: Plan;
-  readonly watch: Watch;
+  readonly checker: InvariantChecker;
   readonly trace?: ((line: string) => void) | undefined;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: (() => void) | undefined;
 }
 
 /** The event loop of the process gets a turn every so many steps. */
-const BREATH_STEPS = 5_000;
+const YIELD_EVERY_STEPS = 5_000;
 /** So much of the trace goes into its hash at a time: a call for every line would cost more than the line. */
 const HASHED_CHARACTERS = 16 * 1024;
 
@@ -63,7 +63,7 @@ interface OpenConnection {
 }
 
 /** People who hear what becomes of a node. */
-export interface Crew {
+export interface NodeListener {
   /** It cannot take its place, or was removed (null). */
   refused(node: SimulatedNode, error: MembershipError | null): void;
   /** Its disk is damaged beyond repair. */
@@ -82,26 +82,26 @@ export class World {
   /** Those that begin the cluster. */
   readonly founders: readonly NodeId[];
   /** Who sees to nodes that ended by themselves. */
-  crew: Crew | null = null;
+  nodeListener: NodeListener | null = null;
   /** Called when a node looks different after a step. */
   onChanged: (node: SimulatedNode) => void = () => undefined;
   /** The chance that an answer to a client is lost. */
   clientLoss: number;
-  readonly moments: Moments;
-  readonly lulls: Lulls;
+  readonly triggers: FaultTriggers;
+  readonly throttle: LoadThrottle;
   /** Null where messages take the place of connections. */
   readonly connections: Connections | null;
   /** Ways that a partition has cut, by the names of the computers. */
   readonly cuts = new Set<string>();
   /** Where that is under way for which the fault at hand has waited. */
-  here: SimulatedNode | null = null;
+  triggerNode: SimulatedNode | null = null;
   /** Each kind of fault with each phase of the protocol in which it came. */
-  readonly met = new Set<string>();
+  readonly faultPhases = new Set<string>();
   readonly exercised: Counts = nothingExercised();
-  #watch: Watch;
+  #checker: InvariantChecker;
   #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
-  #breathedAtMs = 0;
+  #yieldedAtMs = 0;
   readonly #hash = createHash('sha256');
   /** The end of the trace, which is not in the hash yet. */
   #unhashed = '';
@@ -109,23 +109,23 @@ export class World {
   /** What each node looked like at the last look. */
   readonly #seen = new Map<SimulatedNode, Observation>();
   /** What the trace said of each node last. */
-  readonly #told = new Map<SimulatedNode, string>();
+  readonly #traced = new Map<SimulatedNode, string>();
   /** Nodes that something happened to in the step at hand. */
   readonly #touched: SimulatedNode[] = [];
   #copies = 0;
   #violation: Violation | null = null;
   #steps = 0;
 
-  constructor({ plan, watch, trace, onProgress }: WorldOptions) {
+  constructor({ plan, checker: watch, trace, onProgress }: WorldOptions) {
     this.plan = plan;
     this.clientLoss = plan.link.loss;
-    this.#watch = watch;
+    this.#checker = watch;
     this.#trace = trace;
     this.#onProgress = onProgress;
     this.random = new SeededRandom(plan.seed ^ 0x5ea);
     const { scheduler } = this;
-    this.moments = new Moments(scheduler);
-    this.lulls = new Lulls(scheduler, plan.lulls ?? 1);
+    this.triggers = new FaultTriggers(scheduler);
+    this.throttle = new LoadThrottle(scheduler, plan.lulls ?? 1);
     this.connections = plan.hasConnections === true || plan.features !== undefined ? this.#connect() : null;
     const clock = {
       monotonicNow: () => scheduler.nowMs,
@@ -150,12 +150,13 @@ export class World {
       this.#makeNode({ number: position + 1, host, launch: this.#launchOf(host) }),
     );
     // Whoever joins by the commands of this release is of this release.
-    for (const node of this.nodes) node.isOld = plan.isOld === true && node.launch !== null;
+    for (const node of this.nodes) node.isOldRelease = plan.isOld === true && node.launch !== null;
   }
 
   /** Clients reach everybody. */
   #connect(): Connections {
-    const hostOf = (gate: Gate): string | undefined => this.nodes.find((node) => node.gate === gate)?.host;
+    const hostOf = (loop: EventLoop): string | undefined =>
+      this.nodes.find((node) => node.loop === loop)?.host;
     return new Connections({
       scheduler: this.scheduler,
       delayMs: () => this.#clientDelayMs(),
@@ -163,7 +164,7 @@ export class World {
     });
   }
 
-  #launchOf(host: NodeId): Launch | null {
+  #launchOf(host: NodeId): LaunchMode | null {
     const { founders } = this;
     const { size, changedBy, byName, isOld } = this.plan;
     if (!founders.includes(host))
@@ -178,8 +179,8 @@ export class World {
     const host = nodeId(`${original.host}-${++this.#copies}`);
     const copy = this.#makeNode({ number: 0, host, name: original.host, launch: original.launch });
     copy.replaceDisk(original.disk);
-    copy.doubtful = true;
-    copy.isUnjudged = true;
+    copy.isSuspect = true;
+    copy.awaitsAdmission = true;
     copy.start();
     return copy;
   }
@@ -206,21 +207,21 @@ export class World {
       hasConnections: this.connections !== null,
       onStep: (node) => void (this.#touched.includes(node) || this.#touched.push(node)),
       onEvent: (node, event) => this.#onEvent(node, event),
-      onMoment: (node, moment) => this.moments.come(moment, node),
-      onWrong: (property, message) => this.violate(property, message),
-      onSaid: (node, message) => this.note(`${node.id} says that it ${message}`),
+      onMoment: (node, moment) => this.triggers.fire(moment, node),
+      onViolation: (property, message) => this.violate(property, message),
+      onWarning: (node, message) => this.note(`${node.id} says that it ${message}`),
       onUnexpected: (node, error) => {
         this.violate('crash', `${node.id} ended by itself: ${error.message}`);
         // Only a run that is traced has stacks; both must have the same hash.
         this.#trace?.(error.stack ?? '');
       },
       onRefused: (node, error) => this.#onRefused(node, error),
-      onLost: (node) => this.crew?.lost(node),
-      onEnding: (node) => this.#lookAt(node),
+      onLost: (node) => this.nodeListener?.lost(node),
+      onEnding: (node) => this.#observe(node),
       onDown: (node) => this.#onDown(node),
       onRepaired: ({ id }) => {
         this.exercised.repairs++;
-        this.#watch.lost(id);
+        this.#checker.lost(id);
       },
     });
   }
@@ -249,8 +250,8 @@ export class World {
   }
 
   /** Another cluster takes the place of the one there was, and owes nothing to its log. */
-  replaceWatch(watch: Watch): void {
-    this.#watch = watch;
+  replaceChecker(watch: InvariantChecker): void {
+    this.#checker = watch;
   }
 
   /** Clearing up is no part of the run. */
@@ -274,22 +275,22 @@ export class World {
       if (!scheduler.step(endMs)) return false;
       await this.#settleAll();
       if (scheduler.hasDeferred) await this.#settle();
-      this.#look();
-      if (++this.#steps % BREATH_STEPS === 0) await this.#breathe();
+      this.#observeTouched();
+      if (++this.#steps % YIELD_EVERY_STEPS === 0) await this.#yield();
     }
     return this.#violation === null;
   }
 
-  async #breathe(): Promise<void> {
+  async #yield(): Promise<void> {
     const { nowMs } = this.scheduler;
-    if (nowMs > this.#breathedAtMs) this.#onProgress?.();
-    this.#breathedAtMs = nowMs;
-    await breathe();
+    if (nowMs > this.#yieldedAtMs) this.#onProgress?.();
+    this.#yieldedAtMs = nowMs;
+    await yieldToNode();
   }
 
   /** Streams wait for one another in ways that only a turn of the event loop ends. */
   #settleAll(): Promise<void> {
-    return this.connections === null ? settlePromises() : breathe();
+    return this.connections === null ? settlePromises() : yieldToNode();
   }
 
   async #settle(): Promise<void> {
@@ -308,20 +309,20 @@ export class World {
     return this.find('leader');
   }
 
-  /** A gate for a client: clients neither stop nor pause. */
-  clientGate(): Gate {
-    return new Gate(this.scheduler);
+  /** A loop for a client: clients neither stop nor pause. */
+  clientLoop(): EventLoop {
+    return new EventLoop(this.scheduler);
   }
 
   /** Connects a client to the node that `url` names. */
-  connect(client: number, gate: Gate, url: string, handlers: SocketHandlers): Connection {
+  connect(client: number, loop: EventLoop, url: string, handlers: SocketHandlers): Connection {
     const number = Number(/n(\d+)/.exec(url)?.[1]);
     const node = this.nodes[number - 1] as SimulatedNode;
     const connection: Connection = new Connection(
       { delayMs: () => this.#clientDelayMs(), reaches: () => !this.#breaks(entry) },
       client,
       number,
-      { near: gate, far: node.gate, nowMs: () => this.scheduler.nowMs },
+      { near: loop, far: node.loop, nowMs: () => this.scheduler.nowMs },
       handlers,
     );
     const entry: OpenConnection = { node: number, connection };
@@ -329,23 +330,23 @@ export class World {
     this.scheduler.schedule(this.#clientDelayMs(), () => {
       const { native } = node;
       if (native === null) connection.break(`${node.id} refuses connections`);
-      else node.gate.pass(`client ${client}`, () => native.accept(connection.clientSocket));
+      else node.loop.dispatch(`client ${client}`, () => native.accept(connection.clientSocket));
     });
     return connection;
   }
 
   /** Brings one command to a node, past its doors. */
-  ask(node: SimulatedNode): Ask {
+  senderTo(node: SimulatedNode): SendCommand {
     return (command, settle) => {
       this.scheduler.schedule(this.#clientDelayMs(), () => {
-        const { server, gate } = node;
+        const { server, loop } = node;
         if (server === null) {
           this.scheduler.schedule(this.#clientDelayMs(), () => settle(null));
           return;
         }
-        gate.pass('operator', () =>
+        loop.dispatch('operator', () =>
           server.service.handle(command, (reply) => {
-            if (gate.isClosed || this.random.chance(this.clientLoss)) return;
+            if (loop.isClosed || this.random.chance(this.clientLoss)) return;
             this.scheduler.schedule(this.#clientDelayMs(), () => settle(reply));
           }),
         );
@@ -368,12 +369,12 @@ export class World {
 
   /** Programs make no mistakes. */
   #onRefused(node: SimulatedNode, error: MembershipError | null): void {
-    if (this.crew !== null) this.crew.refused(node, error);
+    if (this.nodeListener !== null) this.nodeListener.refused(node, error);
     else this.violate('false-refusal', `${node.id} ended without anybody's mistake: ${String(error)}`);
   }
 
   #onDown(node: SimulatedNode): void {
-    this.connections?.end(node.gate);
+    this.connections?.end(node.loop);
     for (const entry of [...this.#connections]) {
       if (entry.node !== node.number) continue;
       this.#connections.delete(entry);
@@ -382,33 +383,33 @@ export class World {
   }
 
   /** Looks at whoever the step touched, once all that follows from it has happened. */
-  #look(): void {
-    for (const node of this.#touched) this.#lookAt(node);
+  #observeTouched(): void {
+    for (const node of this.#touched) this.#observe(node);
     while (this.#touched.length > 0) this.#touched.pop();
   }
 
-  #lookAt(node: SimulatedNode): void {
+  #observe(node: SimulatedNode): void {
     if (this.#violation !== null) return;
     const before = this.#seen.get(node);
     const observation = observe(node, before);
-    if (observation === null || (node.isUnjudged && !this.#isAdmitted(node, observation))) return;
+    if (observation === null || (node.awaitsAdmission && !this.#isAdmitted(node, observation))) return;
     if (observation !== before) {
       this.#seen.set(node, observation);
       const line = describe(observation);
-      if (line !== this.#told.get(node)) this.note(line);
-      this.#told.set(node, line);
+      if (line !== this.#traced.get(node)) this.note(line);
+      this.#traced.set(node, line);
       this.onChanged(node);
     }
-    this.#check(() => this.#watch.observe([observation]));
+    this.#check(() => this.#checker.observe([observation]));
   }
 
   /** Whoever may have lost what others count on is to be refused. It is one of them as soon as it has a leader. */
   #isAdmitted(node: SimulatedNode, observation: Observation): boolean {
     if ((node.server?.node?.status().leader ?? null) === null) return false;
     this.note(`${node.id} takes part with the disk that it has`);
-    node.isUnjudged = false;
-    this.crew?.admitted(node);
-    this.#check(() => this.#watch.returned(observation));
+    node.awaitsAdmission = false;
+    this.nodeListener?.admitted(node);
+    this.#check(() => this.#checker.returned(observation));
     return true;
   }
 
@@ -422,7 +423,7 @@ export class World {
   }
 
   #voted(node: SimulatedNode, term: number, candidate: string): void {
-    this.#check(() => this.#watch.voted(node.id, term, candidate));
+    this.#check(() => this.#checker.voted(node.id, term, candidate));
   }
 
   #onEvent(node: SimulatedNode, event: NodeEvent): void {
@@ -432,21 +433,21 @@ export class World {
       case 'started':
         if (event.last > 0 || event.term > 0) this.exercised.recoveries++;
         // It may have become durable right before the crash.
-        if (event.votedFor !== null && !node.isUnjudged) this.#voted(node, event.term, event.votedFor);
+        if (event.votedFor !== null && !node.awaitsAdmission) this.#voted(node, event.term, event.votedFor);
         break;
       case 'role':
         if (event.role === 'leader') {
           this.exercised.elections++;
-          this.lulls.stir();
+          this.throttle.startBurst();
         }
-        if (event.role === 'candidate') this.moments.come('election', node);
+        if (event.role === 'candidate') this.triggers.fire('election', node);
         break;
       case 'voted':
         this.#voted(node, event.term, event.candidate);
         break;
       case 'truncated':
         this.exercised.truncations++;
-        this.moments.come('truncation', node);
+        this.triggers.fire('truncation', node);
         break;
       case 'snapshot-taken':
         this.exercised.snapshotsTaken++;
@@ -458,7 +459,7 @@ export class World {
         // The leader also writes down where members are reached.
         if (!hasSameMembers(this.#seen.get(node)?.configuration, event.configuration))
           this.exercised.configurations++;
-        if (event.configuration.outgoing.length > 0) this.moments.come('joint', node);
+        if (event.configuration.outgoing.length > 0) this.triggers.fire('joint', node);
         break;
       case 'failed':
         this.note(`${node.id} failed: ${event.error.message}`);

@@ -1,8 +1,8 @@
 import { decodeChanges, encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 
 import type { HistoryEvent } from '../../history/event.ts';
-import { Effects } from '../safety/exactly-once-check.ts';
-import type { Gate } from './event-loop.ts';
+import { ExactlyOnceCheck } from '../safety/exactly-once-check.ts';
+import type { EventLoop } from './event-loop.ts';
 import { lastToken } from './long-values.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { ViolationError, type World } from './world.ts';
@@ -13,45 +13,45 @@ const RANGE = { key: Buffer.from('k'), end: Buffer.from('l') };
 const WAIT_MS = 30_000;
 
 /** A watch on one process. */
-interface Post {
-  readonly gate: Gate;
+interface LeaderWatch {
+  readonly loop: EventLoop;
   readonly term: number;
   end?: (() => void) | undefined;
 }
 
 /**
- * Tells {@link Effects} of every write to the keys of the workload. It watches on the newest leader only: that the other nodes
+ * Tells {@link ExactlyOnceCheck} of every write to the keys of the workload. It watches on the newest leader only: that the other nodes
  * apply the same is checked elsewhere.
  */
-export class WriteWitness {
+export class WriteWatcher {
   readonly #world: World;
-  readonly #effects = new Effects();
+  readonly #exactlyOnce = new ExactlyOnceCheck();
   /** The first revision that was not told yet. */
   #next = 1;
-  #post: Post | null = null;
+  #watch: LeaderWatch | null = null;
 
   constructor(world: World) {
     this.#world = world;
   }
 
   /** Moves to `node` if it is the newest leader. */
-  look(node: SimulatedNode): void {
-    const { server, gate } = node;
-    const before = this.#post;
-    if (before?.gate === gate || server?.service.leads !== true) return;
+  refresh(node: SimulatedNode): void {
+    const { server, loop } = node;
+    const before = this.#watch;
+    if (before?.loop === loop || server?.service.leads !== true) return;
     const term = server.node?.inspect().view.term ?? 0;
-    if (before !== null && !before.gate.isClosed && before.term >= term) return;
-    const post: Post = { gate, term };
-    this.#post = post;
-    before?.gate.schedule('witness', 0, () => before.end?.());
-    gate.schedule('witness', 0, () => {
-      if (this.#post !== post) return;
+    if (before !== null && !before.loop.isClosed && before.term >= term) return;
+    const post: LeaderWatch = { loop, term };
+    this.#watch = post;
+    before?.loop.schedule('witness', 0, () => before.end?.());
+    loop.schedule('witness', 0, () => {
+      if (this.#watch !== post) return;
       const watch = { range: RANGE, since: this.#next, waitMs: WAIT_MS, previous: false, stays: true };
       const command = encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, only: 'all' }) });
-      const hear = (reply: Reply, goesOn: boolean): void => {
-        if (this.#post !== post || gate.isClosed) return;
-        if (!goesOn) this.#post = null;
-        this.#check(() => this.#take(reply));
+      const hear = (reply: Reply, continues: boolean): void => {
+        if (this.#watch !== post || loop.isClosed) return;
+        if (!continues) this.#watch = null;
+        this.#check(() => this.#onReply(reply));
       };
       post.end = server.service.watch(command, hear, (run) => run(true))?.end;
     });
@@ -59,10 +59,10 @@ export class WriteWitness {
 
   /** Compares what was written with what the clients were told. */
   end(history: readonly HistoryEvent[]): void {
-    this.#check(() => this.#effects.compare(history));
+    this.#check(() => this.#exactlyOnce.compare(history));
   }
 
-  #take(reply: Reply): void {
+  #onReply(reply: Reply): void {
     if (!reply.ok) {
       // What the store has forgotten stays unchecked.
       this.#next = Math.max(this.#next, reply.refusal.since ?? 0);
@@ -70,7 +70,7 @@ export class WriteWitness {
     }
     const { result, revision } = reply.answer;
     for (const { item } of result === undefined ? [] : decodeChanges(result))
-      if (item.version > 0) this.#effects.written(lastToken(item.value), item.modRevision);
+      if (item.version > 0) this.#exactlyOnce.written(lastToken(item.value), item.modRevision);
     this.#next = Math.max(this.#next, revision + 1);
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { NaiveNode, type Copy, type NaiveWrite } from './naive-node.ts';
+import { NaiveNode, type PeerMessage, type NaiveWrite } from './naive-node.ts';
 
 /** Nodes that reach each other unless the network is split. */
 function cluster() {
@@ -13,8 +13,8 @@ function cluster() {
       new NaiveNode(id, peers, async (peer, path, body) => {
         if (net.split) throw new Error('unreachable');
         const node = nodes.get(peer) as NaiveNode;
-        if (path === '/alive') return node.heard(id);
-        if (path === '/copy') return node.copy(body as Copy);
+        if (path === '/alive') return node.recordContact(id);
+        if (path === '/copy') return node.copy(body as PeerMessage);
         return await node.write(body as NaiveWrite);
       }),
     );
@@ -22,7 +22,7 @@ function cluster() {
   return {
     net,
     node: (id: string) => nodes.get(id) as NaiveNode,
-    beat: () => nodes.forEach((node) => node.beat()),
+    beat: () => nodes.forEach((node) => node.heartbeat()),
   };
 }
 

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 
 /** What a naive node tells another: "I am alive", or "this key now holds that". */
-export interface Copy {
+export interface PeerMessage {
   readonly from: string;
   readonly key: string;
   readonly value: string | null;
@@ -31,7 +31,7 @@ export class NaiveNode {
   readonly id: string;
   readonly #peers: readonly string[];
   readonly #send: SendToPeer;
-  readonly #heard = new Map<string, number>();
+  readonly #lastContact = new Map<string, number>();
   readonly #store = new Map<string, string>();
 
   constructor(id: string, peers: readonly string[], send: SendToPeer) {
@@ -43,24 +43,24 @@ export class NaiveNode {
   /** The living node of the lowest name. */
   get leader(): string {
     const now = performance.now();
-    const alive = this.#peers.filter((peer) => now - (this.#heard.get(peer) ?? -Infinity) < SILENCE_MS);
+    const alive = this.#peers.filter((peer) => now - (this.#lastContact.get(peer) ?? -Infinity) < SILENCE_MS);
     return [this.id, ...alive].sort()[0] ?? this.id;
   }
 
   /** Tells everybody that this node lives. */
-  beat(): void {
+  heartbeat(): void {
     for (const peer of this.#peers) void this.#send(peer, '/alive', { from: this.id }).catch(() => undefined);
   }
 
-  heard(from: string): void {
-    this.#heard.set(from, performance.now());
+  recordContact(from: string): void {
+    this.#lastContact.set(from, performance.now());
   }
 
   read(key: string): string | null {
     return this.#store.get(key) ?? null;
   }
 
-  copy({ key, value }: Copy): void {
+  copy({ key, value }: PeerMessage): void {
     if (value === null) this.#store.delete(key);
     else this.#store.set(key, value);
   }

@@ -83,7 +83,7 @@ listen(flag('listen-peers'), async (path, message) => {
   const body = await readJson(message);
   switch (path) {
     case '/alive':
-      node.heard(from.parse(body).from);
+      node.recordContact(from.parse(body).from);
       return [200, null];
     case '/copy':
       node.copy(copy.parse(body));
@@ -123,4 +123,4 @@ function writeOf(
   return write.parse({ ...(body as object | null), f, key });
 }
 
-setInterval(() => node.beat(), BEAT_MS);
+setInterval(() => node.heartbeat(), BEAT_MS);

@@ -1,14 +1,14 @@
 import { createClient, type Client } from '@seaworthy/client';
 
 /** How the onlookers of a run reach the servers of a Seaworthy cluster. */
-export interface Reach {
+export interface ServerConnector {
   /** Gets a document from a server; rejects if it has none. */
   getJson(url: string, signal: AbortSignal): Promise<unknown>;
   openClient(clientUrls: readonly string[]): Client;
 }
 
 /** Without encryption, and as nobody in particular. */
-export const PLAIN_REACH: Reach = {
+export const PLAIN_CONNECTOR: ServerConnector = {
   async getJson(url, signal) {
     const response = await fetch(url, { signal });
     if (!response.ok) throw new Error(`it answers with status ${response.status}`);

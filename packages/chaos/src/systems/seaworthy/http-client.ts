@@ -23,18 +23,18 @@ const errorAnswer = z.object({
 });
 
 /** Codes that leave open whether a write took effect. */
-const UNCLEAR = new Set(['outcome_unknown', 'internal']);
+const INDETERMINATE_CODES = new Set(['outcome_unknown', 'internal']);
 
 /** A client of Seaworthy's HTTP API, or of any store that answers as it does. It uses one node at a time and follows `not_leader`. */
 export class HttpClient extends JsonHttpClient {
   /** Default: Seaworthy's routes, and the network and the clock of this computer. */
   constructor(settings: HttpClientSettings = {}) {
-    super({ ...settings, dialect: settings.dialect ?? OWN, readRedirect });
+    super({ ...settings, dialect: settings.dialect ?? SEAWORTHY_DIALECT, readRedirect });
   }
 }
 
 /** How Seaworthy speaks. */
-export const OWN: Dialect = { describe, read };
+export const SEAWORTHY_DIALECT: Dialect = { describe, read };
 
 function describe(clientUrl: string, operation: StoreOperation): HttpRequest {
   const path = `${clientUrl}/v1/kv/${encodeURIComponent(operation.key)}`;
@@ -81,7 +81,7 @@ function readError(operation: StoreOperation, status: number, body: unknown): St
     return { type: operation.f === 'get' ? 'fail' : 'info', error: `HTTP status ${status}` };
   const { code, error } = parsed.data;
   if (operation.f === 'get' && code === 'key_not_found') return { type: 'ok', value: null };
-  const unclear = operation.f !== 'get' && UNCLEAR.has(code);
+  const unclear = operation.f !== 'get' && INDETERMINATE_CODES.has(code);
   return { type: unclear ? 'info' : 'fail', error: `${code}: ${error}` };
 }
 

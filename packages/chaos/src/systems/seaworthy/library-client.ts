@@ -70,7 +70,7 @@ export class LibraryClient implements TestClient {
     const client = this.#client;
     if (client === undefined) throw new Error('the client was not opened');
     try {
-      const completion = await carryOut(client, operation, signal);
+      const completion = await execute(client, operation, signal);
       return { ...completion, ...nodeOf(client) };
     } catch (error) {
       return { ...failureOf(error), ...nodeOf(client) };
@@ -111,7 +111,7 @@ function nodeOf({ leader }: Client): { node?: string } {
   return leader === null ? {} : { node: nameOfMember(leader) };
 }
 
-async function carryOut(
+async function execute(
   client: Client,
   operation: StoreOperation,
   signal: AbortSignal,

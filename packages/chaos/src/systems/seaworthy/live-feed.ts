@@ -3,17 +3,17 @@ import { LiveFeed, type Sight } from '@seaworthy/kv-server';
 
 import type { Environment } from '../../environment/environment.ts';
 
-const LOOK_MS = 1_000;
+const REPORT_TIMEOUT_MS = 1_000;
 
 /** Looks at all nodes of an environment directly, so that both sides of a cut stay visible. */
-export function feedOf(environment: Environment, end: AbortSignal): LiveFeed {
+export function createLiveFeed(environment: Environment, end: AbortSignal): LiveFeed {
   const { system } = environment;
   const sights = (): readonly Sight[] =>
     environment.nodes.map(({ id, clientUrl }) => ({
       node: id,
       look: async (since) => {
         if (system.look === undefined) throw new Error(`${system.name} does not tell`);
-        return await system.look(clientUrl, since, AbortSignal.timeout(LOOK_MS));
+        return await system.look(clientUrl, since, AbortSignal.timeout(REPORT_TIMEOUT_MS));
       },
     }));
   return new LiveFeed({ clock: systemClock, sights, isOver: () => end.aborted });

@@ -1,13 +1,13 @@
 import type { Environment } from '../../environment/environment.ts';
 import { fileSink, type Recorder } from '../../history/recorder.ts';
 import type { RunFolder } from '../../run/run-folder.ts';
-import { feedOf } from './live-feed.ts';
+import { createLiveFeed } from './live-feed.ts';
 
 /** A longer recording would be of no use to a browser. */
 const MAX_CHARACTERS = 64 * 1_048_576;
 
 /** Writes down what the live page shows of a cluster, with its faults. Returns what ends that. */
-export function recordRun(
+export function recordLiveFeed(
   environment: Environment,
   recorder: Recorder,
   folder: RunFolder,
@@ -15,7 +15,7 @@ export function recordRun(
   if (environment.system.look === undefined) return () => Promise.resolve();
   const sink = fileSink(folder.file('live'));
   const end = new AbortController();
-  const feed = feedOf(environment, end.signal);
+  const feed = createLiveFeed(environment, end.signal);
   let characters = 0;
   const leave = feed.join({
     send: (lines) => {

@@ -29,19 +29,19 @@ beforeEach(async () => {
   });
   directory = await mkdtemp(join(tmpdir(), 'seaworthy-'));
   const ports = await freePorts(2 * IDS.length);
-  const at = (place: number): { host: string; port: number } => ({
+  const at = (position: number): { host: string; port: number } => ({
     host: '127.0.0.1',
-    port: ports[place] ?? 0,
+    port: ports[position] ?? 0,
   });
-  const members = new Map(IDS.map((id, place) => [id, at(place)]));
-  endpoints = new Map(IDS.map((id, place) => [id, `http://127.0.0.1:${at(IDS.length + place).port}`]));
+  const members = new Map(IDS.map((id, position) => [id, at(position)]));
+  endpoints = new Map(IDS.map((id, position) => [id, `http://127.0.0.1:${at(IDS.length + position).port}`]));
   const started = await Promise.all(
-    IDS.map((id, place) =>
+    IDS.map((id, position) =>
       startServer({
         nodeId: id,
         members,
-        listenPeers: at(place),
-        listenClients: at(IDS.length + place),
+        listenPeers: at(position),
+        listenClients: at(IDS.length + position),
         advertiseClients: `http://${id}.invalid:7400`,
         dataDirectory: join(directory, id),
         heartbeatMs: 20,
@@ -49,7 +49,7 @@ beforeEach(async () => {
       }),
     ),
   );
-  servers = new Map(IDS.map((id, place) => [id, started[place] as KvServer]));
+  servers = new Map(IDS.map((id, position) => [id, started[position] as KvServer]));
 });
 
 afterEach(async () => {

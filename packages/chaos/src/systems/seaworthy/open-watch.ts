@@ -1,6 +1,6 @@
 import { SeaworthyError, type ClientClock, type Watch } from '@seaworthy/client';
 
-import type { KeysAnswer, ToldRevision } from '../../history/keys.ts';
+import type { KeysAnswer, WatchRevision } from '../../history/keys.ts';
 import { fromLibrary } from './result-mapping.ts';
 
 /** A watch that is read all the time, and asked now and then what it has told. */
@@ -9,7 +9,7 @@ export class OpenWatch {
   readonly #watch: Watch;
   readonly #clock: Pick<ClientClock, 'schedule'>;
   readonly #end: AbortController;
-  #told: ToldRevision[] = [];
+  #received: WatchRevision[] = [];
   #through = 0;
   #failure: unknown;
   #hasBegun = false;
@@ -25,9 +25,9 @@ export class OpenWatch {
 
   /** What was told since the last time; waits up to `waitMs` for something. */
   async take(waitMs: number): Promise<KeysAnswer> {
-    if (this.#told.length === 0 && this.#failure === undefined) await this.#wait(waitMs);
-    const told = this.#told;
-    this.#told = [];
+    if (this.#received.length === 0 && this.#failure === undefined) await this.#wait(waitMs);
+    const told = this.#received;
+    this.#received = [];
     if (told.length === 0 && this.#failure !== undefined) throw this.#failure as Error;
     if (!this.#hasBegun) throw new SeaworthyError('timeout', 'the watch has not begun yet');
     return { did: 'watch', told, through: this.#through };
@@ -46,7 +46,7 @@ export class OpenWatch {
           const previous = event.previous === null ? null : fromLibrary(event.previous);
           return { ...fromLibrary(event), previous };
         });
-        this.#told.push({ revision, changes });
+        this.#received.push({ revision, changes });
         this.#through = Math.max(this.#through, revision);
         this.#wake();
       }

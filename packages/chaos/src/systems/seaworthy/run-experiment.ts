@@ -1,6 +1,6 @@
 import type { Experiment } from '../../run/experiment.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from '../../run/run-experiment.ts';
-import { recordRun } from './live-recording.ts';
+import { recordLiveFeed } from './live-recording.ts';
 
 /**
  * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
@@ -8,5 +8,5 @@ import { recordRun } from './live-recording.ts';
  * environment failed, or a client returned what cannot be recorded.
  */
 export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
-  return await executeExperiment(experiment, options, recordRun);
+  return await executeExperiment(experiment, options, recordLiveFeed);
 }

@@ -6,9 +6,9 @@ import type { Look } from '@seaworthy/kv-server';
 
 import type { NodeContext, SystemUnderTest } from '../../environment/system.ts';
 import { ChaosError } from '../../errors.ts';
-import { PLAIN_REACH, type Reach } from './connector.ts';
-import { membersBy } from './members.ts';
-import { statusBy } from './status.ts';
+import { PLAIN_CONNECTOR, type ServerConnector } from './connector.ts';
+import { memberOperations } from './members.ts';
+import { fetchStatus } from './status.ts';
 
 // Declared here because its result is a type of the server, which the general runner must not import.
 declare module '../../environment/system.ts' {
@@ -30,17 +30,17 @@ export interface SeaworthyServerOptions {
   /** More environment variables. */
   readonly env?: Readonly<Record<string, string>>;
   /** How its servers are asked. Default: without encryption. */
-  readonly reach?: Reach;
+  readonly reach?: ServerConnector;
 }
 
 /** The daemon of `@seaworthy/kv-server`. */
 export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnderTest {
   const { electionTimeoutMs = 500, heartbeatMs = 100, flags: more = [], env = {} } = options;
-  const { reach = PLAIN_REACH } = options;
+  const { reach = PLAIN_CONNECTOR } = options;
   const flags = (context: NodeContext): readonly string[] => [
     ...['--node-id', context.id],
     ...['--cluster-id', context.clusterId],
-    ...placeFlags(context),
+    ...bootstrapFlags(context),
     ...['--listen-clients', context.listenClients],
     ...['--listen-peers', context.listenPeers],
     ...['--advertise-clients', context.clientUrl],
@@ -73,15 +73,15 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
             }),
           },
         }),
-    status: (clientUrl, signal) => statusBy(reach, clientUrl, signal),
+    status: (clientUrl, signal) => fetchStatus(reach, clientUrl, signal),
     look: async (clientUrl, since, signal) =>
       (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as Look,
-    members: membersBy(reach),
+    members: memberOperations(reach),
   };
 }
 
 /** How a node finds its cluster. One that begins it is found by the others where the list says. */
-function placeFlags({ id, peers, join }: NodeContext): readonly string[] {
+function bootstrapFlags({ id, peers, join }: NodeContext): readonly string[] {
   if (join === undefined)
     return ['--cluster', [...peers].map(([peer, address]) => `${peer}=${address}`).join(',')];
   const way = join.length === 0 ? ['--wait-to-be-added'] : ['--join', join.join(',')];

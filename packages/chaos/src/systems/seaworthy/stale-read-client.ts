@@ -1,28 +1,28 @@
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from '../../clients/client.ts';
-import { HttpClient, OWN } from './http-client.ts';
+import { HttpClient, SEAWORTHY_DIALECT } from './http-client.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';
 
 /** A client that reads what one node has, however old it is, whenever `readsCopies` says so. */
-export class CopyReader implements TestClient {
-  readonly #readsCopies: () => boolean;
+export class StaleReadClient implements TestClient {
+  readonly #allowsStaleReads: () => boolean;
   readonly #client = new SeaworthyClient();
-  readonly #copy = new HttpClient({
+  readonly #staleClient = new HttpClient({
     dialect: {
       describe: (clientUrl, operation) => {
-        const { url, ...request } = OWN.describe(clientUrl, operation);
+        const { url, ...request } = SEAWORTHY_DIALECT.describe(clientUrl, operation);
         return { ...request, url: `${url}?consistency=serializable` };
       },
-      read: OWN.read,
+      read: SEAWORTHY_DIALECT.read,
     },
   });
 
   constructor(readsCopies: () => boolean) {
-    this.#readsCopies = readsCopies;
+    this.#allowsStaleReads = readsCopies;
   }
 
   async open(context: ClientContext): Promise<void> {
     await this.#client.open(context);
-    await this.#copy.open({ ...context, routing: 'stay' });
+    await this.#staleClient.open({ ...context, routing: 'stay' });
   }
 
   async setup(): Promise<void> {
@@ -30,7 +30,7 @@ export class CopyReader implements TestClient {
   }
 
   async invoke(operation: StoreOperation, signal: AbortSignal): Promise<StoreCompletion> {
-    const client = operation.f === 'get' && this.#readsCopies() ? this.#copy : this.#client;
+    const client = operation.f === 'get' && this.#allowsStaleReads() ? this.#staleClient : this.#client;
     return await client.invoke(operation, signal);
   }
 
@@ -39,6 +39,6 @@ export class CopyReader implements TestClient {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#client.close(), this.#copy.close()]);
+    await Promise.all([this.#client.close(), this.#staleClient.close()]);
   }
 }

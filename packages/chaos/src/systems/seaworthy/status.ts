@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import type { NodeStatus } from '../../environment/system.ts';
 import { ChaosError } from '../../errors.ts';
-import { PLAIN_REACH, type Reach } from './connector.ts';
+import { PLAIN_CONNECTOR, type ServerConnector } from './connector.ts';
 
 const statusSchema = z.object({
   node: z.string(),
@@ -14,11 +14,17 @@ const statusSchema = z.object({
 
 /** Reads `GET /v1/status`, as Seaworthy's servers answer it. */
 export function httpStatus(clientUrl: string, signal: AbortSignal): Promise<NodeStatus> {
-  return statusBy(PLAIN_REACH, clientUrl, signal);
+  return fetchStatus(PLAIN_CONNECTOR, clientUrl, signal);
 }
 
-export async function statusBy(reach: Reach, clientUrl: string, signal: AbortSignal): Promise<NodeStatus> {
-  const parsed = statusSchema.safeParse(await reach.getJson(new URL('/v1/status', clientUrl).href, signal));
+export async function fetchStatus(
+  connector: ServerConnector,
+  clientUrl: string,
+  signal: AbortSignal,
+): Promise<NodeStatus> {
+  const parsed = statusSchema.safeParse(
+    await connector.getJson(new URL('/v1/status', clientUrl).href, signal),
+  );
   if (!parsed.success) {
     const problem = z.prettifyError(parsed.error);
     throw new ChaosError('environment_failed', `${clientUrl}/v1/status is not a status: ${problem}`);

@@ -13,24 +13,24 @@ import {
 } from '@seaworthy/client/wire';
 
 import type { KeysCompletion } from '../../clients/client.ts';
-import type { Item, KeysAnswer, KeysRequest, ToldChange } from '../../history/keys.ts';
+import type { Item, KeysAnswer, KeysRequest, WatchEvent } from '../../history/keys.ts';
 import type { KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { fromWire, outcomesOf, TEXT } from './result-mapping.ts';
 
 /** Brings a request to one server; null means that nothing arrived there, undefined that no answer came. */
-export type AskServer = (request: Request) => Promise<Reply | null | undefined>;
+export type SendRequest = (request: Request) => Promise<Reply | null | undefined>;
 
 /** So long a server is to wait where it has nothing to tell. */
 const WATCH_MS = 300;
 
 /** Operations on ordered keys as they go over the wire, to one server, so that each of its answers is seen as it is. */
 export class WireCalls {
-  readonly #ask: AskServer;
+  readonly #send: SendRequest;
   /** Where each watch goes on; they are few. */
   readonly #next = new Map<string, number>();
 
-  constructor(ask: AskServer) {
-    this.#ask = ask;
+  constructor(ask: SendRequest) {
+    this.#send = ask;
   }
 
   async call(request: KeysRequest): Promise<KeysCompletion> {
@@ -57,7 +57,7 @@ export class WireCalls {
   }
 
   async #transact(plan: KeysPlan): Promise<KeysCompletion> {
-    const reply = await this.#ask({ op: 'txn', body: bodyOf(plan) });
+    const reply = await this.#send({ op: 'txn', body: bodyOf(plan) });
     return reply?.ok === true ? { type: 'ok', answer: answerOf(reply.answer) } : failureOf(reply, false);
   }
 
@@ -69,7 +69,7 @@ export class WireCalls {
     const [action] = plan.then ?? [];
     if (pageKeys > 0 && action !== undefined && 'get' in action && typeof action.get === 'object')
       return await this.#readPages(action, isLocal, pageKeys);
-    const reply = await this.#ask({ op: 'query', body: bodyOf(plan), serializable: isLocal });
+    const reply = await this.#send({ op: 'query', body: bodyOf(plan), serializable: isLocal });
     return reply?.ok === true ? { type: 'ok', answer: answerOf(reply.answer) } : failureOf(reply, true);
   }
 
@@ -85,7 +85,7 @@ export class WireCalls {
     for (;;) {
       const page = { do: 'get', range, limit: pageKeys, revision: at, reverse, want } as const;
       const body = encodeTransaction({ if: [], then: [page], else: [] });
-      const reply = await this.#ask({ op: 'query', body, serializable: isLocal });
+      const reply = await this.#send({ op: 'query', body, serializable: isLocal });
       if (reply?.ok !== true) return failureOf(reply, true);
       const [outcome] = decodeOutcomes(reply.answer.result ?? new Uint8Array(0));
       if (outcome?.did !== 'get') return { type: 'fail', error: 'the server did not say what it found' };
@@ -93,7 +93,7 @@ export class WireCalls {
       if (at === 0) at = seen;
       items.push(...outcome.items.map(fromWire));
       count += outcome.count;
-      if (outcome.next === null || at === 0 || !goesOn(range, outcome.next, reverse)) {
+      if (outcome.next === null || at === 0 || !continuesWatch(range, outcome.next, reverse)) {
         const result = { did: 'get', items, count, more: false } as const;
         return { type: 'ok', answer: { did: 'txn', succeeded: true, revision: seen, results: [result] } };
       }
@@ -105,7 +105,7 @@ export class WireCalls {
     const { id, of, previous = false, only = 'all' } = watch;
     const since = this.#next.get(id) ?? watch.since ?? 0;
     const body = encodeWatch({ range: toRange(of, TEXT), since, waitMs: WATCH_MS, previous, only });
-    const reply = await this.#ask({ op: 'watch', body });
+    const reply = await this.#send({ op: 'watch', body });
     if (reply?.ok !== true) return failureOf(reply, true);
     const answer = changesOf(reply.answer);
     this.#next.set(id, answer.through + 1);
@@ -114,14 +114,14 @@ export class WireCalls {
 }
 
 /** Whether a page ends further on than the last one; a server that is wrong may not come to an end. */
-function goesOn({ key, end }: KeyRange, next: Uint8Array, reverse: boolean): boolean {
+function continuesWatch({ key, end }: KeyRange, next: Uint8Array, reverse: boolean): boolean {
   if (!reverse) return Buffer.compare(next, key) > 0;
   return end === null || end.length === 0 || Buffer.compare(next, end) < 0;
 }
 
 /** What a server answered to those who watch. */
 export function changesOf({ revision: through, result }: Answer): Extract<KeysAnswer, { did: 'watch' }> {
-  const told = new Map<number, ToldChange[]>();
+  const told = new Map<number, WatchEvent[]>();
   for (const { item, previous } of decodeChanges(result ?? new Uint8Array(0))) {
     const change = { ...fromWire(item), previous: previous === null ? null : fromWire(previous) };
     const others = told.get(item.modRevision);

@@ -7,7 +7,7 @@ import type { Completion, KeysInvocation } from '../../history/recorder.ts';
 import type { KeysRange } from '../../history/transaction.ts';
 
 /** What all processes that use ordered keys know together. */
-export interface Shared {
+export interface SharedState {
   /** The highest revision that anybody was told. */
   revision: number;
   /** All changes up to here were told to those who watch everything: what was before may be forgotten. */
@@ -17,7 +17,7 @@ export interface Shared {
 }
 
 /** What processes do with ordered keys, one kind of them. */
-export interface KeysPart {
+export interface KeysGenerator {
   next(process: number, random: SeededRandom): KeysInvocation;
   observe(process: number, invocation: KeysInvocation, completion: KeysCompletion): void;
   /** What a process still has to do when everything is repaired; null if nothing. */
@@ -25,7 +25,7 @@ export interface KeysPart {
 }
 
 /** An invocation with something to read for people. */
-export function ask(f: KeysFunction, request: KeysRequest, about: KeysRange): KeysInvocation {
+export function invocationOf(f: KeysFunction, request: KeysRequest, about: KeysRange): KeysInvocation {
   const { do: what, ...rest } = request;
   const text = JSON.stringify('plan' in rest ? rest.plan : rest);
   const value =
@@ -47,6 +47,6 @@ export function completionOf({ since: _since, ...completion }: KeysCompletion): 
   return revision === undefined ? completion : { ...completion, revision };
 }
 
-export function token(shared: Shared, letter: string): string {
+export function token(shared: SharedState, letter: string): string {
   return `${letter}${(shared.tokens++).toString(36)}`;
 }

@@ -7,7 +7,7 @@ const ROLES = ['watch', 'txn', 'lease', 'lock', 'watch'] as const;
 describe('the workload of ordered keys', () => {
   const take = (seed: number): readonly unknown[] => {
     const workload = new KeysWorkload({ seed, roles: ROLES, first: 10, compaction: 0.1, bulk: 0.1 });
-    return Array.from({ length: 200 }, (_, place) => workload.next(10 + (place % ROLES.length)));
+    return Array.from({ length: 200 }, (_, position) => workload.next(10 + (position % ROLES.length)));
   };
 
   it('is determined by its seed', () => {

@@ -2,11 +2,11 @@ import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import { ProcessRandoms } from '../process-randoms.ts';
 import type { KeysWorkloadName } from '../workload.ts';
-import type { KeysPart, Shared } from './keys-generator.ts';
-import { LeasePart } from './lease-generator.ts';
-import { LockPart } from './lock-generator.ts';
-import { TxnPart, type TxnOptions } from './txn-generator.ts';
-import { WatchPart } from './watch-generator.ts';
+import type { KeysGenerator, SharedState } from './keys-generator.ts';
+import { LeaseGenerator } from './lease-generator.ts';
+import { LockGenerator } from './lock-generator.ts';
+import { TxnGenerator, type TxnOptions } from './txn-generator.ts';
+import { WatchGenerator } from './watch-generator.ts';
 
 export interface KeysWorkloadOptions extends Partial<TxnOptions> {
   readonly seed: number;
@@ -18,27 +18,29 @@ export interface KeysWorkloadOptions extends Partial<TxnOptions> {
 /** Processes that use ordered keys together. */
 export class KeysWorkload {
   readonly #randoms: ProcessRandoms;
-  readonly #parts: ReadonlyMap<number, KeysPart>;
-  readonly #leases: LeasePart;
+  readonly #generators: ReadonlyMap<number, KeysGenerator>;
+  readonly #leases: LeaseGenerator;
   readonly #first: number;
-  readonly #shared: Shared = { revision: 0, witnessed: 0, tokens: 0 };
+  readonly #shared: SharedState = { revision: 0, witnessed: 0, tokens: 0 };
 
   constructor({ seed, roles, first, keys = 6, bulk = 0, compaction = 0 }: KeysWorkloadOptions) {
     this.#randoms = new ProcessRandoms(seed ^ 0x6b65);
     const shared = this.#shared;
-    this.#leases = new LeasePart(shared);
+    this.#leases = new LeaseGenerator(shared);
     this.#first = first;
-    const parts: Readonly<Record<KeysWorkloadName, KeysPart>> = {
-      txn: new TxnPart(shared, { keys, bulk, compaction }),
-      watch: new WatchPart(shared, first),
+    const parts: Readonly<Record<KeysWorkloadName, KeysGenerator>> = {
+      txn: new TxnGenerator(shared, { keys, bulk, compaction }),
+      watch: new WatchGenerator(shared, first),
       lease: this.#leases,
-      lock: new LockPart(),
+      lock: new LockGenerator(),
     };
-    this.#parts = new Map(roles.map((role, place) => [first + place, parts[place === 0 ? 'watch' : role]]));
+    this.#generators = new Map(
+      roles.map((role, position) => [first + position, parts[position === 0 ? 'watch' : role]]),
+    );
   }
 
   next(process: number): KeysInvocation {
-    return this.#partOf(process).next(process, this.#randoms.of(process));
+    return this.#generatorOf(process).next(process, this.#randoms.of(process));
   }
 
   observe(process: number, invocation: KeysInvocation, completion: KeysCompletion): void {
@@ -47,17 +49,18 @@ export class KeysWorkload {
       answer?.did === 'txn' ? answer.revision : answer?.did === 'lock' ? answer.token : undefined;
     this.#shared.revision = Math.max(this.#shared.revision, revision ?? 0);
     // Whoever watches everything also looks whether leases have ended.
-    const part = invocation.f === 'range' && process === this.#first ? this.#leases : this.#partOf(process);
+    const part =
+      invocation.f === 'range' && process === this.#first ? this.#leases : this.#generatorOf(process);
     part.observe(process, invocation, completion);
   }
 
   /** What a process still has to do when everything is repaired; null if nothing. */
   last(process: number): KeysInvocation | null {
-    return (process === this.#first ? this.#leases.last() : null) ?? this.#partOf(process).last(process);
+    return (process === this.#first ? this.#leases.last() : null) ?? this.#generatorOf(process).last(process);
   }
 
-  #partOf(process: number): KeysPart {
-    const part = this.#parts.get(process);
+  #generatorOf(process: number): KeysGenerator {
+    const part = this.#generators.get(process);
     if (part === undefined) throw new RangeError(`process ${process} uses no ordered keys`);
     return part;
   }

@@ -4,7 +4,7 @@ import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysFunction } from '../../history/event.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import type { KeysPlan } from '../../history/transaction.ts';
-import { ask, token, type KeysPart, type Shared } from './keys-generator.ts';
+import { invocationOf, token, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 interface Held {
   readonly lease: number;
@@ -16,12 +16,12 @@ const PREFIX = 'x/lease/';
 const TTLS_MS = [1_500, 2_500, 4_000] as const;
 
 /** Leases that are renewed for a while and then left alone, or ended, with keys that belong to them. */
-export class LeasePart implements KeysPart {
-  readonly #shared: Shared;
+export class LeaseGenerator implements KeysGenerator {
+  readonly #shared: SharedState;
   readonly #held = new Map<number, Held>();
   #areLeft = false;
 
-  constructor(shared: Shared) {
+  constructor(shared: SharedState) {
     this.#shared = shared;
   }
 
@@ -72,10 +72,14 @@ export class LeasePart implements KeysPart {
   last(process?: number): KeysInvocation | null {
     // One process looks, until the keys of all leases are gone.
     if (process !== undefined || !this.#areLeft) return null;
-    return ask('range', { do: 'read', plan: { then: [{ get: { prefix: PREFIX } }] } }, { prefix: PREFIX });
+    return invocationOf(
+      'range',
+      { do: 'read', plan: { then: [{ get: { prefix: PREFIX } }] } },
+      { prefix: PREFIX },
+    );
   }
 
   #txn(f: KeysFunction, plan: KeysPlan): KeysInvocation {
-    return ask(f, { do: 'txn', plan }, { prefix: PREFIX });
+    return invocationOf(f, { do: 'txn', plan }, { prefix: PREFIX });
   }
 }

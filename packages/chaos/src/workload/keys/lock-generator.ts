@@ -3,7 +3,7 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import type { KeysCompletion } from '../../clients/client.ts';
 import { GUARDED } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import { ask, type KeysPart } from './keys-generator.ts';
+import { invocationOf, type KeysGenerator } from './keys-generator.ts';
 
 interface Holding {
   readonly name: string;
@@ -19,24 +19,24 @@ const TTL_MS = 2_000;
 const LOST = 0.25;
 
 /** Locks that several want, and writes on condition that they are held. */
-export class LockPart implements KeysPart {
+export class LockGenerator implements KeysGenerator {
   readonly #holding = new Map<number, Holding>();
 
   next(process: number, random: SeededRandom): KeysInvocation {
     const holding = this.#holding.get(process);
     if (holding === undefined) {
       const name = `x/lock/${random.pick(NAMES)}`;
-      return ask('lock', { do: 'lock', name, ttlMs: TTL_MS }, name);
+      return invocationOf('lock', { do: 'lock', name, ttlMs: TTL_MS }, name);
     }
     const { key, name, token } = holding;
-    if (holding.left-- <= 0) return this.#letGo(process, holding, random.chance(LOST));
+    if (holding.left-- <= 0) return this.#release(process, holding, random.chance(LOST));
     const put = `${GUARDED}${name.slice(name.lastIndexOf('/') + 1)}`;
     const plan = {
       if: [{ of: key, createRevision: token }],
       then: [{ put, value: String(token) }],
       else: [{ get: put }],
     };
-    return ask('txn', { do: 'txn', plan }, put);
+    return invocationOf('txn', { do: 'txn', plan }, put);
   }
 
   observe(process: number, { request }: KeysInvocation, { answer }: KeysCompletion): void {
@@ -46,11 +46,11 @@ export class LockPart implements KeysPart {
 
   last(process: number): KeysInvocation | null {
     const holding = this.#holding.get(process);
-    return holding === undefined ? null : this.#letGo(process, holding, false);
+    return holding === undefined ? null : this.#release(process, holding, false);
   }
 
-  #letGo(process: number, { name }: Holding, isLost: boolean): KeysInvocation {
+  #release(process: number, { name }: Holding, isLost: boolean): KeysInvocation {
     this.#holding.delete(process);
-    return ask('unlock', { do: 'unlock', isLost }, name);
+    return invocationOf('unlock', { do: 'unlock', isLost }, name);
   }
 }

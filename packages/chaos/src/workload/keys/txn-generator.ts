@@ -5,7 +5,7 @@ import type { Item, PartResult } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { mix, type Choice } from '../mix.ts';
-import { ask, token, type KeysPart, type Shared } from './keys-generator.ts';
+import { invocationOf, token, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 type Kind = 'range' | 'past' | 'write' | 'conditional' | 'increment' | 'delete' | 'move' | 'compact' | 'many';
 
@@ -38,13 +38,13 @@ export interface TxnOptions {
 }
 
 /** Transactions of all kinds over few keys, so that they often meet; ranges, also of the past. */
-export class TxnPart implements KeysPart {
-  readonly #shared: Shared;
+export class TxnGenerator implements KeysGenerator {
+  readonly #shared: SharedState;
   readonly #options: TxnOptions;
   /** What was seen last of each key. */
   readonly #seen = new Map<string, Item>();
 
-  constructor(shared: Shared, options: TxnOptions) {
+  constructor(shared: SharedState, options: TxnOptions) {
     this.#shared = shared;
     this.#options = options;
   }
@@ -68,14 +68,18 @@ export class TxnPart implements KeysPart {
         const from = random.below(NUMBERS.length);
         const to = (from + 1 + random.below(NUMBERS.length - 1)) % NUMBERS.length;
         const [one, other] = [NUMBERS[from] as string, NUMBERS[to] as string];
-        return ask('move', { do: 'move', from: one, to: other, by: 1 + random.below(MOST_ADDED) }, one);
+        return invocationOf(
+          'move',
+          { do: 'move', from: one, to: other, by: 1 + random.below(MOST_ADDED) },
+          one,
+        );
       }
       case 'compact':
         return this.#txn({ then: [{ compact: this.#shared.witnessed }] });
       case 'many': {
         const value = token(this.#shared, 'm');
         const first = random.below(1_000);
-        const keys = Array.from({ length: MANY }, (_, place) => (first + 37 * place) % 1_000);
+        const keys = Array.from({ length: MANY }, (_, position) => (first + 37 * position) % 1_000);
         return this.#txn({
           then: keys.map((number) => ({ put: `${PREFIX}m${String(number).padStart(3, '0')}`, value })),
         });
@@ -107,7 +111,7 @@ export class TxnPart implements KeysPart {
   #txn(plan: KeysPlan): KeysInvocation {
     const [first] = plan.then ?? [];
     const about = first !== undefined && 'put' in first ? first.put : PREFIX;
-    return ask('txn', { do: 'txn', plan }, about);
+    return invocationOf('txn', { do: 'txn', plan }, about);
   }
 
   #key(random: SeededRandom): string {
@@ -134,7 +138,7 @@ export class TxnPart implements KeysPart {
     };
     const isLocal = random.chance(0.25);
     const pageKeys = limit === 0 && random.chance(0.3) ? { pageKeys: 1 + random.below(3) } : {};
-    return ask(
+    return invocationOf(
       'range',
       { do: 'read', plan: { then: [action] }, ...(isLocal ? { isLocal } : {}), ...pageKeys },
       get,
@@ -183,6 +187,6 @@ export class TxnPart implements KeysPart {
   #delete(random: SeededRandom): KeysInvocation {
     const range = random.chance(0.6) ? this.#key(random) : this.#someRange(random);
     const previous = random.chance(0.5) ? { previous: true } : {};
-    return ask('txn', { do: 'txn', plan: { then: [{ delete: range, ...previous }] } }, range);
+    return invocationOf('txn', { do: 'txn', plan: { then: [{ delete: range, ...previous }] } }, range);
   }
 }

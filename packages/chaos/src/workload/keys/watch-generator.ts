@@ -5,7 +5,7 @@ import { SCOPE } from '../../history/keys.ts';
 import type { WatchedKeys } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import type { KeysRange } from '../../history/transaction.ts';
-import { ask, type KeysPart, type Shared } from './keys-generator.ts';
+import { invocationOf, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 interface Watching {
   readonly watch: WatchedKeys;
@@ -28,20 +28,20 @@ const RANGES: readonly KeysRange[] = [
 const BACK = 60;
 
 /** Watches of all kinds, some of the past, that end and are taken up again. The first one watches everything from the beginning. */
-export class WatchPart implements KeysPart {
-  readonly #shared: Shared;
-  readonly #witness: number;
+export class WatchGenerator implements KeysGenerator {
+  readonly #shared: SharedState;
+  readonly #fullWatcher: number;
   readonly #watching = new Map<number, Watching>();
   #begun = 0;
 
   /** `witness`: the process that watches everything. */
-  constructor(shared: Shared, witness: number) {
+  constructor(shared: SharedState, witness: number) {
     this.#shared = shared;
-    this.#witness = witness;
+    this.#fullWatcher = witness;
   }
 
   next(process: number, random: SeededRandom): KeysInvocation {
-    return this.#ask(this.#watching.get(process) ?? this.#begin(process, random));
+    return this.#poll(this.#watching.get(process) ?? this.#begin(process, random));
   }
 
   observe(
@@ -53,29 +53,29 @@ export class WatchPart implements KeysPart {
     if (watching === undefined) return;
     if (answer?.did === 'watch') {
       watching.through = Math.max(watching.through, answer.through, answer.told.at(-1)?.revision ?? 0);
-      if (process === this.#witness)
+      if (process === this.#fullWatcher)
         this.#shared.witnessed = Math.max(this.#shared.witnessed, watching.through);
-      else if (--watching.left <= 0) this.#goOn(process, watching.watch, watching.through + 1);
-    } else if (type !== 'ok' && since !== undefined) this.#goOn(process, watching.watch, since);
+      else if (--watching.left <= 0) this.#resume(process, watching.watch, watching.through + 1);
+    } else if (type !== 'ok' && since !== undefined) this.#resume(process, watching.watch, since);
     // The client library ends a watch that no server has served for long, and leaves it to the program to begin another.
     else if (error?.startsWith('unavailable:') === true)
-      this.#goOn(process, watching.watch, watching.through + 1);
+      this.#resume(process, watching.watch, watching.through + 1);
   }
 
   /** Whoever watches everything does so until the last change that anybody knows of. */
   last(process: number): KeysInvocation | null {
     const watching = this.#watching.get(process);
-    if (process !== this.#witness || watching === undefined) return null;
-    return watching.through < this.#shared.revision ? this.#ask(watching) : null;
+    if (process !== this.#fullWatcher || watching === undefined) return null;
+    return watching.through < this.#shared.revision ? this.#poll(watching) : null;
   }
 
-  #ask({ watch }: Watching): KeysInvocation {
-    return ask('watch', { do: 'watch', watch }, watch.of);
+  #poll({ watch }: Watching): KeysInvocation {
+    return invocationOf('watch', { do: 'watch', watch }, watch.of);
   }
 
   #begin(process: number, random: SeededRandom): Watching {
     const id = `w${this.#begun++}`;
-    if (process === this.#witness)
+    if (process === this.#fullWatcher)
       return this.#keep(process, { id, of: { prefix: SCOPE }, since: 1, previous: true }, Infinity);
     const { revision } = this.#shared;
     const since = random.chance(0.5) ? { since: Math.max(1, revision + 1 - random.below(BACK)) } : {};
@@ -89,13 +89,13 @@ export class WatchPart implements KeysPart {
   }
 
   /** Takes up a watch where it ended, or after what was forgotten. */
-  #goOn(process: number, watch: WatchedKeys, since: number): void {
-    if (process !== this.#witness && this.#begun % 3 === 0) this.#watching.delete(process);
+  #resume(process: number, watch: WatchedKeys, since: number): void {
+    if (process !== this.#fullWatcher && this.#begun % 3 === 0) this.#watching.delete(process);
     else
       this.#keep(
         process,
         { ...watch, id: `w${this.#begun++}`, since },
-        process === this.#witness ? Infinity : 20,
+        process === this.#fullWatcher ? Infinity : 20,
       );
   }
 

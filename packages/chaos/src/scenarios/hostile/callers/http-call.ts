@@ -1,7 +1,7 @@
 import { Agent, request, type OutgoingHttpHeaders } from 'node:http';
 
-import type { Scene, ServerPorts } from '../kind.ts';
-import { nameOfAnswer } from './response-label.ts';
+import type { KindContext, ServerPorts } from '../kind.ts';
+import { labelOfResponse } from './response-label.ts';
 
 /** Whoever heard nothing for so long was left hanging. */
 export const HANGING_MS = 10_000;
@@ -20,7 +20,7 @@ const agent = new Agent({ keepAlive: true });
 
 /** Asks a server in HTTP, counts what came back, and tells it. */
 export async function httpCall(
-  { tally }: Scene,
+  { tally }: KindContext,
   { clients: port }: ServerPorts,
   { method = 'GET', path, headers = {}, body }: HttpCall,
 ): Promise<string> {
@@ -31,7 +31,7 @@ export async function httpCall(
       response.on('data', (piece: Buffer) => {
         if (text.length < 1000) text += piece.toString('latin1');
       });
-      response.on('close', () => resolve(nameOfAnswer(response.statusCode ?? 0, text)));
+      response.on('close', () => resolve(labelOfResponse(response.statusCode ?? 0, text)));
     });
     const timer = setTimeout(() => {
       resolve(NO_ANSWER);
@@ -47,6 +47,6 @@ export async function httpCall(
       sent.end(body);
     }
   });
-  tally.heard(heard, performance.now() - since);
+  tally.received(heard, performance.now() - since);
   return heard;
 }

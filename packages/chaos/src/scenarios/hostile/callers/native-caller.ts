@@ -9,7 +9,7 @@ import {
 } from '@seaworthy/client/wire';
 import type { WebSocket } from 'ws';
 
-import type { Scene, ServerPorts } from '../kind.ts';
+import type { KindContext, ServerPorts } from '../kind.ts';
 import type { Tally } from '../tally.ts';
 import { HANGING_MS, NO_ANSWER } from './http-call.ts';
 import { leave, openWebSocket, untilClosed } from './open-web-socket.ts';
@@ -37,9 +37,9 @@ export class NativeCaller {
   }
 
   /** Null if the server did not let it in. */
-  static async open(scene: Scene, server: ServerPorts): Promise<NativeCaller | null> {
-    const socket = await openWebSocket(scene, server);
-    return socket === null ? null : new NativeCaller(socket, scene.tally);
+  static async open(context: KindContext, server: ServerPorts): Promise<NativeCaller | null> {
+    const socket = await openWebSocket(context, server);
+    return socket === null ? null : new NativeCaller(socket, context.tally);
   }
 
   get isOpen(): boolean {
@@ -51,7 +51,7 @@ export class NativeCaller {
   }
 
   /** Sends all in one frame. */
-  ask(requests: readonly Request[]): void {
+  send(requests: readonly Request[]): void {
     const now = performance.now();
     const items = requests.map((request) => {
       const id = (this.#lastId = (this.#lastId + 1) % 0x1_0000_0000);
@@ -87,7 +87,8 @@ export class NativeCaller {
     while (this.inFlight > 0 && this.isOpen) await this.answers();
     clearTimeout(timer);
     const now = performance.now();
-    for (const since of this.#open.values()) this.#tally.heard(isHanging ? NO_ANSWER : CUT_OFF, now - since);
+    for (const since of this.#open.values())
+      this.#tally.received(isHanging ? NO_ANSWER : CUT_OFF, now - since);
     leave(this.#socket);
   }
 
@@ -96,7 +97,7 @@ export class NativeCaller {
     const now = performance.now();
     for (const { id, bytes } of decodeItems(frame)) {
       const reply = decodeReply(bytes);
-      this.#tally.heard(reply.ok ? DONE : reply.refusal.code, now - (this.#open.get(id) ?? now));
+      this.#tally.received(reply.ok ? DONE : reply.refusal.code, now - (this.#open.get(id) ?? now));
       this.#open.delete(id);
       if (reply.ok) this.revision = Math.max(this.revision, reply.answer.revision);
     }

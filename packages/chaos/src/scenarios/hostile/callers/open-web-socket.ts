@@ -1,9 +1,9 @@
 import { NATIVE_PATH, NATIVE_PROTOCOL } from '@seaworthy/client/wire';
 import { WebSocket } from 'ws';
 
-import type { Scene, ServerPorts } from '../kind.ts';
+import type { KindContext, ServerPorts } from '../kind.ts';
 import { CLOSED, HANGING_MS } from './http-call.ts';
-import { nameOfAnswer } from './response-label.ts';
+import { labelOfResponse } from './response-label.ts';
 
 /** A connection that ended without a closing handshake. */
 const ABNORMAL = 1006;
@@ -13,11 +13,11 @@ const ABNORMAL = 1006;
  * first.
  */
 export async function openWebSocket(
-  { tally, signal }: Scene,
+  { tally, signal }: KindContext,
   { clients: port }: ServerPorts,
 ): Promise<WebSocket | null> {
   const since = performance.now();
-  const heard = (what: string): void => tally.heard(what, performance.now() - since);
+  const heard = (what: string): void => tally.received(what, performance.now() - since);
   const socket = new WebSocket(`ws://127.0.0.1:${port}${NATIVE_PATH}`, NATIVE_PROTOCOL, {
     perMessageDeflate: false,
     handshakeTimeout: HANGING_MS,
@@ -36,7 +36,7 @@ export async function openWebSocket(
       let text = '';
       response.on('data', (piece: Buffer) => (text += piece.toString('latin1')));
       response.on('close', () => {
-        heard(nameOfAnswer(response.statusCode ?? 0, text));
+        heard(labelOfResponse(response.statusCode ?? 0, text));
         resolve(null);
       });
     });

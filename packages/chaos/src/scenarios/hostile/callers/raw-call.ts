@@ -1,8 +1,8 @@
 import { connect, type Socket } from 'node:net';
 
-import type { Scene } from '../kind.ts';
+import type { KindContext } from '../kind.ts';
 import { CLOSED } from './http-call.ts';
-import { nameOfFirst } from './response-label.ts';
+import { labelOfFirstResponse } from './response-label.ts';
 
 const KEPT_BYTES = 2_000;
 /** This side ended the connection before the other one said or did anything. */
@@ -13,7 +13,7 @@ const NOTHING = 'no response';
  * over. The end of the scene ends it.
  */
 export async function rawCall(
-  { signal, tally }: Scene,
+  { signal, tally }: KindContext,
   port: number,
   speak: (socket: Socket) => void | Promise<void>,
 ): Promise<void> {
@@ -31,5 +31,5 @@ export async function rawCall(
   signal.addEventListener('abort', leave, { once: true });
   await new Promise<void>((resolve) => socket.once('close', () => resolve()));
   signal.removeEventListener('abort', leave);
-  tally.heard(nameOfFirst(received) ?? (isClosed ? CLOSED : NOTHING), performance.now() - since);
+  tally.received(labelOfFirstResponse(received) ?? (isClosed ? CLOSED : NOTHING), performance.now() - since);
 }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { httpCall } from '../callers/http-call.ts';
 import { rawCall } from '../callers/raw-call.ts';
-import { allServers, crowd, type Kind, type Scene } from '../kind.ts';
+import { allServers, runClients, type Kind, type KindContext } from '../kind.ts';
 
 const MIB = 1_048_576;
 const RAW = { 'content-type': 'application/octet-stream' };
@@ -13,12 +13,12 @@ const KEYS = 16;
 
 export const largePuts: Kind = {
   does: 'write values of 1 MiB, 200 at a time',
-  run: async (scene) => {
-    const { leader, tally, random } = scene;
+  run: async (context) => {
+    const { leader, tally, random } = context;
     const body = Buffer.alloc(MIB, 'x');
-    await crowd(scene, 200, async () => {
-      tally.did('puts of 1 MiB');
-      await httpCall(scene, leader, {
+    await runClients(context, 200, async () => {
+      tally.count('puts of 1 MiB');
+      await httpCall(context, leader, {
         method: 'PUT',
         path: `/v1/kv/greedy%2Flarge-${random.below(KEYS)}`,
         headers: RAW,
@@ -42,15 +42,15 @@ function hugeBodies(): readonly string[] {
 
 export const hugeJson: Kind = {
   does: 'send megabytes of JSON: deeply nested, flat, full of escapes, and too long',
-  run: async (scene) => {
+  run: async (context) => {
     const bodies = hugeBodies();
-    await crowd(scene, 20, async () => {
-      scene.tally.did('bodies');
-      await httpCall(scene, scene.leader, {
+    await runClients(context, 20, async () => {
+      context.tally.count('bodies');
+      await httpCall(context, context.leader, {
         method: 'PUT',
         path: '/v1/kv/greedy%2Fjson',
         headers: JSON_TYPE,
-        body: scene.random.pick(bodies),
+        body: context.random.pick(bodies),
       });
     });
   },
@@ -58,22 +58,22 @@ export const hugeJson: Kind = {
 
 export const chunkedBodies: Kind = {
   does: 'send chunked bodies without a length, some longer than allowed',
-  run: async (scene) => {
+  run: async (context) => {
     const piece = Buffer.alloc(MIB / 4, 'x');
-    await crowd(scene, 60, async () => {
-      scene.tally.did('bodies');
-      await httpCall(scene, scene.leader, {
+    await runClients(context, 60, async () => {
+      context.tally.count('bodies');
+      await httpCall(context, context.leader, {
         method: 'PUT',
-        path: `/v1/kv/greedy%2Fchunked-${scene.random.below(KEYS)}`,
+        path: `/v1/kv/greedy%2Fchunked-${context.random.below(KEYS)}`,
         headers: RAW,
-        body: Array.from({ length: 1 + scene.random.below(20) }, () => piece),
+        body: Array.from({ length: 1 + context.random.below(20) }, () => piece),
       });
     });
   },
 };
 
 /** One byte at a time, until it is said or the other side has enough. */
-async function drip(text: string, { signal }: Scene, socket: Socket): Promise<void> {
+async function drip(text: string, { signal }: KindContext, socket: Socket): Promise<void> {
   for (const byte of text) {
     if (signal.aborted || !socket.writable) return;
     socket.write(byte);
@@ -83,18 +83,18 @@ async function drip(text: string, { signal }: Scene, socket: Socket): Promise<vo
 
 export const slowSenders: Kind = {
   does: 'send headers or bodies byte by byte',
-  run: async (scene) => {
+  run: async (context) => {
     const start = 'PUT /v1/kv/greedy%2Fslow HTTP/1.1\r\nHost: localhost\r\n';
     const type = 'Content-Type: application/octet-stream\r\n';
     const head = `${start}${type}Content-Length: 1000000\r\n\r\n`;
-    const servers = allServers(scene);
-    await crowd(scene, 150, async (client) => {
-      scene.tally.did('requests');
-      await rawCall(scene, scene.random.pick(servers).clients, async (socket) => {
-        if (client % 2 === 0) await drip(`${start}X-Slow: ${'x'.repeat(100_000)}`, scene, socket);
+    const servers = allServers(context);
+    await runClients(context, 150, async (client) => {
+      context.tally.count('requests');
+      await rawCall(context, context.random.pick(servers).clients, async (socket) => {
+        if (client % 2 === 0) await drip(`${start}X-Slow: ${'x'.repeat(100_000)}`, context, socket);
         else {
           socket.write(head);
-          await drip('x'.repeat(1_000_000), scene, socket);
+          await drip('x'.repeat(1_000_000), context, socket);
         }
       });
     });
@@ -103,17 +103,17 @@ export const slowSenders: Kind = {
 
 export const abandoned: Kind = {
   does: 'abort requests half-way, or do not wait for the response',
-  run: async (scene) => {
-    const { leader, tally, signal } = scene;
+  run: async (context) => {
+    const { leader, tally, signal } = context;
     const half = Buffer.alloc(MIB / 2, 'x');
     const head = `PUT /v1/kv/greedy%2Fabandoned HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/octet-stream\r\n`;
-    await crowd(scene, 40, async (client) => {
-      tally.did('requests');
-      await rawCall(scene, leader.clients, async (socket) => {
+    await runClients(context, 40, async (client) => {
+      tally.count('requests');
+      await rawCall(context, leader.clients, async (socket) => {
         const length = client % 2 === 0 ? half.length : MIB;
         socket.write(`${head}Content-Length: ${length}\r\n\r\n`);
         socket.write(half);
-        await pauseFor(scene.random.below(500), signal);
+        await pauseFor(context.random.below(500), signal);
         socket.destroy();
       });
     });

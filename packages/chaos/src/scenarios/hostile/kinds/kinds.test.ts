@@ -21,8 +21,8 @@ class ListeningTally extends Tally {
     this.#end = end;
   }
 
-  override heard(what: string, waitedMs: number): void {
-    super.heard(what, waitedMs);
+  override received(what: string, waitedMs: number): void {
+    super.received(what, waitedMs);
     this.#missing.delete(what);
     if (this.#missing.size === 0) this.#end.abort();
   }

@@ -6,38 +6,38 @@ import { httpCall } from '../callers/http-call.ts';
 import { NativeCaller } from '../callers/native-caller.ts';
 import { leave, openWebSocket, untilClosed } from '../callers/open-web-socket.ts';
 import { rawCall } from '../callers/raw-call.ts';
-import { crowd, type Kind, type Scene } from '../kind.ts';
+import { runClients, type Kind, type KindContext } from '../kind.ts';
 
 const MIB = 1_048_576;
-const AGAIN_MS = 100;
+const RETRY_MS = 100;
 
 /** Keeps so many requests in flight over a few connections, refused or not. */
 export async function flood(
-  scene: Scene,
+  context: KindContext,
   { connections, inFlight }: { connections: number; inFlight: number },
   next: () => Request,
 ): Promise<void> {
-  await crowd(scene, connections, async () => {
-    const caller = await NativeCaller.open(scene, scene.leader);
-    if (caller === null) return await pauseFor(AGAIN_MS, scene.signal);
+  await runClients(context, connections, async () => {
+    const caller = await NativeCaller.open(context, context.leader);
+    if (caller === null) return await pauseFor(RETRY_MS, context.signal);
     do {
       const requests = Array.from({ length: inFlight - caller.inFlight }, next);
-      scene.tally.did('requests', requests.length);
-      caller.ask(requests);
+      context.tally.count('requests', requests.length);
+      caller.send(requests);
       await caller.answers();
-    } while (caller.isOpen && !scene.signal.aborted);
+    } while (caller.isOpen && !context.signal.aborted);
     await caller.end();
   });
 }
 
 export const putsInFlight: Kind = {
   does: 'keep 20,000 writes open on each of 4 connections, and retry refused ones immediately',
-  run: async (scene) => {
+  run: async (context) => {
     const keys = Array.from({ length: 1000 }, (_, n) => Buffer.from(`greedy/flood-${n}`));
     const value = Buffer.alloc(100, 'x');
-    await flood(scene, { connections: 4, inFlight: 20_000 }, () => ({
+    await flood(context, { connections: 4, inFlight: 20_000 }, () => ({
       op: 'put',
-      key: scene.random.pick(keys),
+      key: context.random.pick(keys),
       value,
     }));
   },
@@ -45,7 +45,7 @@ export const putsInFlight: Kind = {
 
 export const hotKey: Kind = {
   does: 'write to a single key, 1,000 operations at a time: put, append and compare-and-set',
-  run: async (scene) => {
+  run: async (context) => {
     const key = Buffer.from('greedy/hot');
     const value = Buffer.alloc(100, 'x');
     const requests: readonly Request[] = [
@@ -53,31 +53,31 @@ export const hotKey: Kind = {
       { op: 'append', key, value },
       { op: 'cas', key, expected: value, value },
     ];
-    await flood(scene, { connections: 10, inFlight: 100 }, () => scene.random.pick(requests));
+    await flood(context, { connections: 10, inFlight: 100 }, () => context.random.pick(requests));
   },
 };
 
 export const lazyReaders: Kind = {
   does: 'request values of 1 MiB, 50 at a time on 30 connections, and do not read the responses',
-  run: async (scene) => {
-    const { leader, signal, tally } = scene;
+  run: async (context) => {
+    const { leader, signal, tally } = context;
     const headers = { 'content-type': 'application/octet-stream' };
     const path = '/v1/kv/greedy%2Fanswer';
-    await httpCall(scene, leader, { method: 'PUT', path, headers, body: Buffer.alloc(MIB, 'x') });
+    await httpCall(context, leader, { method: 'PUT', path, headers, body: Buffer.alloc(MIB, 'x') });
     const read: Request = { op: 'get', key: Buffer.from('greedy/answer'), serializable: false };
     const get = `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
-    await crowd(scene, 30, async (client) => {
-      tally.did('reads of 1 MiB', 50);
+    await runClients(context, 30, async (client) => {
+      tally.count('reads of 1 MiB', 50);
       if (client % 2 === 0) {
-        await rawCall(scene, leader.clients, (socket) => {
+        await rawCall(context, leader.clients, (socket) => {
           socket.write(get.repeat(50));
           socket.pause();
         });
         return;
       }
-      const caller = await NativeCaller.open(scene, leader);
-      if (caller === null) return await pauseFor(AGAIN_MS, signal);
-      caller.ask(Array.from({ length: 50 }, () => read));
+      const caller = await NativeCaller.open(context, leader);
+      if (caller === null) return await pauseFor(RETRY_MS, signal);
+      caller.send(Array.from({ length: 50 }, () => read));
       caller.stopReading();
       await caller.closed(signal);
     });
@@ -86,7 +86,7 @@ export const lazyReaders: Kind = {
 
 export const garbageFrames: Kind = {
   does: 'send invalid WebSocket frames: text, random bytes, half a request, too much data',
-  run: async (scene) => {
+  run: async (context) => {
     const frames: readonly (string | Uint8Array)[] = [
       '{"op":"put","key":"k","value":"v"}',
       Buffer.alloc(1000, 0xff),
@@ -96,13 +96,13 @@ export const garbageFrames: Kind = {
       // A request that is well-formed in its frame, and means nothing.
       Buffer.from([1, 0, 0, 0, 0, 3, 0, 0, 0, 1, 2, 3]),
     ];
-    await crowd(scene, 20, async () => {
-      const socket = await openWebSocket(scene, scene.leader);
-      if (socket === null) return await pauseFor(AGAIN_MS, scene.signal);
-      scene.tally.did('frames');
-      socket.send(scene.random.pick(frames));
+    await runClients(context, 20, async () => {
+      const socket = await openWebSocket(context, context.leader);
+      if (socket === null) return await pauseFor(RETRY_MS, context.signal);
+      context.tally.count('frames');
+      socket.send(context.random.pick(frames));
       // A refusal leaves the connection as it is.
-      await Promise.race([untilClosed(socket, scene.signal), pauseFor(AGAIN_MS, scene.signal)]);
+      await Promise.race([untilClosed(socket, context.signal), pauseFor(RETRY_MS, context.signal)]);
       leave(socket);
     });
   },
@@ -128,13 +128,13 @@ async function answered(socket: WebSocket, text: string): Promise<void> {
 
 export const endlessPings: Kind = {
   does: 'send pings without pause, 50 at a time on each of 20 WebSockets',
-  run: async (scene) => {
-    const { signal, tally } = scene;
-    await crowd(scene, 20, async () => {
-      const socket = await openWebSocket(scene, scene.leader);
-      if (socket === null) return await pauseFor(AGAIN_MS, signal);
+  run: async (context) => {
+    const { signal, tally } = context;
+    await runClients(context, 20, async () => {
+      const socket = await openWebSocket(context, context.leader);
+      if (socket === null) return await pauseFor(RETRY_MS, signal);
       while (!signal.aborted && socket.readyState === socket.OPEN) {
-        tally.did('pings', PINGS);
+        tally.count('pings', PINGS);
         for (let ping = 1; ping < PINGS; ping++) socket.ping();
         await answered(socket, 'the last');
       }

@@ -2,44 +2,44 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import { httpCall } from '../callers/http-call.ts';
 import { rawCall } from '../callers/raw-call.ts';
-import { allServers, crowd, type Kind } from '../kind.ts';
+import { allServers, runClients, type Kind } from '../kind.ts';
 
 const LONGEST_KEY = 4096;
 
 export const longKeys: Kind = {
   does: 'use keys of the maximum length, and longer ones',
-  run: async (scene) => {
+  run: async (context) => {
     const lengths = [LONGEST_KEY, LONGEST_KEY + 1, 8 * LONGEST_KEY - 1000];
-    await crowd(scene, 20, async (client) => {
-      scene.tally.did('puts');
-      const key = String(client % 10).repeat(scene.random.pick(lengths));
+    await runClients(context, 20, async (client) => {
+      context.tally.count('puts');
+      const key = String(client % 10).repeat(context.random.pick(lengths));
       const headers = { 'content-type': 'application/octet-stream' };
-      await httpCall(scene, scene.leader, { method: 'PUT', path: `/v1/kv/${key}`, headers, body: 'x' });
+      await httpCall(context, context.leader, { method: 'PUT', path: `/v1/kv/${key}`, headers, body: 'x' });
     });
   },
 };
 
 export const hugeHeaders: Kind = {
   does: 'send thousands of headers, or 100 KiB of cookies',
-  run: async (scene) => {
+  run: async (context) => {
     const many = Object.fromEntries(Array.from({ length: 1900 }, (_, n) => [`x-${n}`, 'x']));
     const cookie = { cookie: `session=${'x'.repeat(100_000)}` };
-    await crowd(scene, 20, async (client) => {
-      scene.tally.did('requests');
+    await runClients(context, 20, async (client) => {
+      context.tally.count('requests');
       const headers = client % 2 === 0 ? many : cookie;
-      await httpCall(scene, scene.leader, { path: '/v1/status', headers });
+      await httpCall(context, context.leader, { path: '/v1/status', headers });
     });
   },
 };
 
 export const pipelining: Kind = {
   does: 'send 100 HTTP requests per connection before reading the first response',
-  run: async (scene) => {
+  run: async (context) => {
     const get = 'GET /v1/kv/greedy%2Fpipelining HTTP/1.1\r\nHost: localhost\r\n';
     const requests = `${`${get}\r\n`.repeat(99)}${get}Connection: close\r\n\r\n`;
-    await crowd(scene, 20, async () => {
-      scene.tally.did('requests', 100);
-      await rawCall(scene, scene.leader.clients, (socket) => void socket.write(requests));
+    await runClients(context, 20, async () => {
+      context.tally.count('requests', 100);
+      await rawCall(context, context.leader.clients, (socket) => void socket.write(requests));
     });
   },
 };
@@ -61,27 +61,27 @@ function openings(): readonly (string | Uint8Array)[] {
 
 export const wrongProtocol: Kind = {
   does: 'send TLS, HTTP/2, Redis commands or random bytes to the client port',
-  run: async (scene) => {
+  run: async (context) => {
     const words = openings();
-    const servers = allServers(scene);
-    await crowd(scene, 30, async () => {
-      scene.tally.did('connections');
-      const { clients } = scene.random.pick(servers);
-      await rawCall(scene, clients, (socket) => void socket.write(scene.random.pick(words)));
+    const servers = allServers(context);
+    await runClients(context, 30, async () => {
+      context.tally.count('connections');
+      const { clients } = context.random.pick(servers);
+      await rawCall(context, clients, (socket) => void socket.write(context.random.pick(words)));
     });
   },
 };
 
 export const wrongPort: Kind = {
   does: 'send HTTP, TLS, Redis commands or random bytes to the peer port',
-  run: async (scene) => {
+  run: async (context) => {
     const words = openings();
-    const servers = allServers(scene);
-    await crowd(scene, 30, async (client) => {
-      scene.tally.did('connections');
-      const { peers } = scene.random.pick(servers);
-      await rawCall(scene, peers, (socket) => {
-        socket.write(scene.random.pick(words));
+    const servers = allServers(context);
+    await runClients(context, 30, async (client) => {
+      context.tally.count('connections');
+      const { peers } = context.random.pick(servers);
+      await rawCall(context, peers, (socket) => {
+        socket.write(context.random.pick(words));
         // Some go at once, others wait for an answer that makes sense.
         if (client % 2 === 0) socket.end();
       });

@@ -1,17 +1,17 @@
 import { encodeTransaction, encodeWatch, type KeyRange, type Request } from '@seaworthy/client/wire';
 
 import { NativeCaller } from '../callers/native-caller.ts';
-import type { Kind, Scene } from '../kind.ts';
+import type { Kind, KindContext } from '../kind.ts';
 import { flood } from './native.ts';
 
 const KEYS = 9_000;
 const RANGE: KeyRange = { key: Buffer.from('greedy/range/'), end: Buffer.from('greedy/range0') };
 
 /** Writes the keys of the range. Returns the revision of the store behind them. */
-async function fill(scene: Scene): Promise<number> {
-  const caller = await NativeCaller.open(scene, scene.leader);
+async function fill(context: KindContext): Promise<number> {
+  const caller = await NativeCaller.open(context, context.leader);
   const value = Buffer.from('x');
-  caller?.ask(
+  caller?.send(
     Array.from({ length: KEYS }, (_, n) => ({ op: 'put', key: Buffer.from(`greedy/range/${n}`), value })),
   );
   await caller?.end();
@@ -20,33 +20,37 @@ async function fill(scene: Scene): Promise<number> {
 
 export const rangeScans: Kind = {
   does: 'count 9,000 keys, 400 times at once',
-  run: async (scene) => {
-    await fill(scene);
+  run: async (context) => {
+    await fill(context);
     const count = { do: 'get', range: RANGE, limit: 0, revision: 0, reverse: false, want: 'count' } as const;
     const body = encodeTransaction({ if: [], then: [count], else: [] });
-    await flood(scene, { connections: 2, inFlight: 200 }, () => ({ op: 'query', body, serializable: false }));
+    await flood(context, { connections: 2, inFlight: 200 }, () => ({
+      op: 'query',
+      body,
+      serializable: false,
+    }));
   },
 };
 
 export const wideTransactions: Kind = {
   does: 'send transactions with a condition on 9,000 keys, 1,000 at a time',
-  run: async (scene) => {
-    await fill(scene);
+  run: async (context) => {
+    await fill(context);
     const body = encodeTransaction({
       if: [{ range: RANGE, aspect: 'version', relation: 'greater', operand: 0 }],
       then: [{ do: 'add', key: Buffer.from('greedy/wide'), amount: 1 }],
       else: [],
     });
-    await flood(scene, { connections: 2, inFlight: 500 }, () => ({ op: 'txn', body }));
+    await flood(context, { connections: 2, inFlight: 500 }, () => ({ op: 'txn', body }));
   },
 };
 
 export const lateWatchers: Kind = {
   does: 'watch keys from 9,000 revisions ago, 400 at a time',
-  run: async (scene) => {
-    const since = Math.max(1, (await fill(scene)) - KEYS);
-    await flood(scene, { connections: 2, inFlight: 200 }, (): Request => {
-      const range = { key: Buffer.from(`greedy/range/${scene.random.below(KEYS)}`), end: null };
+  run: async (context) => {
+    const since = Math.max(1, (await fill(context)) - KEYS);
+    await flood(context, { connections: 2, inFlight: 200 }, (): Request => {
+      const range = { key: Buffer.from(`greedy/range/${context.random.below(KEYS)}`), end: null };
       return { op: 'watch', body: encodeWatch({ range, since, waitMs: 100, previous: false, only: 'all' }) };
     });
   },

@@ -2,7 +2,7 @@ import { h } from '@seaworthy/kv-server/live/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { hurt } from './fault-feed.ts';
+import { injectFault } from './fault-feed.ts';
 
 /** A line that somebody draws, from a node to where the pointer is; null while nobody does. */
 const line = signal<{
@@ -33,7 +33,8 @@ function end({ clientX, clientY, shiftKey }: PointerEvent): void {
   const from = line.value?.node;
   line.value = null;
   const to = nodeAt(clientX, clientY);
-  if (from !== undefined && to !== null && to !== from) void hurt({ do: 'cut', from, to, both: !shiftKey });
+  if (from !== undefined && to !== null && to !== from)
+    void injectFault({ do: 'cut', from, to, both: !shiftKey });
 }
 
 /** A picture of nodes, between which lines can be drawn. */

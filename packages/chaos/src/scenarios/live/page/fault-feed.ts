@@ -1,37 +1,41 @@
 import { ask, messageOf } from '@seaworthy/kv-server/live/page';
 import { signal } from '@preact/signals';
 
-import type { Verdict } from '../checked-load.ts';
-import type { Deed, StormState } from '../manual-nemesis.ts';
+import type { LiveVerdict } from '../checked-load.ts';
+import type { FaultCommand, FaultState } from '../manual-nemesis.ts';
 
-export type Weather = StormState & { readonly verdict: Verdict };
+export type FaultStatus = FaultState & { readonly verdict: LiveVerdict };
 
 /** What is done to the cluster, and what the checker says; null before the first answer. */
-export const weather = signal<Weather | null>(null);
+export const faultStatus = signal<FaultStatus | null>(null);
 /** What is under way, or why it failed. */
-export const said = signal('');
+export const statusMessage = signal('');
 
 const token = document.querySelector('meta[name=storm]')?.getAttribute('content') ?? '';
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
-async function look(): Promise<void> {
-  weather.value = await ask<Weather>('storm');
+async function refresh(): Promise<void> {
+  faultStatus.value = await ask<FaultStatus>('storm');
 }
 
 /** Keeps the weather new. */
-export function watchWeather(): void {
-  window.setInterval(() => void look().catch(() => undefined), LOOK_MS);
+export function pollFaultStatus(): void {
+  window.setInterval(() => void refresh().catch(() => undefined), POLL_MS);
 }
 
 /** Does something to the cluster; says whether it was done. */
-export async function hurt(deed: Deed): Promise<boolean> {
-  said.value = '…';
+export async function injectFault(command: FaultCommand): Promise<boolean> {
+  statusMessage.value = '…';
   try {
-    await ask('storm', { method: 'POST', headers: { 'x-storm-token': token }, body: JSON.stringify(deed) });
-    said.value = '';
+    await ask('storm', {
+      method: 'POST',
+      headers: { 'x-storm-token': token },
+      body: JSON.stringify(command),
+    });
+    statusMessage.value = '';
   } catch (error) {
-    said.value = messageOf(error);
+    statusMessage.value = messageOf(error);
   }
-  await look().catch(() => undefined);
-  return said.value === '';
+  await refresh().catch(() => undefined);
+  return statusMessage.value === '';
 }

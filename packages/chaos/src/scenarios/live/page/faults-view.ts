@@ -3,18 +3,18 @@ import { count, plural, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import type { Verdict } from '../checked-load.ts';
-import type { Deed } from '../manual-nemesis.ts';
+import type { LiveVerdict } from '../checked-load.ts';
+import type { FaultCommand } from '../manual-nemesis.ts';
 import { drawing } from './drawing.ts';
-import { hurt, said, weather, type Weather } from './fault-feed.ts';
+import { injectFault, statusMessage, faultStatus, type FaultStatus } from './fault-feed.ts';
 
 /** The beginning of a link that is about to be cut. */
 const from = signal('');
 const HOUR_MS = 3_600_000;
 
-export function stormView(): VNode {
+export function faultsView(): VNode {
   const { frame } = shown.value;
-  const now = weather.value;
+  const now = faultStatus.value;
   if (frame === null || now === null) return h('p', { class: 'hint' }, 'Waiting for the cluster…');
   const names = [...frame.nodes.keys()].sort();
   const { leader } = standingOf(frame);
@@ -31,21 +31,24 @@ export function stormView(): VNode {
         { class: 'bar' },
         h(
           'button',
-          { disabled: leader === null, onClick: () => void hurt({ do: 'cut-off', nodes: [leader ?? ''] }) },
+          {
+            disabled: leader === null,
+            onClick: () => void injectFault({ do: 'cut-off', nodes: [leader ?? ''] }),
+          },
           'Cut off the leader',
         ),
         h(
           'button',
-          { onClick: () => void hurt({ do: 'cut-off', nodes: minority }) },
+          { onClick: () => void injectFault({ do: 'cut-off', nodes: minority }) },
           `Cut off ${minority.join(' and ')}`,
         ),
-        h('button', { class: 'heal', onClick: () => void hurt({ do: 'heal' }) }, 'Heal all'),
+        h('button', { class: 'heal', onClick: () => void injectFault({ do: 'heal' }) }, 'Heal all'),
         h(
           'button',
           {
             class: 'chip',
             'aria-pressed': now.blows,
-            onClick: () => void hurt({ do: 'blow', on: !now.blows }),
+            onClick: () => void injectFault({ do: 'blow', on: !now.blows }),
           },
           'Automatic storm',
         ),
@@ -55,11 +58,11 @@ export function stormView(): VNode {
             class: 'chip',
             'aria-pressed': now.readsCopies,
             title: 'Clients read what one node has, which may be old',
-            onClick: () => void hurt({ do: 'read-copies', on: !now.readsCopies }),
+            onClick: () => void injectFault({ do: 'read-copies', on: !now.readsCopies }),
           },
           'Read from any copy',
         ),
-        h('span', { role: 'status' }, visible(said.value)),
+        h('span', { role: 'status' }, visible(statusMessage.value)),
       ),
       h('table', { class: 'members' }, h('tbody', null, ...names.map((name) => controls(name, names, now)))),
       now.cut.length === 0
@@ -77,11 +80,14 @@ export function stormView(): VNode {
 }
 
 /** What can be done to the cluster, by name. */
-export function deeds(): readonly Command[] {
-  const [now, { frame }] = [weather.value, shown.value];
+export function faultCommands(): readonly Command[] {
+  const [now, { frame }] = [faultStatus.value, shown.value];
   if (now === null || frame === null) return [];
   const { leader } = standingOf(frame);
-  const act = (name: string, deed: Deed): Command => ({ name, act: () => void hurt(deed) });
+  const act = (name: string, command: FaultCommand): Command => ({
+    name,
+    act: () => void injectFault(command),
+  });
   return [
     act('Heal all', { do: 'heal' }),
     ...(leader === null ? [] : [act('Cut off the leader', { do: 'cut-off', nodes: [leader] })]),
@@ -99,7 +105,7 @@ export function deeds(): readonly Command[] {
 function controls(
   name: string,
   names: readonly string[],
-  { stopped, frozen, clocks, disks }: Weather,
+  { stopped, frozen, clocks, disks }: FaultStatus,
 ): VNode {
   const isStopped = stopped.includes(name);
   const isFrozen = frozen.includes(name);
@@ -107,7 +113,7 @@ function controls(
   const link = (): void => {
     if (from.value === '' || begins) from.value = begins ? '' : name;
     else {
-      void hurt({ do: 'cut', from: from.value, to: name });
+      void injectFault({ do: 'cut', from: from.value, to: name });
       from.value = '';
     }
   };
@@ -120,19 +126,22 @@ function controls(
       { class: 'actions' },
       h(
         'button',
-        { onClick: () => void hurt({ do: isStopped ? 'start' : 'stop', node: name }) },
+        { onClick: () => void injectFault({ do: isStopped ? 'start' : 'stop', node: name }) },
         isStopped ? 'Start' : 'Stop',
       ),
       h(
         'button',
-        { disabled: isStopped, onClick: () => void hurt({ do: isFrozen ? 'thaw' : 'freeze', node: name }) },
+        {
+          disabled: isStopped,
+          onClick: () => void injectFault({ do: isFrozen ? 'thaw' : 'freeze', node: name }),
+        },
         isFrozen ? 'Thaw' : 'Freeze',
       ),
       h(
         'button',
         {
           disabled: isStopped || clocks.includes(name),
-          onClick: () => void hurt({ do: 'clock', node: name, offsetMs: HOUR_MS }),
+          onClick: () => void injectFault({ do: 'clock', node: name, offsetMs: HOUR_MS }),
         },
         'Clock 1 h ahead',
       ),
@@ -143,7 +152,7 @@ function controls(
               'button',
               {
                 disabled: disks.includes(name),
-                onClick: () => void hurt({ do: 'disk', node: name, fault }),
+                onClick: () => void injectFault({ do: 'disk', node: name, fault }),
               },
               fault === 'slow' ? 'Slow disk' : 'Full disk',
             ),
@@ -164,12 +173,12 @@ function controls(
 }
 
 /** So many answers were looked at, and since when, if that was not the beginning. */
-function judged({ operations, since }: Verdict): string {
+function judged({ operations, since }: LiveVerdict): string {
   const when = since === null ? '' : ` since the verdict began anew at ${timeOfDay(since)}`;
   return `${count(operations)} operations${when}`;
 }
 
-function verdict({ verdict: now }: Weather): VNode {
+function verdict({ verdict: now }: FaultStatus): VNode {
   const { invalid, open, perSecond, p99Ms } = now;
   return h(
     'section',
@@ -187,7 +196,7 @@ function verdict({ verdict: now }: Weather): VNode {
           ...invalid
             .slice(0, 5)
             .map(({ key, why }) => h('p', { class: 'notice alarm' }, `${visible(key)}: ${visible(why)}`)),
-          h('button', { onClick: () => void hurt({ do: 'begin-anew' }) }, 'Heal all and begin again'),
+          h('button', { onClick: () => void injectFault({ do: 'begin-anew' }) }, 'Heal all and begin again'),
         ),
     h(
       'p',
@@ -199,7 +208,7 @@ function verdict({ verdict: now }: Weather): VNode {
 
 /** The verdict in a few words, for the head of the page. */
 export function inShort(): VNode | null {
-  const now = weather.value?.verdict;
+  const now = faultStatus.value?.verdict;
   if (now === undefined) return null;
   const { invalid } = now;
   return h(

@@ -3,8 +3,8 @@ import { visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import type { Clash } from '../checked-load.ts';
-import { hurt, said, weather } from './fault-feed.ts';
+import type { KeyViolation } from '../checked-load.ts';
+import { injectFault, statusMessage, faultStatus } from './fault-feed.ts';
 
 /** One thing to do, and what it shows. */
 interface Step {
@@ -30,22 +30,22 @@ const written = signal<Readonly<Record<string, string>>>({});
 /** Whether the step that is shown has come to pass. What was learned stays, whatever the cluster does next. */
 let isLearned = false;
 /** So long a minority is asked, which cannot accept anything. */
-const IN_VAIN_MS = 2_500;
+const GIVE_UP_MS = 2_500;
 /** A majority accepts as soon as it has a leader. */
-const PATIENCE_MS = 15_000;
-const AGAIN_MS = 250;
+const TIMEOUT_MS = 15_000;
+const RETRY_MS = 250;
 
-function tellWritten(side: string, outcome: string): void {
+function showWritten(side: string, outcome: string): void {
   written.value = { ...written.value, [side]: outcome };
 }
 
 /** Asks again until it is accepted: the same value twice is as good as once. */
 async function write(side: string, value: string): Promise<void> {
-  tellWritten(side, '');
-  const end = AbortSignal.timeout(PATIENCE_MS);
+  showWritten(side, '');
+  const end = AbortSignal.timeout(TIMEOUT_MS);
   while (written.value[side] !== 'accepted' && !end.aborted) {
-    tellWritten(side, await tryToWrite('', value, end));
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS));
+    showWritten(side, await tryToWrite('', value, end));
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
 }
 
@@ -64,15 +64,15 @@ const leaderOf = (frame: Frame): string => standingOf(frame).leader ?? '';
 async function cutOffWithLeader(frame: Frame): Promise<string> {
   const leader = leaderOf(frame);
   const other = [...frame.nodes.keys()].find((name) => name !== leader) ?? '';
-  await hurt({ do: 'cut-off', nodes: [leader, other] });
+  await injectFault({ do: 'cut-off', nodes: [leader, other] });
   return leader;
 }
 
 /** Where the operation stands in the history, which newcomers do not see. */
 const PLACE = / \(index [^)]*\)/g;
 /** Two operations that cannot both be right. */
-const clash = (): Clash | undefined =>
-  weather.value?.verdict.invalid.find(({ operations }) => operations === 2);
+const violation = (): KeyViolation | undefined =>
+  faultStatus.value?.verdict.invalid.find(({ operations }) => operations === 2);
 const upToDate = (frame: Frame): boolean => {
   const ends = [...frame.nodes.values()].map(({ look, silentSince }) =>
     silentSince === null ? (look?.status.commit ?? 0) : 0,
@@ -102,7 +102,7 @@ const STEPS: readonly Step[] = [
     text: 'What will happen to the cluster? Make a guess, then stop the process of the leader.',
     action: 'Stop the leader',
     concernsLeader: true,
-    act: (frame) => hurt({ do: 'stop', node: leaderOf(frame) }),
+    act: (frame) => injectFault({ do: 'stop', node: leaderOf(frame) }),
     isDone: (frame) => leaderOf(frame) !== '' && leaderOf(frame) !== leaderBefore,
     lesson:
       'The others heard nothing for half a second. One asked for votes in a new term, and a majority agreed. “What happened” below tells it moment by moment.',
@@ -111,8 +111,8 @@ const STEPS: readonly Step[] = [
     title: 'Start it again',
     text: 'The old leader comes back. Will it lead again?',
     action: 'Start it',
-    act: () => hurt({ do: 'heal' }),
-    isDone: (frame) => (weather.value?.stopped.length ?? 1) === 0 && upToDate(frame),
+    act: () => injectFault({ do: 'heal' }),
+    isDone: (frame) => (faultStatus.value?.stopped.length ?? 1) === 0 && upToDate(frame),
     lesson: 'It saw a newer term than its own, so it follows. It got all that it had missed.',
   },
   {
@@ -122,7 +122,7 @@ const STEPS: readonly Step[] = [
     concernsLeader: true,
     act: async (frame) => {
       const leader = await cutOffWithLeader(frame);
-      tellWritten('minority', await tryToWrite(`node/${leader}/`, 'green', AbortSignal.timeout(IN_VAIN_MS)));
+      showWritten('minority', await tryToWrite(`node/${leader}/`, 'green', AbortSignal.timeout(GIVE_UP_MS)));
     },
     isDone: () => (written.value['minority'] ?? '').startsWith('not'),
     lesson: 'Two of five are no majority. The old leader could write it down, but promise nothing.',
@@ -139,8 +139,8 @@ const STEPS: readonly Step[] = [
     title: 'Mend the network',
     text: 'Two sides, two colours. Which one will it be?',
     action: 'Heal all',
-    act: () => hurt({ do: 'heal' }),
-    isDone: (frame) => (weather.value?.cut.length ?? 1) === 0 && upToDate(frame),
+    act: () => injectFault({ do: 'heal' }),
+    isDone: (frame) => (faultStatus.value?.cut.length ?? 1) === 0 && upToDate(frame),
     lesson:
       'Red. The old leader saw the newer term and gave way; what only the minority had was dropped, and nobody had been promised anything about it.',
   },
@@ -149,9 +149,9 @@ const STEPS: readonly Step[] = [
     text: 'One more than the cluster can bear. Is anything lost?',
     action: 'Stop three',
     act: async (frame) => {
-      for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await hurt({ do: 'stop', node });
+      for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await injectFault({ do: 'stop', node });
     },
-    isDone: (frame) => weather.value?.stopped.length === 3 && leaderOf(frame) === '',
+    isDone: (frame) => faultStatus.value?.stopped.length === 3 && leaderOf(frame) === '',
     lesson:
       'Two are left, and nobody can win three votes. So nobody leads, and every write waits. What was promised is on the disks.',
   },
@@ -159,8 +159,8 @@ const STEPS: readonly Step[] = [
     title: 'Start one of them',
     text: 'Three of five are a majority again.',
     action: 'Start one',
-    act: () => hurt({ do: 'start', node: weather.value?.stopped[0] ?? '' }),
-    isDone: (frame) => (weather.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
+    act: () => injectFault({ do: 'start', node: faultStatus.value?.stopped[0] ?? '' }),
+    isDone: (frame) => (faultStatus.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
     lesson:
       'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Storm starts them.',
   },
@@ -170,11 +170,11 @@ const STEPS: readonly Step[] = [
     action: 'Cut them off, and read from any copy',
     concernsLeader: true,
     act: async (frame) => {
-      await hurt({ do: 'heal' });
+      await injectFault({ do: 'heal' });
       await cutOffWithLeader(frame);
-      await hurt({ do: 'read-copies', on: true });
+      await injectFault({ do: 'read-copies', on: true });
     },
-    isDone: () => clash() !== undefined,
+    isDone: () => violation() !== undefined,
     lesson:
       'The two answers in the red box cannot both be right. The minority did not know what the majority had accepted, and answered with old values. So a node that cannot reach a majority must not answer such reads either.',
     isSpoilt: true,
@@ -205,7 +205,7 @@ export function learnView(): VNode {
   if (leaderBefore === '') leaderBefore = leaderOf(frame);
   isLearned ||= current.isDone(frame);
   const outcome = Object.values(written.value).at(-1);
-  const clashing = current.isSpoilt === true ? clash() : undefined;
+  const clashing = current.isSpoilt === true ? violation() : undefined;
   return h(
     'div',
     { class: 'care' },
@@ -225,7 +225,7 @@ export function learnView(): VNode {
             },
             current.action ?? 'Go',
           ),
-      h('p', { role: 'status', class: 'hint' }, visible(said.value)),
+      h('p', { role: 'status', class: 'hint' }, visible(statusMessage.value)),
       outcome === undefined || outcome === ''
         ? null
         : h('p', { class: 'hint' }, `The last write: ${visible(outcome)}.`),
@@ -247,7 +247,9 @@ export function learnView(): VNode {
           {
             class: 'link',
             onClick: () =>
-              void hurt({ do: current.isSpoilt === true ? 'begin-anew' : 'heal' }).then(() => go(step.value)),
+              void injectFault({ do: current.isSpoilt === true ? 'begin-anew' : 'heal' }).then(() =>
+                go(step.value),
+              ),
           },
           current.isSpoilt === true
             ? 'Heal all and begin again, the verdict too'

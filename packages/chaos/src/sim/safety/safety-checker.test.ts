@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 
 import { choosePlan } from '../world/choose-plan.ts';
 import { simulate } from '../world/simulate.ts';
-import { SAFETY_PROPERTIES } from './safety-watch.ts';
+import { SAFETY_PROPERTIES } from './safety-checker.ts';
 import { joint, voters, WatchedCluster } from './watched-cluster.test.support.ts';
 
 let cluster: WatchedCluster;

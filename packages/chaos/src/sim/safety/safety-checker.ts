@@ -1,13 +1,13 @@
 import type { Observation } from '../plan.ts';
-import type { Watch } from '../world/world.ts';
-import { Births } from './cluster-identity-check.ts';
-import { Commits } from './commit-check.ts';
-import { Configurations } from './configuration-check.ts';
-import { Elections } from './election-check.ts';
-import { Lineage } from './log-matching-check.ts';
+import type { InvariantChecker } from '../world/world.ts';
+import { ClusterIdentityCheck } from './cluster-identity-check.ts';
+import { CommitCheck } from './commit-check.ts';
+import { ConfigurationCheck } from './configuration-check.ts';
+import { ElectionCheck } from './election-check.ts';
+import { LogMatchingCheck } from './log-matching-check.ts';
 import { ObservedLog } from './observed-log.ts';
-import { demand, isUnchanged, reigns, type Seen } from './observed-node.ts';
-import { Newcomers } from './promotion-check.ts';
+import { assertProperty, isUnchanged, staysLeader, type ObservedNode } from './observed-node.ts';
+import { PromotionCheck } from './promotion-check.ts';
 
 /** Every property that is watched for, by the name that a violation has. */
 export const SAFETY_PROPERTIES = {
@@ -46,14 +46,14 @@ export type SafetyProperty = keyof typeof SAFETY_PROPERTIES;
  * each thing that happened to it, and remembers everything that was ever committed. Nothing it demands depends on what
  * a node has yet to hear, so no run of a correct cluster raises an alarm. A look costs what has changed since the last.
  */
-export class SafetyWatch implements Watch {
-  readonly #seen = new Map<string, Seen>();
-  readonly #lineage = new Lineage();
-  readonly #births = new Births();
-  readonly #elections = new Elections();
-  readonly #configurations = new Configurations();
-  readonly #newcomers = new Newcomers();
-  readonly #commits = new Commits((index, term, id) => this.#configurations.committed(index, term, id));
+export class SafetyChecker implements InvariantChecker {
+  readonly #seen = new Map<string, ObservedNode>();
+  readonly #logMatching = new LogMatchingCheck();
+  readonly #clusterIdentity = new ClusterIdentityCheck();
+  readonly #elections = new ElectionCheck();
+  readonly #configurations = new ConfigurationCheck();
+  readonly #promotions = new PromotionCheck();
+  readonly #commits = new CommitCheck((index, term, id) => this.#configurations.committed(index, term, id));
 
   /** The highest index that anybody ever committed. */
   get committed(): number {
@@ -61,7 +61,7 @@ export class SafetyWatch implements Watch {
   }
 
   observe(nodes: readonly Observation[]): void {
-    for (const node of nodes) this.#look(node);
+    for (const node of nodes) this.#check(node);
   }
 
   /** A vote became durable. */
@@ -73,7 +73,7 @@ export class SafetyWatch implements Watch {
   lost(id: string): void {
     this.#commits.lost(id, this.#seen.get(id));
     this.#seen.delete(id);
-    this.#newcomers.lost(id);
+    this.#promotions.lost(id);
   }
 
   returned(node: Observation): void {
@@ -82,7 +82,7 @@ export class SafetyWatch implements Watch {
     this.#commits.stillHeld(node, this.#configurations.decided, this.#seen);
   }
 
-  #look(node: Observation): void {
+  #check(node: Observation): void {
     const before = this.#seen.get(node.id) ?? null;
     const last = before?.observation.incarnation === node.incarnation ? before : null;
     if (last !== null && isUnchanged(last, node)) {
@@ -90,19 +90,19 @@ export class SafetyWatch implements Watch {
       this.#commits.staysDurable(node, last.log);
       return;
     }
-    this.#births.look(node);
+    this.#clusterIdentity.check(node);
     stateOrder(node);
     leadsAsMember(node);
     if (before !== null) monotonic(before.observation, node, last !== null);
     const log = last?.log ?? new ObservedLog(node);
     const { replaced, changed } =
       last === null ? { replaced: null, changed: node.firstStored } : log.follow(node);
-    if (reigns(last, node)) appendsOnly(node, replaced);
-    if (changed !== null) this.#lineage.look(node, log, changed);
-    this.#elections.look(node, last);
-    this.#configurations.look(node, last, log, changed !== null || replaced !== null);
-    this.#newcomers.look(node, last, this.#seen);
-    this.#commits.look(node, last, log, this.#seen);
+    if (staysLeader(last, node)) appendsOnly(node, replaced);
+    if (changed !== null) this.#logMatching.check(node, log, changed);
+    this.#elections.check(node, last);
+    this.#configurations.check(node, last, log, changed !== null || replaced !== null);
+    this.#promotions.check(node, last, this.#seen);
+    this.#commits.check(node, last, log, this.#seen);
     this.#seen.set(node.id, { observation: node, log });
   }
 }
@@ -116,7 +116,7 @@ function stateOrder(node: Observation): void {
   const inOrder = snapshot <= applied && applied <= commit && commit <= last && durable <= last;
   const base = firstStored - 1;
   const begins = base <= snapshot || (durable < base && base <= commit);
-  demand(
+  assertProperty(
     inOrder && begins,
     'state-order',
     () =>
@@ -128,7 +128,7 @@ function stateOrder(node: Observation): void {
 function leadsAsMember({ id, role, term, commit, configuration, configurationIndex }: Observation): void {
   const { voters, outgoing } = configuration;
   const member = voters.some((voter) => voter === id) || outgoing.some((voter) => voter === id);
-  demand(
+  assertProperty(
     role !== 'leader' || member || commit < configurationIndex,
     'leader-is-member',
     () => `${id} leads term ${term}, though its removal at ${configurationIndex} has committed`,
@@ -139,7 +139,7 @@ function leadsAsMember({ id, role, term, commit, configuration, configurationInd
 function monotonic(before: Observation, now: Observation, sameLife: boolean): void {
   const names = sameLife ? (['term', 'commit', 'applied', 'snapshot'] as const) : (['snapshot'] as const);
   for (const name of names)
-    demand(
+    assertProperty(
       now[name] >= before[name],
       `monotonic-${name}`,
       () => `${now.id} went back from ${name} ${before[name]} to ${now[name]}`,
@@ -148,7 +148,7 @@ function monotonic(before: Observation, now: Observation, sameLife: boolean): vo
 
 /** A leader never overwrites or deletes entries of its log (Raft figure 3). */
 function appendsOnly({ id, term }: Observation, replaced: number | null): void {
-  demand(
+  assertProperty(
     replaced === null,
     'leader-append-only',
     () => `${id}, leader of term ${term}, changed its log from entry ${replaced ?? 0} on`,

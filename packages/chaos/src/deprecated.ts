@@ -1,0 +1,67 @@
+// Former public names. Each stays as an alias, so that code written against an earlier release still compiles.
+import type { RunCheckInput } from './check/check-run.ts';
+import type { RunRequirements } from './check/efficacy.ts';
+import type { FinalState, LeaderTerm } from './check/results.ts';
+import type { KeysCheckInput } from './check/revisions/check-keys.ts';
+import type { LinkTraffic, ProcessStatus, WipeResult } from './environment/environment.ts';
+import type { WatchEvent, WatchRevision } from './history/keys.ts';
+import type { AnalyzeOptions } from './run/analyze.ts';
+import type { StoredFailure } from './sim/failure-folder.ts';
+import type { FailureReport } from './sim/run-seeds.ts';
+import { SafetyChecker } from './sim/safety/safety-checker.ts';
+import type { ShrinkResult } from './sim/shrink.ts';
+import type { SeedNote } from './sim/tally.ts';
+import type { InvariantChecker } from './sim/world/world.ts';
+
+/** @deprecated Use {@link LinkTraffic}. */
+export type Carried = LinkTraffic;
+
+/** @deprecated Use {@link RunRequirements}. */
+export type Demands = RunRequirements;
+
+/** @deprecated Use {@link WipeResult}. */
+export type Emptied = WipeResult;
+
+/** @deprecated Use {@link FinalState}. */
+export type Ending = FinalState;
+
+/** @deprecated Use {@link ProcessStatus}. */
+export type Fate = ProcessStatus;
+
+/** @deprecated Use {@link AnalyzeOptions}. */
+export type JudgeOptions = AnalyzeOptions;
+
+/** @deprecated Use {@link StoredFailure}. */
+export type KeptFailure = StoredFailure;
+
+/** @deprecated Use {@link KeysCheckInput}. */
+export type KeysMaterial = KeysCheckInput;
+
+/** @deprecated Use {@link LeaderTerm}. */
+export type Reign = LeaderTerm;
+
+/** @deprecated Use {@link SeedNote}. */
+export type Remark = SeedNote;
+
+/** @deprecated Use {@link RunCheckInput}. */
+export type RunMaterial = RunCheckInput;
+
+/** @deprecated Use {@link SafetyChecker}. */
+export type SafetyWatch = SafetyChecker;
+/** @deprecated Use {@link SafetyChecker}. */
+export const SafetyWatch: typeof SafetyChecker = SafetyChecker;
+
+/** @deprecated Use {@link ShrinkResult}. */
+export type Shrunk = ShrinkResult;
+
+/** @deprecated Use {@link WatchEvent}. */
+export type ToldChange = WatchEvent;
+
+/** @deprecated Use {@link FailureReport}. */
+export type ToldFailure = FailureReport;
+
+/** @deprecated Use {@link WatchRevision}. */
+export type ToldRevision = WatchRevision;
+
+/** @deprecated Use {@link InvariantChecker}. */
+export type Watch = InvariantChecker;
