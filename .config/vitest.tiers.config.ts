@@ -5,7 +5,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 import { compiledCode } from './compiled-code.ts';
-import { alias, timeouts } from './vitest.ts';
+import { alias, longTimeouts, timeouts } from './vitest.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const cores = availableParallelism();
@@ -27,7 +27,7 @@ function named(name: string): string[] {
 }
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
-  return { root, plugins: [compiledCode()], resolve: { alias }, test: { ...timeouts, ...test } };
+  return { root, plugins: [compiledCode()], resolve: { alias }, test };
 }
 
 /** All tests of the repository, run against the build: `x.test.ts` is in the first tier, `x.KIND.test.ts` in the second. */
@@ -38,6 +38,7 @@ export default defineConfig({
     projects: [
       project({
         name: 'quick',
+        ...timeouts,
         include: named('*'),
         exclude: ['**/node_modules/**', ...named('*.*')],
         // A worker runs many files, and so loads and optimizes the packages once.
@@ -48,6 +49,7 @@ export default defineConfig({
       }),
       project({
         name: 'slow',
+        ...longTimeouts,
         include: named('*.{browser,docker,external,self,sweep}'),
         maxWorkers: cores,
         sequence: { groupOrder: 2 },
@@ -55,6 +57,7 @@ export default defineConfig({
       // Packing builds the packages anew, and chaos runs would disturb each other's timing.
       project({
         name: 'serial',
+        ...longTimeouts,
         include: named('*.{package,teeth,examples}'),
         maxWorkers: 1,
         sequence: { groupOrder: 3 },

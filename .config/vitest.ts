@@ -18,6 +18,9 @@ export const alias = [
  */
 export const timeouts: TestConfig = { testTimeout: 180_000, hookTimeout: 180_000 };
 
+/** For the second tier, whose tests are whole chaos runs, builds and installations. */
+export const longTimeouts: TestConfig = { testTimeout: 600_000, hookTimeout: 600_000 };
+
 /** The tests of one package, run from the sources; `test` adds to the settings. The tiers are in `vitest.tiers.config.ts`. */
 export function vitestConfig(test: TestConfig = {}): ViteUserConfig {
   return defineConfig({

@@ -1,5 +1,6 @@
-import { vitestConfig } from '../.config/vitest.ts';
+import { longTimeouts, vitestConfig } from '../.config/vitest.ts';
 
 export default vitestConfig({
   include: ['*.test.ts', '*.test.mjs', 'bench/**/*.test.mjs'],
+  ...longTimeouts,
 });

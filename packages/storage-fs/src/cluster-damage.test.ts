@@ -210,20 +210,24 @@ async function expectEverything(cluster: Cluster, { node }: Member): Promise<voi
   }
 }
 
-it('loses nothing that was acknowledged when every disk is damaged, and comes back wherever that is possible', async () => {
-  const outcomes: Outcome[] = [];
-  for (let seed = 1; seed <= CLUSTERS; seed++)
-    outcomes.push(
-      await damage(seed).catch((cause: unknown) => {
-        throw new Error(`seed ${seed}`, { cause });
-      }),
+it(
+  'loses nothing that was acknowledged when every disk is damaged, and comes back wherever that is possible',
+  async () => {
+    const outcomes: Outcome[] = [];
+    for (let seed = 1; seed <= CLUSTERS; seed++)
+      outcomes.push(
+        await damage(seed).catch((cause: unknown) => {
+          throw new Error(`seed ${seed}`, { cause });
+        }),
+      );
+    const recovered = outcomes.filter(({ recoverable }) => recoverable);
+    const fromNothingWhole = recovered.filter(({ nobodyWhole }) => nobodyWhole);
+    writeSync(
+      1,
+      `${CLUSTERS} clusters with every disk damaged: ${recovered.length} recoverable and recovered, ${fromNothingWhole.length} of them with no node whole\n`,
     );
-  const recovered = outcomes.filter(({ recoverable }) => recoverable);
-  const fromNothingWhole = recovered.filter(({ nobodyWhole }) => nobodyWhole);
-  writeSync(
-    1,
-    `${CLUSTERS} clusters with every disk damaged: ${recovered.length} recoverable and recovered, ${fromNothingWhole.length} of them with no node whole\n`,
-  );
-  expect(recovered.length).toBeGreaterThan(CLUSTERS / 4);
-  expect(fromNothingWhole.length).toBeGreaterThan(CLUSTERS / 20);
-}, 3_600_000);
+    expect(recovered.length).toBeGreaterThan(CLUSTERS / 4);
+    expect(fromNothingWhole.length).toBeGreaterThan(CLUSTERS / 20);
+  },
+  120_000 + CLUSTERS * 3_000,
+);

@@ -8,16 +8,22 @@ import { exploreCrashes } from './testing/crash-points.test.support.ts';
 const STATES = Number(process.env['SEAWORTHY_CRASH_STATES'] ?? 5_000);
 /** Up to so many subsets at one point, all of them are tried. */
 const SUBSETS = STATES > 5_000 ? 64 : 8;
+/** A state takes about 5 ms. */
+const TIMEOUT_MS = STATES * 60;
 
-it('keeps what it acknowledged and invents nothing, after whichever call the power goes, whatever of the rest survives', async () => {
-  let states = 0;
-  let points = 0;
-  let seed = 1;
-  for (; states < STATES; seed++) {
-    const tried = await exploreCrashes(seed, SUBSETS);
-    states += tried.states;
-    points += tried.points;
-  }
-  writeSync(1, `${states} crash states after ${points} calls of ${seed - 1} nodes\n`);
-  expect(points).toBeGreaterThan(STATES / 20);
-}, 3_600_000);
+it(
+  'keeps what it acknowledged and invents nothing, after whichever call the power goes, whatever of the rest survives',
+  async () => {
+    let states = 0;
+    let points = 0;
+    let seed = 1;
+    for (; states < STATES; seed++) {
+      const tried = await exploreCrashes(seed, SUBSETS);
+      states += tried.states;
+      points += tried.points;
+    }
+    writeSync(1, `${states} crash states after ${points} calls of ${seed - 1} nodes\n`);
+    expect(points).toBeGreaterThan(STATES / 20);
+  },
+  TIMEOUT_MS,
+);

@@ -9,7 +9,7 @@ import type { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
 /** Whether every bit is flipped and every length tried, or one bit of most bytes and some of the lengths. */
 const ALL = process.env['SEAWORTHY_EVERY_BIT'] === '1';
-const TIMEOUT_MS = 3_600_000;
+const TIMEOUT_MS = ALL ? 3_600_000 : 180_000;
 
 function report(what: string, tally: Tally): void {
   writeSync(1, `${what}: ${String(tally)}\n`);

@@ -41,29 +41,33 @@ describe('a process that is killed', () => {
     return openStorage({ directory, clusterId: 'harbour', nodeId: 'n1' });
   }
 
-  it('has lost nothing that it acknowledged, and has left no lock, time and again', async () => {
-    let acknowledged = 0;
-    for (let round = 0; round < ROUNDS; round++) {
-      writer = startWriter(directory);
-      await untilLines(writer, 2);
-      const refused = await failureOf(open());
-      expect(refused.code).toBe('locked');
-      expect(refused.message).toContain(`process ${writer.child.pid}`);
-      await untilLines(writer, 2 + ((round * 97 + 100) % 450));
-      await writer.stop('SIGKILL');
-      // A process may be killed before it acknowledged anything.
-      acknowledged = Math.max(acknowledged, lastAcknowledged(writer));
+  it(
+    'has lost nothing that it acknowledged, and has left no lock, time and again',
+    async () => {
+      let acknowledged = 0;
+      for (let round = 0; round < ROUNDS; round++) {
+        writer = startWriter(directory);
+        await untilLines(writer, 2);
+        const refused = await failureOf(open());
+        expect(refused.code).toBe('locked');
+        expect(refused.message).toContain(`process ${writer.child.pid}`);
+        await untilLines(writer, 2 + ((round * 97 + 100) % 450));
+        await writer.stop('SIGKILL');
+        // A process may be killed before it acknowledged anything.
+        acknowledged = Math.max(acknowledged, lastAcknowledged(writer));
 
-      await using storage = await open();
-      const { entries, hardState, base } = await storage.logStore.load();
-      expect(hardState).toEqual({ term: round + 1, votedFor: 'n1' });
-      expect(base.index).toBe(0);
-      expect(entries.length).toBeGreaterThanOrEqual(acknowledged);
-      for (const [at, { index, data }] of entries.entries()) {
-        expect(index).toBe(at + 1);
-        if (!dataFor(index).equals(data)) throw new Error(`entry ${index} is not what was written`);
+        await using storage = await open();
+        const { entries, hardState, base } = await storage.logStore.load();
+        expect(hardState).toEqual({ term: round + 1, votedFor: 'n1' });
+        expect(base.index).toBe(0);
+        expect(entries.length).toBeGreaterThanOrEqual(acknowledged);
+        for (const [at, { index, data }] of entries.entries()) {
+          expect(index).toBe(at + 1);
+          if (!dataFor(index).equals(data)) throw new Error(`entry ${index} is not what was written`);
+        }
       }
-    }
-    expect(acknowledged).toBeGreaterThan(50 * ROUNDS);
-  }, 3_600_000);
+      expect(acknowledged).toBeGreaterThan(50 * ROUNDS);
+    },
+    120_000 + ROUNDS * 10_000,
+  );
 });

@@ -34,7 +34,7 @@ async function seaworthyChaos(...args: string[]): Promise<{ code: number | null;
   return { code: await command.exited(), out: command.stdout, err: command.stderr };
 }
 
-describe('a simulation', () => {
+describe('a simulation', { timeout: 400_000 }, () => {
   it('finds nothing wrong with the system, over a few dozen seeds', async () => {
     const results = await runSeeds({
       what: { first: 1, last: 30 },
