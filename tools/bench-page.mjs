@@ -37,8 +37,8 @@ async function serve() {
     for (const node of nodes) node.work(now - workedAt, Number(flags.puts));
     workedAt = now;
   }, STEP_MS);
-  const sights = () => nodes.map((node) => ({ node: node.id, look: async (since) => node.look(since) }));
-  const feed = new LiveFeed({ clock: systemClock, sights, isOver: () => false });
+  const probes = () => nodes.map((node) => ({ node: node.id, look: async (since) => node.look(since) }));
+  const feed = new LiveFeed({ clock: systemClock, probes, isOver: () => false });
   const sockets = new LiveSockets(feed, systemClock);
   const { html, headers } = livePage(parts);
   const server = createServer((_request, response) => {

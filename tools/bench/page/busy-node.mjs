@@ -3,8 +3,8 @@
 import { systemClock } from '@seaworthy/core';
 import { KvStateMachine } from '@seaworthy/kv-server';
 
-import { lookAround } from '../../../packages/kv-server/dist/api/live/node-probes.js';
-import { Observer } from '../../../packages/kv-server/dist/health/node-monitor.js';
+import { reportNode } from '../../../packages/kv-server/dist/api/live/node-probes.js';
+import { NodeMonitor } from '../../../packages/kv-server/dist/health/node-monitor.js';
 
 /** So many puts share an entry of the log, and so many entries a message, about. */
 const PUTS_PER_ENTRY = 50;
@@ -18,7 +18,7 @@ export class BusyNode {
   #last = 1_000;
   #puts = 0;
   #sinceHeartbeat = 0;
-  #observer;
+  #monitor;
   #service;
   #machine = new KvStateMachine();
 
@@ -27,17 +27,17 @@ export class BusyNode {
     this.id = id;
     this.names = names;
     this.leads = id === names[0];
-    this.#observer = new Observer({
+    this.#monitor = new NodeMonitor({
       clusterId: 'bench',
       clock: systemClock,
       stateMachine: this.#machine,
       findUrl: (node) => `http://${node}:7400`,
     });
-    this.#observer.node = { id, status: () => this.#status(), inspect: () => this.#inspect() };
-    this.#observer.disk = () => ({ syncMs: SYNC_MS });
-    this.#observer.see({ type: 'started', term: TERM, votedFor: null, last: 1_000, snapshot: 0 });
+    this.#monitor.node = { id, status: () => this.#status(), inspect: () => this.#inspect() };
+    this.#monitor.disk = () => ({ syncMs: SYNC_MS });
+    this.#monitor.see({ type: 'started', term: TERM, votedFor: null, last: 1_000, snapshot: 0 });
     const role = this.leads ? 'leader' : 'follower';
-    this.#observer.see({ type: 'role', role, term: TERM, leader: names[0] });
+    this.#monitor.see({ type: 'role', role, term: TERM, leader: names[0] });
     this.#service = { requests: new Map([['put', 0]]), writesDone: { count: 0, waitedMs: 0 } };
   }
 
@@ -50,7 +50,7 @@ export class BusyNode {
     this.#last = last;
     const others = this.leads ? this.names.slice(1) : this.names.slice(0, 1);
     const say = (type, more = {}) => {
-      for (const to of others) this.#observer.messages.see(to, { type, term: TERM, ...more });
+      for (const to of others) this.#monitor.messages.see(to, { type, term: TERM, ...more });
     };
     const entries = Array.from({ length: ENTRIES_PER_MESSAGE });
     for (let sent = 0; sent < messages; sent++)
@@ -68,7 +68,7 @@ export class BusyNode {
   }
 
   look(since) {
-    return lookAround({ observer: this.#observer, service: this.#service, machine: this.#machine }, since);
+    return reportNode({ monitor: this.#monitor, service: this.#service, machine: this.#machine }, since);
   }
 
   #status() {

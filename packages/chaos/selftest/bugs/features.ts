@@ -157,17 +157,15 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [
       {
         file: 'kv-server/src/api/etcd/watch.ts',
-        find: 'this.#admitted = pastLogin(caller);',
-        replace: 'this.#admitted = caller;',
+        find: 'this.#admitted = pastLogin(call);',
+        replace: 'this.#admitted = call;',
       },
     ],
   },
   {
     id: 'renewal-ends-with-login',
     what: "the lease renewals of etcd's clients end when their login expires",
-    edits: [
-      { file: 'kv-server/src/api/etcd/lease.ts', find: '...pastLogin(caller),', replace: '...caller,' },
-    ],
+    edits: [{ file: 'kv-server/src/api/etcd/lease.ts', find: '...pastLogin(call),', replace: '...call,' }],
   },
   {
     id: 'client-refuses-empty-cluster',

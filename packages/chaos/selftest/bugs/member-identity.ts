@@ -66,7 +66,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: SEARCH,
-        find: '.find((it) => it?.founders[name] === life);',
+        find: '.find((it) => it?.founders[name] === directoryId);',
         replace: '.find((it) => it?.founders[name] !== undefined);',
       },
     ],
@@ -78,7 +78,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: CHANGES,
-        find: 'unstarted === null ? laterId(name, life)',
+        find: 'unstarted === null ? laterId(name, directoryId)',
         replace: 'unstarted === null ? name',
       },
     ],
@@ -127,13 +127,13 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
       {
         file: MEMBERSHIP,
         find: '        if (!this.#isDecided)\n',
-        replace: '        if (!this.#isDecided && this.#search !== null)\n',
+        replace: '        if (!this.#isDecided && this.#bootstrap !== null)\n',
       },
       {
         file: MEMBERSHIP,
-        find: '      search: this.#search,',
+        find: '      bootstrap: this.#bootstrap,',
         replace:
-          '      search: this.#search ?? { party: [...this.#options.listed.keys()].sort(), sees: {} } as never,',
+          '      bootstrap: this.#bootstrap ?? { party: [...this.#options.listed.keys()].sort(), sees: {} } as never,',
       },
     ],
     overrides: UPGRADED,
@@ -218,7 +218,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: CHORES,
-        find: 'if (id !== node.id && address !== null) tellAddress(network, id as NodeId, address);',
+        find: 'if (id !== node.id && address !== null) setPeerAddress(network, id as NodeId, address);',
         replace: 'if (id === node.id && address === null) network.setPeer?.(id as NodeId, address ?? id);',
       },
     ],

@@ -10,12 +10,12 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'kv-server/src/service/kv-service.ts',
-        find: '    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);',
+        find: '    this.#proposer.write(encoded, respond, isLightClient, isAlone, scanCost, trace, named);',
         replace: `    if (this.#node?.status().role === 'leader' && (op === 'put' || op === 'append')) {
-      settle({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
-      settle = () => undefined;
+      respond({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
+      respond = () => undefined;
     }
-    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);`,
+    this.#proposer.write(encoded, respond, isLightClient, isAlone, scanCost, trace, named);`,
       },
     ],
   },

@@ -15,7 +15,18 @@ export const PACKAGES: readonly MutatedPackage[] = [
   { name: 'storage-fs', parts: ['src'], usedBy: ['kv-server'] },
   {
     name: 'kv-server',
-    parts: ['src/machine', 'src/service', 'src/native', 'src/members', 'src/server', 'src/http'],
+    parts: [
+      'src/machine',
+      'src/service',
+      'src/admission',
+      'src/members',
+      'src/health',
+      'src/server',
+      'src/api/listener',
+      'src/api/native',
+      'src/api/http',
+      'src/api/shared',
+    ],
     usedBy: [],
   },
   {

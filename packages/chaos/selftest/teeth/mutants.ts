@@ -19,13 +19,13 @@ export const MUTANTS = {
     edits: [
       {
         file: 'kv-server/src/service/kv-service.ts',
-        find: '    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);',
+        find: '    this.#proposer.write(encoded, respond, isLightClient, isAlone, scanCost, trace, named);',
         replace: `
     if (this.#leads && (op === 'put' || op === 'append')) {
-      settle({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
-      settle = () => undefined;
+      respond({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
+      respond = () => undefined;
     }
-    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);`,
+    this.#proposer.write(encoded, respond, isLightClient, isAlone, scanCost, trace, named);`,
       },
     ],
   },

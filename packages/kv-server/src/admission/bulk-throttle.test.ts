@@ -3,10 +3,10 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import { NO_ANSWER } from '../service/auth/privileges.ts';
-import { RightOfWay } from './bulk-throttle.ts';
-import { Usage } from './client-credit.ts';
+import { BulkThrottle } from './bulk-throttle.ts';
+import { ClientCredit } from './client-credit.ts';
 import { RequestMemory } from './request-memory.ts';
-import { Pace } from './tick-budget.ts';
+import { TickBudget } from './tick-budget.ts';
 
 const MIB = 1_048_576;
 const key = Buffer.from('a');
@@ -15,18 +15,18 @@ const PUT: Request = { op: 'put', key, value: key };
 /** A client that has been around for a while, and was answered within `usualMs`. */
 function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
   const clock = new VirtualClock();
-  const way = new RightOfWay(clock, maxDelayMs);
-  const usage = new Usage();
-  const ask = (times: number, tookMs: number, { request = PUT, atOnce = 1 } = {}): void => {
+  const way = new BulkThrottle(clock, maxDelayMs);
+  const credit = new ClientCredit();
+  const ask = (times: number, tookMs: number, { request = PUT, alwaysWritable = 1 } = {}): void => {
     const encoded = encodeCommand(request);
     const read = new CommandReader().read(encoded);
     for (let time = 0; time < times; time++) {
       clock.advance(10);
-      const settles = Array.from({ length: atOnce }, () =>
-        way.follow(usage, read, encoded.length, true, () => undefined),
+      const responders = Array.from({ length: alwaysWritable }, () =>
+        way.follow(credit, read, encoded.length, true, () => undefined),
       );
       clock.advance(tookMs);
-      for (const settle of settles) settle({ ok: true, answer: NO_ANSWER });
+      for (const respond of responders) respond({ ok: true, answer: NO_ANSWER });
     }
   };
   ask(300, usualMs);
@@ -51,10 +51,10 @@ describe('bulk work', () => {
     }
   });
 
-  it.each<[string, Parameters<typeof scene>[0], { request?: Request; atOnce?: number }]>([
+  it.each<[string, Parameters<typeof scene>[0], { request?: Request; alwaysWritable?: number }]>([
     ['that is turned off', { maxDelayMs: 0 }, {}],
     ['all writes take long', { usualMs: 15 }, {}],
-    ['the client has many requests open itself', {}, { atOnce: 100 }],
+    ['the client has many requests open itself', {}, { alwaysWritable: 100 }],
     ['the client writes much', {}, { request: { op: 'put', key, value: new Uint8Array(100_000) } }],
   ])('goes on where %s', (_, options, how) => {
     const { way, ask } = scene(options);
@@ -71,8 +71,8 @@ describe('bulk work', () => {
 
   it('gives way to a client whose requests have piled up during a stall', () => {
     const { way, ask } = scene();
-    ask(1, 500, { atOnce: 50 });
-    ask(20, 40, { atOnce: 4 });
+    ask(1, 500, { alwaysWritable: 50 });
+    ask(20, 40, { alwaysWritable: 4 });
     expect(way.share).toBeLessThan(1 / 4);
   });
 
@@ -91,9 +91,9 @@ describe('bulk work', () => {
 
   it('is done in smaller pieces, and less of it is let in', () => {
     const { clock, way, ask } = scene();
-    const [pace, memory] = [new Pace(way, 800), new RequestMemory(clock, 8 * MIB, way)];
+    const [budget, memory] = [new TickBudget(way, 800), new RequestMemory(clock, 8 * MIB, way)];
     ask(100, 20);
-    expect([pace.passes(100), pace.passes(1)]).toEqual([true, false]);
+    expect([budget.passes(100), budget.passes(1)]).toEqual([true, false]);
     expect([MIB, MIB, MIB, 1_000].map((bytes) => memory.take(bytes))).toEqual([true, true, false, true]);
   });
 });
@@ -102,10 +102,10 @@ it.each([
   [2, 8, true],
   [8, 2, false],
 ])('a connection that is occupied for %i ms and idle for %i is light: %s', (busyMs, idleMs, isLight) => {
-  const usage = new Usage();
+  const credit = new ClientCredit();
   for (let now = 0; now < 1_000; now += busyMs + idleMs) {
-    usage.setOccupied(true, now);
-    usage.setOccupied(false, now + busyMs);
+    credit.setOccupied(true, now);
+    credit.setOccupied(false, now + busyMs);
   }
-  expect(usage.isLight).toBe(isLight);
+  expect(credit.isLight).toBe(isLight);
 });

@@ -1,14 +1,14 @@
 import type { Clock } from '@seaworthy/core';
 import type { CommandReader } from '@seaworthy/client/wire';
 
-import type { Settle } from '../service/service-options.ts';
-import type { Usage } from './client-credit.ts';
+import type { ReplyCallback } from '../service/service-options.ts';
+import type { ClientCredit } from './client-credit.ts';
 
 export const DEFAULT_QUEUE_DELAY_MS = 5;
 /** Bulk work rests at most so many times as long as it worked. */
 const MAX_REST = 7;
 /** No more counts as the work of a turn, and of a write: the remainder was that of others. */
-const MAX_TURN_MS = 2;
+const MAX_TICK_MS = 2;
 const MAX_WRITE_MS = 30;
 /** What a request that was held up adds to the rest. Those in time take from it, so that one in a hundred may be late. */
 const REST_PER_DELAY = 0.5;
@@ -21,7 +21,7 @@ const MIN_REST = 0.6;
 const PERIOD_MS = 30_000;
 
 /** When work that is done in pieces goes on. A clock will do: then it gives way to nobody. */
-export interface Backlog {
+export interface Scheduler {
   /** The part of a whole piece that may be done at a time. Default 1. */
   readonly share?: number;
   /** Called when a piece begins; calls `run` when it is time for the next. */
@@ -33,11 +33,11 @@ export interface Backlog {
  * quickest of its kind is taken for time in queues, wherever those are: in this process, at a disk, or at a follower. Bulk work that
  * disturbs nobody is not slowed.
  */
-export class RightOfWay implements Backlog {
+export class BulkThrottle implements Scheduler {
   readonly #clock: Clock;
   readonly #maxDelayMs: number;
-  readonly #reads = new Quickest();
-  readonly #writes = new Quickest();
+  readonly #reads = new MinLatency();
+  readonly #writes = new MinLatency();
   /** As it was at {@link #answeredAt}. */
   #rest = 0;
   #answeredAt = 0;
@@ -54,18 +54,24 @@ export class RightOfWay implements Backlog {
   }
 
   /** Times a request that is being taken, if none of its connection is. Returns what is to settle it. */
-  follow(usage: Usage, request: CommandReader, bytes: number, isModest: boolean, settle: Settle): Settle {
-    if (request.op === 'watch' || !usage.asks(bytes)) return settle;
+  follow(
+    credit: ClientCredit,
+    request: CommandReader,
+    bytes: number,
+    isLightClient: boolean,
+    respond: ReplyCallback,
+  ): ReplyCallback {
+    if (request.op === 'watch' || !credit.countRequest(bytes)) return respond;
     const isRead = request.op === 'get' || request.op === 'query';
     // What is answered on the spot has met no queue.
     const kind = !isRead ? this.#writes : request.isSerializable ? null : this.#reads;
-    return this.#timing(usage, isModest ? kind : null, settle);
+    return this.#timing(credit, isLightClient ? kind : null, respond);
   }
 
   defer(run: () => void): void {
     if (this.#restNow() === 0) return this.#clock.defer(run);
     const since = this.#clock.monotonicNow();
-    this.#clock.defer(() => this.#afterRest(since, MAX_TURN_MS, run));
+    this.#clock.defer(() => this.#afterRest(since, MAX_TICK_MS, run));
   }
 
   /** Bulk writes were under way from `since` until now: calls `run` when there may be more, which is at once as a rule. */
@@ -79,19 +85,19 @@ export class RightOfWay implements Backlog {
     else this.#clock.schedule(restMs, run);
   }
 
-  #timing(usage: Usage, kind: Quickest | null, settle: Settle): Settle {
+  #timing(credit: ClientCredit, kind: MinLatency | null, respond: ReplyCallback): ReplyCallback {
     const since = this.#clock.monotonicNow();
     return (reply) => {
       const now = this.#clock.monotonicNow();
-      if (usage.timed(now) && reply.ok && kind !== null) this.#answered(kind, now - since, now);
-      settle(reply);
+      if (credit.timed(now) && reply.ok && kind !== null) this.#answered(kind, now - since, now);
+      respond(reply);
     };
   }
 
-  #answered(kind: Quickest, tookMs: number, now: number): void {
-    const quickestMs = kind.with(tookMs, now);
+  #answered(kind: MinLatency, tookMs: number, now: number): void {
+    const minLatencyMs = kind.with(tookMs, now);
     // Slow disks and long ways vary more by themselves.
-    const isLate = tookMs - quickestMs > Math.max(this.#maxDelayMs, quickestMs);
+    const isLate = tookMs - minLatencyMs > Math.max(this.#maxDelayMs, minLatencyMs);
     const rest = this.#restAt(now) + REST_PER_DELAY * (isLate ? 1 : -LATE_SHARE);
     this.#rest = Math.max(0, Math.min(MAX_REST, rest));
     this.#answeredAt = now;
@@ -111,7 +117,7 @@ export class RightOfWay implements Backlog {
 }
 
 /** The least of recent times. */
-class Quickest {
+class MinLatency {
   #ofThisPeriod = Infinity;
   #ofLastPeriod = Infinity;
   #endsAt = -Infinity;

@@ -7,10 +7,10 @@ interface Waiting {
  * Lets only so much be on its way into the log at a time; the rest waits here, in its order. What is let past it does not wait for
  * megabytes, or thousands of writes, of somebody else.
  */
-export class Gate {
+export class ByteSemaphore {
   readonly #most: number;
   readonly #share: () => number;
-  #underWay = 0;
+  #inFlight = 0;
   #waiting: Waiting[] = [];
 
   /** `share`: the part of `most` that holds at the moment. */
@@ -21,25 +21,25 @@ export class Gate {
 
   /** Calls `begin` when it is this one's turn, and says whether that was at once. {@link ended} follows. */
   take(bytes: number, begin: () => void): boolean {
-    if (this.#waiting.length > 0 || !this.#hasRoom(bytes)) {
+    if (this.#waiting.length > 0 || !this.#hasCapacity(bytes)) {
       this.#waiting.push({ bytes, begin });
       return false;
     }
-    this.#underWay += bytes;
+    this.#inFlight += bytes;
     begin();
     return true;
   }
 
   ended(bytes: number): void {
-    this.#underWay -= bytes;
-    while (this.#waiting[0] !== undefined && this.#hasRoom(this.#waiting[0].bytes)) {
+    this.#inFlight -= bytes;
+    while (this.#waiting[0] !== undefined && this.#hasCapacity(this.#waiting[0].bytes)) {
       const next = this.#waiting.shift() as Waiting;
-      this.#underWay += next.bytes;
+      this.#inFlight += next.bytes;
       next.begin();
     }
   }
 
-  #hasRoom(bytes: number): boolean {
-    return this.#underWay === 0 || this.#underWay + bytes <= this.#most * this.#share();
+  #hasCapacity(bytes: number): boolean {
+    return this.#inFlight === 0 || this.#inFlight + bytes <= this.#most * this.#share();
   }
 }

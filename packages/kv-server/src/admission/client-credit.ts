@@ -12,7 +12,7 @@ const FEW_REQUESTS = 32;
  * How a connection is used: it saves up the time that passes, and spends it on requests. Savings make a light client. A new
  * connection has none, so nobody gains by connecting again.
  */
-export class Usage {
+export class ClientCredit {
   #isOccupied = false;
   /** What was asked for since the request that is being timed came; 0: none is. */
   #load = 0;
@@ -25,14 +25,14 @@ export class Usage {
   }
 
   /** Counts a request, and says whether it is to be timed: one at a time is, until {@link timed}. */
-  asks(bytes: number): boolean {
+  countRequest(bytes: number): boolean {
     const isFirst = this.#load === 0;
     this.#load += 1 + bytes / BYTES_PER_REQUEST;
     return isFirst;
   }
 
   /** It has asked for a range. That takes long by itself, and would give way to itself. */
-  scans(): void {
+  countScan(): void {
     this.#hasScanned = true;
   }
 
@@ -67,11 +67,11 @@ export class Usage {
   }
 }
 
-const usages = new WeakMap<object, Usage>();
+const credits = new WeakMap<object, ClientCredit>();
 
 /** The same for all requests that come over a connection. */
-export function usageOf(connection: object): Usage {
-  let usage = usages.get(connection);
-  if (usage === undefined) usages.set(connection, (usage = new Usage()));
-  return usage;
+export function creditOf(connection: object): ClientCredit {
+  let credit = credits.get(connection);
+  if (credit === undefined) credits.set(connection, (credit = new ClientCredit()));
+  return credit;
 }

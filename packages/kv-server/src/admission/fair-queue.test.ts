@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { FairQueue, type Party } from './fair-queue.ts';
+import { FairQueue, type Requester } from './fair-queue.ts';
 
-it.each<[string, (at: number) => Party]>([
+it.each<[string, (at: number) => Requester]>([
   ['another address that tries many users', (at) => ['far', `user ${at}`]],
   ['another user at the same address', () => ['near', 'other']],
 ])('serves a newcomer second, although the queue is full of %s', (_, partyOf) => {

@@ -1,5 +1,5 @@
 /** Who waits: the address of a client, and the user that it claims to be. */
-export type Party = readonly [address: string, user: string];
+export type Requester = readonly [address: string, user: string];
 
 /** A bounded queue that serves addresses in turn, and the users of an address in turn, so that no party delays the others by much. */
 export class FairQueue<Item> {
@@ -13,7 +13,7 @@ export class FairQueue<Item> {
   }
 
   /** Adds an item. Where the queue is full, returns the one that has to go: the newest of the party that has the most. */
-  add([address, user]: Party, item: Item): Item | undefined {
+  add([address, user]: Requester, item: Item): Item | undefined {
     const byUser = this.#byAddress.get(address) ?? new Map<string, Item[]>();
     this.#byAddress.set(address, byUser.set(user, [...(byUser.get(user) ?? []), item]));
     return ++this.#size > this.#capacity ? this.#drop() : undefined;

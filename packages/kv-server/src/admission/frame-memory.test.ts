@@ -14,9 +14,9 @@ import {
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { closeDoors, openDoors, until, type OpenDoors } from '../testing/apis.ts';
+import { closeApis, openApis, until, type OpenApis } from '../testing/apis.ts';
 
-afterEach(closeDoors);
+afterEach(closeApis);
 
 const MIB = 1_048_576;
 
@@ -25,7 +25,7 @@ class Client {
   readonly socket: WebSocket;
   #ids = 0;
 
-  constructor({ listener }: OpenDoors) {
+  constructor({ listener }: OpenApis) {
     this.socket = new WebSocket(`ws://127.0.0.1:${listener.address.port}${NATIVE_PATH}`, NATIVE_PROTOCOL);
     this.socket.on('message', (data: Buffer) => {
       if (data[0] === FRAME_REPLIES)
@@ -33,8 +33,8 @@ class Client {
     });
   }
 
-  static async connect(doors: OpenDoors): Promise<Client> {
-    const client = new Client(doors);
+  static async connect(apis: OpenApis): Promise<Client> {
+    const client = new Client(apis);
     await once(client.socket, 'open');
     return client;
   }
@@ -54,38 +54,38 @@ class Client {
 
 describe('requests over WebSocket', () => {
   it('take memory until they are answered, each connection its share', async () => {
-    const doors = await openDoors({ maxRequestMemoryBytes: 8 * MIB });
-    const client = await Client.connect(doors);
-    doors.node.held = true;
+    const apis = await openApis({ maxRequestMemoryBytes: 8 * MIB });
+    const client = await Client.connect(apis);
+    apis.node.held = true;
     const ids = [client.put(MIB), client.put(MIB / 2), client.put(MIB)];
     expect(await client.reply(ids[2] as number)).toMatchObject({ ok: false, refusal: { code: 'busy' } });
-    expect(doors.service.memory.taken).toBeGreaterThan(1.5 * MIB);
-    const other = await Client.connect(doors);
+    expect(apis.service.memory.taken).toBeGreaterThan(1.5 * MIB);
+    const other = await Client.connect(apis);
     const first = other.put(MIB);
-    await until(() => doors.service.inFlight === 3);
-    doors.node.release();
+    await until(() => apis.service.inFlight === 3);
+    apis.node.release();
     for (const id of ids.slice(0, 2)) expect(await client.reply(id)).toMatchObject({ ok: true });
     expect(await other.reply(first)).toMatchObject({ ok: true });
-    expect(doors.service.memory.taken).toBe(0);
+    expect(apis.service.memory.taken).toBe(0);
   });
 
   it('that are large do not arrive before there is memory for them, while small ones do', async () => {
-    const doors = await openDoors();
-    const [large, small] = [await Client.connect(doors), await Client.connect(doors)];
-    doors.service.memory.take(48 * MIB);
+    const apis = await openApis();
+    const [large, small] = [await Client.connect(apis), await Client.connect(apis)];
+    apis.service.memory.take(48 * MIB);
     const held = large.put(MIB);
     for (let round = 0; round < 20; round++)
       expect(await small.reply(small.put(10))).toMatchObject({ ok: true });
     expect(large.replies.size).toBe(0);
-    expect(doors.service.memory.taken).toBe(48 * MIB);
-    doors.service.memory.give(48 * MIB);
+    expect(apis.service.memory.taken).toBe(48 * MIB);
+    apis.service.memory.give(48 * MIB);
     expect(await large.reply(held)).toMatchObject({ ok: true });
-    expect(doors.service.memory.taken).toBe(0);
+    expect(apis.service.memory.taken).toBe(0);
   });
 
   it('are not made up of pings, of which the latest is answered', async () => {
-    const doors = await openDoors();
-    const client = await Client.connect(doors);
+    const apis = await openApis();
+    const client = await Client.connect(apis);
     const pongs: string[] = [];
     client.socket.on('pong', (data) => pongs.push(data.toString()));
     for (let round = 0; round < 20; round++) {
@@ -94,13 +94,13 @@ describe('requests over WebSocket', () => {
       await until(() => pongs.at(-1) === `last of ${round}`);
     }
     expect(pongs.length).toBeLessThan(400);
-    expect(doors.service.memory.taken).toBe(0);
+    expect(apis.service.memory.taken).toBe(0);
     expect(await client.reply(client.put(10))).toMatchObject({ ok: true });
   });
 
   it('that come by the thousands are taken in turns, in their order', async () => {
-    const doors = await openDoors();
-    const client = await Client.connect(doors);
+    const apis = await openApis();
+    const client = await Client.connect(apis);
     const request = { op: 'append', key: Buffer.from('a'), value: Buffer.from('x') } as const;
     const items = Array.from({ length: 10_000 }, (_, id) => ({ id, bytes: encodeCommand(request) }));
     client.socket.send(encodeItems(FRAME_REQUESTS, items.slice(0, 9_999)));
@@ -112,12 +112,12 @@ describe('requests over WebSocket', () => {
       return reply?.ok === true ? [reply.answer.revision] : [];
     });
     expect(revisions).toEqual(revisions.map((_, position) => position + 1));
-    expect(doors.machine.revision).toBe(revisions.length);
+    expect(apis.machine.revision).toBe(revisions.length);
   });
 
   it('that come in greater numbers than any client sends end the connection', async () => {
-    const doors = await openDoors();
-    const client = await Client.connect(doors);
+    const apis = await openApis();
+    const client = await Client.connect(apis);
     client.socket.send(Buffer.concat([Uint8Array.of(FRAME_REQUESTS), new Uint8Array(8 * 65_537)]));
     const [code, reason] = (await once(client.socket, 'close')) as [number, Buffer];
     expect([code, reason.toString()]).toEqual([1002, 'more than 65536 requests in a frame']);

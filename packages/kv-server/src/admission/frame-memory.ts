@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 
-import type { RequestMemory, Room } from './request-memory.ts';
+import type { RequestMemory, MemoryReservation } from './request-memory.ts';
 
 /** Frames up to about this size take no memory before they are complete. */
 const SMALL_BYTES = 65_536;
@@ -23,7 +23,7 @@ export class FrameMemory {
   readonly #control: FrameControl;
   /** Bytes since the last complete frame. */
   #bytes = 0;
-  #room: Room | null = null;
+  #reservation: MemoryReservation | null = null;
   #isWaiting = false;
 
   constructor(stream: Duplex, memory: RequestMemory, maxFrameBytes: number, control: FrameControl) {
@@ -33,7 +33,7 @@ export class FrameMemory {
     // Before the listener that takes frames apart: it may find one complete.
     stream.prependListener('data', (piece: Buffer) => {
       this.#bytes += piece.length;
-      if (this.#bytes > SMALL_BYTES && this.#room === null && !this.#isWaiting) this.#ask();
+      if (this.#bytes > SMALL_BYTES && this.#reservation === null && !this.#isWaiting) this.#reserveOrPause();
     });
     stream.once('close', () => this.complete());
   }
@@ -41,8 +41,8 @@ export class FrameMemory {
   /** The frame is there, and whoever takes it answers for its memory. */
   complete(): void {
     this.#bytes = 0;
-    this.#room?.free();
-    this.#room = null;
+    this.#reservation?.free();
+    this.#reservation = null;
   }
 
   /** So many bytes were a ping or its answer. Over days they would add up to a large frame that never ends. */
@@ -51,7 +51,7 @@ export class FrameMemory {
     if (this.#bytes <= 0) this.complete();
   }
 
-  #ask(): void {
+  #reserveOrPause(): void {
     if (this.#take()) return;
     this.#isWaiting = true;
     this.#control.pause();
@@ -64,7 +64,7 @@ export class FrameMemory {
   }
 
   #take(): boolean {
-    this.#room = this.#memory.receive(this.#maxFrameBytes, () => this.#control.giveUp());
-    return this.#room !== null;
+    this.#reservation = this.#memory.receive(this.#maxFrameBytes, () => this.#control.giveUp());
+    return this.#reservation !== null;
   }
 }

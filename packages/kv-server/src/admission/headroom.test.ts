@@ -34,7 +34,7 @@ it('begins as much work as memory allows, and once it has run out only the last 
     running--;
     return 'done';
   };
-  const ask = (): Promise<string | null> => headroom.inTurn(100 * MIB, work);
+  const ask = (): Promise<string | null> => headroom.withReservation(100 * MIB, work);
   const early = Array.from({ length: 30 }, ask);
   used = 450 * MIB;
   const late = ask();

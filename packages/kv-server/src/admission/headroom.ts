@@ -71,7 +71,7 @@ export class Headroom {
    * Like {@link during}, with `bytes` reserved from the start. Waits until there is room for them, or no other work is under way.
    * Returns null without running `work` if memory has run out and many wait: finished answers may not have been sent yet.
    */
-  async inTurn<T>(bytes: number, work: Work<T>): Promise<T | null> {
+  async withReservation<T>(bytes: number, work: Work<T>): Promise<T | null> {
     if (this.#isOverrun) return null;
     if (this.#waiting.length > 0 || !this.#tryReserve(bytes))
       await new Promise<void>((begin) => this.#waiting.push({ bytes, begin }));

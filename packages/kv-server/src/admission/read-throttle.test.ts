@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { ReadingTurns } from './read-throttle.ts';
+import { ReadThrottle } from './read-throttle.ts';
 
 class FakeSocket extends EventEmitter {
   destroyed = false;
@@ -23,7 +23,7 @@ class FakeSocket extends EventEmitter {
 
 function setUp(count: number) {
   const clock = new VirtualClock();
-  const turns = new ReadingTurns(clock);
+  const turns = new ReadThrottle(clock);
   const sockets = Array.from({ length: count }, () => new FakeSocket());
   for (const socket of sockets) turns.join(socket as unknown as Socket);
   const begin = (at: number, length: number): EventEmitter => {

@@ -6,16 +6,16 @@ import type { Clock } from '@seaworthy/core';
 /** With the head of a request, up to 128 KiB of its body are read before anybody can refuse it; of a shorter body that is little. */
 const SHORT_BYTES = 16_384;
 /** So many requests with longer ones may begin in one turn of the event loop. */
-const PER_TURN = 8;
+const PER_TICK = 8;
 /** So many connections are read from again in a turn, as most of them may have nothing to say. */
-const RESUMED_PER_TURN = 32;
+const RESUMED_PER_TICK = 32;
 
 /**
  * Lets few large requests begin in one turn of the event loop. When a thousand arrive together, what is read of them before they are
  * refused would keep peers waiting for a large part of a second. So as soon as it is enough for a turn, connections on which nothing
  * is under way are not read from; they have their turns one after the other.
  */
-export class ReadingTurns {
+export class ReadThrottle {
   readonly #clock: Clock;
   /** Connections on which nothing is under way. */
   readonly #idle = new Set<Socket>();
@@ -47,8 +47,8 @@ export class ReadingTurns {
     const isShort =
       headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= SHORT_BYTES;
     if (isShort) return;
-    this.#awaitNextTurn();
-    if (++this.#begun === PER_TURN) this.#pauseIdle();
+    this.#scheduleNextTick();
+    if (++this.#begun === PER_TICK) this.#pauseIdle();
   }
 
   #pauseIdle(): void {
@@ -59,7 +59,7 @@ export class ReadingTurns {
     this.#idle.clear();
   }
 
-  #awaitNextTurn(): void {
+  #scheduleNextTick(): void {
     if (this.#isDue) return;
     this.#isDue = true;
     this.#clock.defer(() => {
@@ -70,11 +70,11 @@ export class ReadingTurns {
   }
 
   #resume(): void {
-    for (const socket of this.#paused.splice(0, RESUMED_PER_TURN)) {
+    for (const socket of this.#paused.splice(0, RESUMED_PER_TICK)) {
       if (socket.destroyed) continue;
       this.#idle.add(socket);
       socket.resume();
     }
-    if (this.#paused.length > 0) this.#awaitNextTurn();
+    if (this.#paused.length > 0) this.#scheduleNextTick();
   }
 }

@@ -5,32 +5,32 @@ export type RunQuery = (isWanted: boolean) => void;
  * The queries of one client, whose answers may be a thousand times as long as the questions. Each is carried out only when the client has
  * taken most of what there is for it; so answers never fill the memory, however many were asked for at once.
  */
-export class QueryTurns {
-  readonly #hasRoom: () => boolean;
+export class ReplyBackpressure {
+  readonly #hasCapacity: () => boolean;
   #waiting: RunQuery[] = [];
   /** How many at the beginning of that list have had their turn. */
   #done = 0;
   #isGoingOn = false;
   #isClosed = false;
 
-  /** `hasRoom` says whether there may be another answer. */
-  constructor(hasRoom: () => boolean) {
-    this.#hasRoom = hasRoom;
+  /** `hasCapacity` says whether there may be another answer. */
+  constructor(hasCapacity: () => boolean) {
+    this.#hasCapacity = hasCapacity;
   }
 
   /** Calls `run` when it is its turn. */
   readonly take = (run: RunQuery): void => {
     if (this.#isClosed) run(false);
-    else if (this.#waiting.length === 0 && this.#hasRoom()) run(true);
+    else if (this.#waiting.length === 0 && this.#hasCapacity()) run(true);
     else this.#waiting.push(run);
   };
 
   /** The client may have taken something. */
-  goOn(): void {
+  resume(): void {
     // An answer may have the client served, which ends up here again.
     if (this.#isGoingOn || this.#waiting.length === 0) return;
     this.#isGoingOn = true;
-    while (this.#done < this.#waiting.length && this.#hasRoom())
+    while (this.#done < this.#waiting.length && this.#hasCapacity())
       (this.#waiting[this.#done++] as RunQuery)(true);
     // A slow client lets one go on at a time: to copy the list for each would take quadratic time.
     if (2 * this.#done >= this.#waiting.length) this.#waiting = this.#takeWaiting();

@@ -1,9 +1,9 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { Gate } from './byte-semaphore.ts';
+import { ByteSemaphore } from './byte-semaphore.ts';
 import { RequestMemory } from './request-memory.ts';
-import { Pace } from './tick-budget.ts';
+import { TickBudget } from './tick-budget.ts';
 
 const MIB = 1_048_576;
 const never = (): void => expect.unreachable('nothing is to be revoked');
@@ -66,11 +66,11 @@ describe('memory for requests', () => {
 
 it('a pace lets so much pass in a turn, and the rest in its order', () => {
   const clock = new VirtualClock();
-  const pace = new Pace(clock, 10);
+  const budget = new TickBudget(clock, 10);
   const passed: string[] = [];
   const pass = (name: string, amount: number): void => {
-    if (pace.passes(amount)) passed.push(name);
-    else pace.later(amount, () => passed.push(name));
+    if (budget.passes(amount)) passed.push(name);
+    else budget.later(amount, () => passed.push(name));
   };
   for (const name of ['a', 'b', 'c', 'd', 'e']) pass(name, 4);
   expect(passed).toEqual(['a', 'b']);
@@ -81,7 +81,7 @@ it('a pace lets so much pass in a turn, and the rest in its order', () => {
 });
 
 it('large writes take turns, and one alone may be larger than all', () => {
-  const writes = new Gate(10);
+  const writes = new ByteSemaphore(10);
   const begun: string[] = [];
   const take = (name: string, bytes: number): boolean => writes.take(bytes, () => begun.push(name));
   expect([take('a', 20), take('b', 6), take('c', 6)]).toEqual([true, false, false]);
@@ -95,8 +95,8 @@ it('large writes take turns, and one alone may be larger than all', () => {
 it('leaves small requests their memory where a large one grows in small steps', () => {
   const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
   memory.take(1);
-  const room = memory.receive(1_000, () => undefined);
-  while (room?.grow(1_000) === true);
+  const reservation = memory.receive(1_000, () => undefined);
+  while (reservation?.grow(1_000) === true);
   expect(memory.taken).toBeLessThanOrEqual(3 * MIB);
 });
 

@@ -1,13 +1,13 @@
 import type { Clock } from '@seaworthy/core';
 
-import type { Backlog } from './bulk-throttle.ts';
-import { Pace } from './tick-budget.ts';
+import type { Scheduler } from './bulk-throttle.ts';
+import { TickBudget } from './tick-budget.ts';
 
 /** Where others wait for its memory, something large must have arrived after this time, in milliseconds. */
 const ARRIVAL_MS = 5_000;
-const LOOK_MS = 1_000;
+const CHECK_MS = 1_000;
 /** What is taken in of large requests in one turn of the event loop. */
-const BYTES_PER_TURN = 262_144;
+const BYTES_PER_TICK = 262_144;
 /** Larger requests leave a part of the memory to smaller ones, so that few clients with much do not shut out many with little. */
 const SMALL_BYTES = 65_536;
 const SHARE_OF_LARGE = 3 / 4;
@@ -20,23 +20,23 @@ const SHARE_OF_ONE = 1 / 4;
  */
 export class RequestMemory {
   readonly total: number;
-  readonly #pace: Pace;
+  readonly #budget: TickBudget;
   readonly #clock: Clock;
-  readonly #backlog: Backlog;
+  readonly #scheduler: Scheduler;
   /** What is arriving, and since when; the oldest first. */
-  readonly #arriving = new Map<Room, number>();
+  readonly #arriving = new Map<MemoryReservation, number>();
   /** Each tries to get its memory and says whether that is settled. */
   #waiting: (() => boolean)[] = [];
   #taken = 0;
   /** See {@link hold}. */
   #held = 0;
-  #isLooking = false;
+  #isCheckScheduled = false;
 
-  constructor(clock: Clock, total: number, backlog: Backlog = clock) {
+  constructor(clock: Clock, total: number, scheduler: Scheduler = clock) {
     this.#clock = clock;
-    this.#backlog = backlog;
+    this.#scheduler = scheduler;
     this.total = total;
-    this.#pace = new Pace(backlog, BYTES_PER_TURN);
+    this.#budget = new TickBudget(scheduler, BYTES_PER_TICK);
   }
 
   get taken(): number {
@@ -50,15 +50,15 @@ export class RequestMemory {
 
   /** Takes memory, which {@link give} gives back, or says that there is none. One that is larger than all of it gets through alone. */
   take(bytes: number, had = 0): boolean {
-    if (!this.hasRoom(bytes, had)) return false;
+    if (!this.hasCapacity(bytes, had)) return false;
     this.#taken += bytes;
     return true;
   }
 
   /** `had`: what the same request has taken already. */
-  hasRoom(bytes: number, had = 0): boolean {
+  hasCapacity(bytes: number, had = 0): boolean {
     // Where large ones give way, fewer are let in: it is better to be refused at once than to wait for long.
-    const share = had + bytes > SMALL_BYTES ? SHARE_OF_LARGE * Math.sqrt(this.#backlog.share ?? 1) : 1;
+    const share = had + bytes > SMALL_BYTES ? SHARE_OF_LARGE * Math.sqrt(this.#scheduler.share ?? 1) : 1;
     if (this.taken === had) return true;
     return (
       (this.#taken === had || this.#taken + bytes <= this.total * share) && this.taken + bytes <= this.total
@@ -91,33 +91,33 @@ export class RequestMemory {
    * Takes memory for something that is about to arrive; null if there is none. `onRevoked` is called when it takes too long while
    * others wait, and the memory is no longer its own.
    */
-  receive(bytes: number, onRevoked: () => void): Room | null {
+  receive(bytes: number, onRevoked: () => void): MemoryReservation | null {
     if (!this.take(bytes) && !(this.#revokeOldest() && this.take(bytes))) return null;
-    const room = new Room(this, bytes, onRevoked);
-    this.#arriving.set(room, this.#clock.monotonicNow());
-    return room;
+    const reservation = new MemoryReservation(this, bytes, onRevoked);
+    this.#arriving.set(reservation, this.#clock.monotonicNow());
+    return reservation;
   }
 
   /** Resolves when a piece of something large may be taken in: at once, or in a later turn if there was much in this one. */
-  async turnFor(bytes: number): Promise<void> {
-    if (!this.#pace.passes(bytes)) await new Promise<void>((resolve) => this.#pace.later(bytes, resolve));
+  async throttle(bytes: number): Promise<void> {
+    if (!this.#budget.passes(bytes)) await new Promise<void>((resolve) => this.#budget.later(bytes, resolve));
   }
 
   /** Calls `attempt` whenever there may be memory again, until it says that it needs none any more. */
   retry(attempt: () => boolean): void {
     this.#waiting.push(attempt);
-    this.#look();
+    this.#scheduleCheck();
   }
 
   /** @internal */
-  arrived(room: Room): void {
-    this.#arriving.delete(room);
+  arrived(reservation: MemoryReservation): void {
+    this.#arriving.delete(reservation);
   }
 
   #revokeOldest(): boolean {
-    for (const [room, since] of this.#arriving) {
+    for (const [reservation, since] of this.#arriving) {
       if (this.#clock.monotonicNow() - since < ARRIVAL_MS) return false;
-      room.revoke();
+      reservation.revoke();
       return true;
     }
     return false;
@@ -131,19 +131,19 @@ export class RequestMemory {
   }
 
   /** Nobody may ever give anything back if what is arriving stands still. */
-  #look(): void {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
-    this.#clock.schedule(LOOK_MS, () => {
-      this.#isLooking = false;
+  #scheduleCheck(): void {
+    if (this.#isCheckScheduled) return;
+    this.#isCheckScheduled = true;
+    this.#clock.schedule(CHECK_MS, () => {
+      this.#isCheckScheduled = false;
       this.#serveWaiting();
-      if (this.#waiting.length > 0) this.#look();
+      if (this.#waiting.length > 0) this.#scheduleCheck();
     });
   }
 }
 
 /** Memory for one thing that arrives. */
-export class Room {
+export class MemoryReservation {
   readonly #memory: RequestMemory;
   readonly #onRevoked: () => void;
   #bytes: number;

@@ -1,33 +1,33 @@
 import type { Clock } from '@seaworthy/core';
 
-import type { Backlog } from './bulk-throttle.ts';
-import type { InTurn } from './when-writable.ts';
+import type { Scheduler } from './bulk-throttle.ts';
+import type { WhenWritable } from './when-writable.ts';
 
 /** No more scans begin in a turn of the event loop after this time, in milliseconds. */
-const TURN_MS = 2;
+const TICK_MS = 2;
 
 /**
  * Reads that go through many keys or changes. Each is over in a few milliseconds, but a thousand fit into one frame, and their answers
  * may be too short to fill any buffer. So they get a part of each turn of the event loop, one client after the other.
  */
-export class Scans {
+export class ScanScheduler {
   readonly #clock: Clock;
-  readonly #backlog: Backlog;
+  readonly #scheduler: Scheduler;
   /** By client; the first one is next. */
-  readonly #waiting = new Map<InTurn, (() => void)[]>();
+  readonly #waiting = new Map<WhenWritable, (() => void)[]>();
   /** Null until the first scan of a turn. */
   #endsAt: number | null = null;
   #isUsedUp = false;
 
-  constructor(clock: Clock, backlog: Backlog = clock) {
+  constructor(clock: Clock, scheduler: Scheduler = clock) {
     this.#clock = clock;
-    this.#backlog = backlog;
+    this.#scheduler = scheduler;
   }
 
-  /** Calls `run` when there is time for it and, as `inTurn` says at that moment, room for its answer. */
-  take(inTurn: InTurn, run: (isWanted: boolean) => void): void {
-    inTurn((isWanted) => {
-      if (isWanted && this.#isUsedUp) return this.#wait(inTurn, run);
+  /** Calls `run` when there is time for it and, as `whenWritable` says at that moment, room for its answer. */
+  take(whenWritable: WhenWritable, run: (isWanted: boolean) => void): void {
+    whenWritable((isWanted) => {
+      if (isWanted && this.#isUsedUp) return this.#wait(whenWritable, run);
       const endsAt = this.#endsAt ?? this.#begin();
       // One that asks for its next page at once has to queue for it.
       this.#isUsedUp = true;
@@ -36,14 +36,14 @@ export class Scans {
     });
   }
 
-  #wait(inTurn: InTurn, run: (isWanted: boolean) => void): void {
-    const own = this.#waiting.get(inTurn) ?? [];
-    own.push(() => this.take(inTurn, run));
-    this.#waiting.set(inTurn, own);
+  #wait(whenWritable: WhenWritable, run: (isWanted: boolean) => void): void {
+    const own = this.#waiting.get(whenWritable) ?? [];
+    own.push(() => this.take(whenWritable, run));
+    this.#waiting.set(whenWritable, own);
   }
 
   #begin(): number {
-    this.#backlog.defer(() => {
+    this.#scheduler.defer(() => {
       this.#endsAt = null;
       this.#isUsedUp = false;
       for (const [client, own] of this.#waiting) {
@@ -54,6 +54,6 @@ export class Scans {
         next?.();
       }
     });
-    return (this.#endsAt = this.#clock.monotonicNow() + TURN_MS);
+    return (this.#endsAt = this.#clock.monotonicNow() + TICK_MS);
   }
 }

@@ -2,11 +2,11 @@ import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { Turns } from './tick-queue.ts';
+import { TickQueue } from './tick-queue.ts';
 
 it('does so much in a turn, and the rest in later ones, in its order', () => {
   const clock = new VirtualClock();
-  const turns = new Turns(clock);
+  const turns = new TickQueue(clock);
   const done: number[] = [];
   for (let place = 0; place < 70; place++) turns.take(() => done.push(place));
   expect(done).toHaveLength(32);
@@ -16,7 +16,7 @@ it('does so much in a turn, and the rest in later ones, in its order', () => {
 
 it('ends its part of a turn when it took long', () => {
   let now = 0;
-  const turns = new Turns({ ...systemClock, monotonicNow: () => now });
+  const turns = new TickQueue({ ...systemClock, monotonicNow: () => now });
   let done = 0;
   const slow = (): void => {
     done++;

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { Backlog } from './bulk-throttle.ts';
+import type { Scheduler } from './bulk-throttle.ts';
 
 /** Node's server takes a body off the connection that nobody read; of a longer one that is not worth it. */
 const SHORT_BYTES = 65_536;
@@ -11,7 +11,7 @@ const SHORT_BYTES = 65_536;
 const MAX_BYTES = 16 * 1_048_576;
 const MAX_MS = 5_000;
 /** So many connections are read from in one turn of the event loop, one or two pieces of 64 KiB each. */
-const PER_TURN = 4;
+const PER_TICK = 4;
 
 /**
  * Sees to it that an answer arrives though the request's body was not read. Closing the connection at once would reset it, and
@@ -20,12 +20,12 @@ const PER_TURN = 4;
  */
 export class UnreadBodies {
   readonly #clock: Clock;
-  readonly #backlog: Backlog;
+  readonly #scheduler: Scheduler;
   #waiting: Socket[] = [];
   #isDue = false;
 
-  constructor(clock: Clock, backlog: Backlog) {
-    this.#backlog = backlog;
+  constructor(clock: Clock, scheduler: Scheduler) {
+    this.#scheduler = scheduler;
     this.#clock = clock;
   }
 
@@ -68,14 +68,14 @@ export class UnreadBodies {
     this.#waiting.push(socket);
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#backlog.defer(() => this.#goOn());
+    this.#scheduler.defer(() => this.#continue());
   }
 
-  #goOn(): void {
-    const count = Math.ceil(PER_TURN * (this.#backlog.share ?? 1));
+  #continue(): void {
+    const count = Math.ceil(PER_TICK * (this.#scheduler.share ?? 1));
     for (const socket of this.#waiting.splice(0, count)) socket.resume();
     this.#isDue = this.#waiting.length > 0;
-    if (this.#isDue) this.#backlog.defer(() => this.#goOn());
+    if (this.#isDue) this.#scheduler.defer(() => this.#continue());
   }
 }
 

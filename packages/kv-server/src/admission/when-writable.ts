@@ -1,4 +1,4 @@
 /** Calls `run` when there is room for an answer: with true, or with false if nobody wants it any more. */
-export type InTurn = (run: (isWanted: boolean) => void) => void;
+export type WhenWritable = (run: (isWanted: boolean) => void) => void;
 
-export const atOnce: InTurn = (run) => run(true);
+export const alwaysWritable: WhenWritable = (run) => run(true);

@@ -1,17 +1,17 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { WriteLine } from './write-retry-queue.ts';
+import { WriteRetryQueue } from './write-retry-queue.ts';
 
 it('lets writes wait for room in their order, and gives up those that wait too long', () => {
   const clock = new VirtualClock();
   let room = 0;
-  const line = new WriteLine(clock, () => room > 0);
+  const line = new WriteRetryQueue(clock, () => room > 0);
   const happened: string[] = [];
-  const enter = (name: string, patienceMs = 1_000, bytes = 1): void =>
+  const enter = (name: string, timeoutMs = 1_000, bytes = 1): void =>
     line.enter({
       bytes,
-      endsAt: clock.monotonicNow() + patienceMs,
+      endsAt: clock.monotonicNow() + timeoutMs,
       run: () => {
         room--;
         happened.push(name);

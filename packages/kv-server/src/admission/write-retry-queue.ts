@@ -11,33 +11,33 @@ interface Waiting {
 const MAX_WAITING = 65_536;
 const MAX_BYTES = 32 * 1_048_576;
 /** How soon it is looked whether there is room again. */
-const LOOK_MS = 10;
+const CHECK_MS = 10;
 
 /**
  * Writes that the store has no room for at the moment. Native clients hear so and ask again; those of etcd would give up, so their
  * writes wait here, in their order.
  */
-export class WriteLine {
+export class WriteRetryQueue {
   readonly #clock: Clock;
-  readonly #hasRoom: (bytes: number) => boolean;
+  readonly #hasCapacity: (bytes: number) => boolean;
   #waiting: Waiting[] = [];
   #bytes = 0;
   #isClosed = false;
 
-  constructor(clock: Clock, hasRoom: (bytes: number) => boolean) {
+  constructor(clock: Clock, hasCapacity: (bytes: number) => boolean) {
     this.#clock = clock;
-    this.#hasRoom = hasRoom;
+    this.#hasCapacity = hasCapacity;
   }
 
   /** Whether so many bytes may wait. */
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     return this.#waiting.length < MAX_WAITING && this.#bytes + bytes <= MAX_BYTES;
   }
 
   /** Calls `run`, now or when it is its turn; or `giveUp` if it has none before `endsAt`, or too many wait. */
   enter(write: Waiting): void {
     if (!this.#isClosed) return write.run();
-    if (!this.hasRoomFor(write.bytes)) return write.giveUp();
+    if (!this.hasCapacityFor(write.bytes)) return write.giveUp();
     this.#waiting.push(write);
     this.#bytes += write.bytes;
   }
@@ -46,16 +46,16 @@ export class WriteLine {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#clock.schedule(LOOK_MS, () => this.#look());
+    this.#clock.schedule(CHECK_MS, () => this.#check());
   }
 
-  #look(): void {
+  #check(): void {
     const now = this.#clock.monotonicNow();
     const waiting = this.#waiting;
     let done = 0;
     for (; done < waiting.length; done++) {
       const next = waiting[done] as Waiting;
-      if (next.endsAt > now && !this.#hasRoom(next.bytes)) break;
+      if (next.endsAt > now && !this.#hasCapacity(next.bytes)) break;
       this.#bytes -= next.bytes;
       if (next.endsAt > now) next.run();
       else next.giveUp();

@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { ToldPages } from '../service/watch/watch-page-cache.ts';
+import { WatchPageCache } from '../service/watch/watch-page-cache.ts';
 import { startAlone } from '../testing/etcd-server.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
@@ -31,7 +31,7 @@ it.each([
 it('a watch whose changes cannot be read ends alone', async () => {
   const events = await fetch(`${server.clientUrl}/v1/watch?key=a`);
   await expect.poll(() => server.service.watching).toBe(1);
-  vi.spyOn(ToldPages.prototype, 'add').mockImplementationOnce(fail);
+  vi.spyOn(WatchPageCache.prototype, 'add').mockImplementationOnce(fail);
   expect((await put()).status).toBe(200);
   expect(await events.text()).not.toContain('changes');
   expect(server.service.refusals.get('internal')).toBeGreaterThan(0);

@@ -4,8 +4,8 @@ import { StorageError } from '@seaworthy/storage-fs';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { EXIT, exitCodeOf } from '../commands/exit-codes.ts';
-import { WatchedLogStore } from '../health/monitored-log-store.ts';
-import { Observer } from '../health/node-monitor.ts';
+import { MonitoredLogStore } from '../health/monitored-log-store.ts';
+import { NodeMonitor } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
@@ -140,8 +140,8 @@ describe('a disk that hangs', () => {
   it('is noticed: the process is no longer alive, though it still answers', async () => {
     const clock = new VirtualClock();
     const disk = new Disk();
-    const log = new WatchedLogStore(disk, clock);
-    const observer = new Observer({
+    const log = new MonitoredLogStore(disk, clock);
+    const observer = new NodeMonitor({
       clusterId: 'c',
       clock,
       stateMachine: new KvStateMachine(),
@@ -164,7 +164,7 @@ describe('a disk that hangs', () => {
 describe('Observer', () => {
   it('is not ready before it has a node, and not once it stops', () => {
     const clock = new VirtualClock();
-    const observer = new Observer({
+    const observer = new NodeMonitor({
       clusterId: 'c',
       clock,
       stateMachine: new KvStateMachine(),

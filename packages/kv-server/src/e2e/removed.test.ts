@@ -40,12 +40,12 @@ describe('a member that is removed', () => {
     leader.start(...list);
     expect(await leader.refusal()).toMatch(/was removed from its cluster.*empty directory and --join/);
     // Either of the two may lead now; without the other, it refuses for a while, before it leads no more.
-    const { leader: heir, followers: others } = await findLeader(first, second);
+    const { leader: transferee, followers: others } = await findLeader(first, second);
     const [away] = others as [Machine];
     await away.kill();
-    const risky = await change(heir, 'DELETE', `/v1/members/${heir.name}`);
+    const risky = await change(transferee, 'DELETE', `/v1/members/${transferee.name}`);
     expect(risky).toMatchObject({ status: 409, body: { code: 'quorum_at_risk' } });
-    expect(await membersOf(heir)).toHaveLength(2);
+    expect(await membersOf(transferee)).toHaveLength(2);
     away.start(...list);
     await writer.write();
     // As the message says.

@@ -41,7 +41,7 @@ export interface ConditionsOptions {
   readonly memory?: () => readonly Share[];
 }
 
-const LOOK_MS = 5_000;
+const CHECK_MS = 5_000;
 const DAY_MS = 86_400_000;
 /** Shares that are nearly all; what was told ends only below the second. */
 const NEARLY = 0.8;
@@ -56,16 +56,16 @@ const SLOW_SYNC_MS = 100;
 const FAST_AGAIN_MS = 50;
 /** A clock that is set by so much did not just go a little too fast. */
 const JUMP_MS = 1_000;
-const JUMP_TOLD_MS = 600_000;
+const JUMP_REPORTED_MS = 600_000;
 const CERTIFICATE_DAYS = 21;
 
 /** What one of them looks at: what is wrong, with its remedy, or null. `wasWrong` keeps it from changing its mind all the time. */
-type Look = (wasWrong: boolean) => string | null;
+type ConditionCheck = (wasWrong: boolean) => string | null;
 
 /** Looks after what would end badly if nobody did anything. Each is told once when it begins, and once when it is over. */
 export class Conditions {
   readonly #options: ConditionsOptions;
-  readonly #looks: ReadonlyMap<string, Look>;
+  readonly #checks: ReadonlyMap<string, ConditionCheck>;
   readonly #wrong = new Map<string, string>();
   readonly #cancel: Cancel;
   /** By how much the clock's time of day is ahead of its monotonic time. */
@@ -77,21 +77,21 @@ export class Conditions {
     this.#options = options;
     const { clock } = options;
     this.#lead = clock.wallNow() - clock.monotonicNow();
-    this.#looks = new Map<string, Look>([
-      ['disk-full', () => this.#lookAtSpace()],
-      ['disk-space', (wasWrong) => this.#lookAtSpaceLeft(wasWrong)],
-      ['disk-slow', (wasWrong) => this.#lookAtSyncs(wasWrong)],
-      ['memory', (wasWrong) => this.#lookAtMemory(wasWrong)],
-      ['quota', (wasWrong) => this.#lookAtQuota(wasWrong)],
-      ['clock', () => this.#lookAtClock()],
-      ['certificates', () => this.#lookAtCertificates()],
+    this.#checks = new Map<string, ConditionCheck>([
+      ['disk-full', () => this.#checkDiskFull()],
+      ['disk-space', (wasWrong) => this.#checkDiskSpace(wasWrong)],
+      ['disk-slow', (wasWrong) => this.#checkSyncs(wasWrong)],
+      ['memory', (wasWrong) => this.#checkMemory(wasWrong)],
+      ['quota', (wasWrong) => this.#checkQuota(wasWrong)],
+      ['clock', () => this.#checkClock()],
+      ['certificates', () => this.#checkCertificates()],
     ]);
     this.#measureSpace();
-    this.#cancel = every(clock, LOOK_MS, () => this.#look());
+    this.#cancel = every(clock, CHECK_MS, () => this.#check());
   }
 
   get all(): readonly Condition[] {
-    return [...this.#looks.keys()].map((name) => {
+    return [...this.#checks.keys()].map((name) => {
       const wrong = this.#wrong.get(name);
       return { name, ok: wrong === undefined, detail: wrong ?? 'well' };
     });
@@ -109,11 +109,11 @@ export class Conditions {
     );
   }
 
-  #look(): void {
+  #check(): void {
     const { onWarning } = this.#options;
-    for (const [name, look] of this.#looks) {
+    for (const [name, check] of this.#checks) {
       const before = this.#wrong.get(name);
-      const wrong = look(before !== undefined);
+      const wrong = check(before !== undefined);
       if (wrong === null) this.#wrong.delete(name);
       else this.#wrong.set(name, wrong);
       if ((wrong === null) === (before === undefined)) continue;
@@ -122,12 +122,12 @@ export class Conditions {
     this.#measureSpace();
   }
 
-  #lookAtSpace(): string | null {
+  #checkDiskFull(): string | null {
     if (this.#options.disk()?.isFull !== true) return null;
     return 'there is no disk space or file descriptor for the log, so writes are refused. Free space on the disk of --data-dir, or raise ulimit -n';
   }
 
-  #lookAtSpaceLeft(wasWrong: boolean): string | null {
+  #checkDiskSpace(wasWrong: boolean): string | null {
     if (this.#space === null) return null;
     const { free, total } = this.#space;
     const { liveBytes } = this.#options.stateMachine;
@@ -136,20 +136,20 @@ export class Conditions {
     return `the disk of --data-dir has ${Math.floor(free / 2 ** 20)} of ${Math.floor(total / 2 ** 20)} MiB left. When it is full, writes are refused: free space, or use a larger disk`;
   }
 
-  #lookAtSyncs(wasWrong: boolean): string | null {
+  #checkSyncs(wasWrong: boolean): string | null {
     const syncMs = this.#options.disk()?.syncMs ?? 0;
     if (syncMs < (wasWrong ? FAST_AGAIN_MS : SLOW_SYNC_MS)) return null;
     return `the disk takes ${Math.round(syncMs)} ms to make a write durable, and every write waits for it. Use a faster disk, or one that the node has to itself`;
   }
 
-  #lookAtMemory(wasWrong: boolean): string | null {
+  #checkMemory(wasWrong: boolean): string | null {
     for (const share of this.#options.memory?.() ?? memoryOfProcess(this.#options.memoryBytes))
       if (isNearlyAll(share, wasWrong))
         return `the process uses ${inWords(share)} of memory. Beyond that it is ended: give it more, delete keys, or lower --history-bytes`;
     return null;
   }
 
-  #lookAtQuota(wasWrong: boolean): string | null {
+  #checkQuota(wasWrong: boolean): string | null {
     const { store, quotaBytes: limit } = this.#options.stateMachine;
     const used = store.quotaUsedBytes;
     if (!isNearlyAll({ used, limit }, wasWrong)) return null;
@@ -158,17 +158,17 @@ export class Conditions {
     return `keys and values use ${inWords({ used, limit })} of --max-store-bytes. At 100 %, writes that add data are refused: delete keys, or raise the limit`;
   }
 
-  #lookAtClock(): string | null {
+  #checkClock(): string | null {
     const { clock } = this.#options;
     const now = clock.monotonicNow();
     const lead = clock.wallNow() - now;
     if (Math.abs(lead - this.#lead) >= JUMP_MS) this.#jump = { ms: Math.round(lead - this.#lead), at: now };
     this.#lead = lead;
-    if (this.#jump === null || now - this.#jump.at > JUMP_TOLD_MS) return null;
+    if (this.#jump === null || now - this.#jump.at > JUMP_REPORTED_MS) return null;
     return `the time of day jumped by ${this.#jump.ms} ms. Data and leases are not affected, but logs and certificates are: let a time service (NTP) keep the clock`;
   }
 
-  #lookAtCertificates(): string | null {
+  #checkCertificates(): string | null {
     const now = this.#options.clock.wallNow();
     for (const { expiry, revocationsEndAt, trouble } of this.#options.certificates) {
       if (trouble !== null) return trouble;

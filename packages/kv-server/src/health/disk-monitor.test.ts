@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import { FakeNode } from '../testing/fake-node.ts';
-import { DiskWatch, tellingOfDisk, type Disk } from './disk-monitor.ts';
+import { DiskMonitor, withDiskReport, type Disk } from './disk-monitor.ts';
 
 const FINE: Disk = { isFull: false, syncMs: 2 };
 const FULL: Disk = { isFull: true, syncMs: 2 };
@@ -14,7 +14,7 @@ const FULL: Disk = { isFull: true, syncMs: 2 };
 function lead(others: Readonly<Record<string, unknown>>) {
   const clock = new VirtualClock();
   const fake = new FakeNode(new KvStateMachine(), clock);
-  const heirs: NodeId[] = [];
+  const candidates: NodeId[] = [];
   const peers = ['n2', 'n3'].map((id) => ({
     id: nodeId(id),
     match: fake.status().last,
@@ -24,11 +24,11 @@ function lead(others: Readonly<Record<string, unknown>>) {
   const status = (): NodeStatus => ({ ...fake.status(), peers, voters: ['n1', 'n2', 'n3'].map(nodeId) });
   const node: KvNode = Object.assign(Object.create(fake) as FakeNode, {
     status,
-    transferLeadership: async (to: NodeId) => heirs.push(to) > 0,
+    transferLeadership: async (to: NodeId) => candidates.push(to) > 0,
   });
   let disk = FINE;
   const said: string[] = [];
-  const watch = new DiskWatch({
+  const watch = new DiskMonitor({
     clock,
     node,
     network: {
@@ -39,7 +39,7 @@ function lead(others: Readonly<Record<string, unknown>>) {
         return await Promise.resolve(answer);
       },
     },
-    look: () => disk,
+    readDisk: () => disk,
     onWarning: ({ message }) => said.push(message),
   });
   const pass = async (ms: number): Promise<void> => {
@@ -49,34 +49,34 @@ function lead(others: Readonly<Record<string, unknown>>) {
     }
   };
   const has = (now: Disk): void => void (disk = now);
-  return { fake, heirs, said, pass, has, watch };
+  return { fake, candidates, said, pass, has, watch };
 }
 
 describe('a leader', () => {
   it('whose disk is full hands over to a node with space', async () => {
-    const { heirs, said, pass, has } = lead({ n2: FULL, n3: FINE });
+    const { candidates, said, pass, has } = lead({ n2: FULL, n3: FINE });
     await pass(10_000);
-    expect(heirs).toEqual([]);
+    expect(candidates).toEqual([]);
     has(FULL);
     await pass(5_000);
-    expect(heirs).toEqual(['n3']);
+    expect(candidates).toEqual(['n3']);
     expect(said).toEqual([expect.stringMatching(/no space .*: transferring leadership to n3$/)]);
   });
 
   it('stays where nobody has space, or tells, and asks again later', async () => {
     const others: Record<string, unknown> = { n2: FULL };
-    const { heirs, said, pass, has } = lead(others);
+    const { candidates, said, pass, has } = lead(others);
     has(FULL);
     await pass(20_000);
-    expect(heirs).toEqual([]);
+    expect(candidates).toEqual([]);
     expect(said).toEqual([expect.stringMatching(/no other node has a better one$/)]);
     others['n3'] = FINE;
     await pass(15_000);
-    expect(heirs).toEqual(['n3']);
+    expect(candidates).toEqual(['n3']);
   });
 
   it('whose disk has been slow for a while hands over to one with a much faster disk', async () => {
-    const { heirs, pass, has } = lead({
+    const { candidates, pass, has } = lead({
       n2: { isFull: false, syncMs: 200 },
       n3: { isFull: false, syncMs: 20 },
     });
@@ -86,9 +86,9 @@ describe('a leader', () => {
     await pass(1_000);
     has({ isFull: false, syncMs: 500 });
     await pass(4_000);
-    expect(heirs).toEqual([]);
+    expect(candidates).toEqual([]);
     await pass(1_000);
-    expect(heirs).toEqual(['n3']);
+    expect(candidates).toEqual(['n3']);
   });
 
   it('stays where all disks are slow; and who does not lead does nothing', async () => {
@@ -100,12 +100,12 @@ describe('a leader', () => {
     follower.fake.role = 'follower';
     follower.has(FULL);
     await follower.pass(10_000);
-    expect([all.heirs, follower.heirs, follower.said]).toEqual([[], [], []]);
+    expect([all.candidates, follower.candidates, follower.said]).toEqual([[], [], []]);
   });
 });
 
 it('a node answers for its disk, and everything else as before', async () => {
-  const hooks = tellingOfDisk(
+  const hooks = withDiskReport(
     {
       facts: () => ({}),
       judge: () => null,

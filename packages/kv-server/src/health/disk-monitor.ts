@@ -19,88 +19,94 @@ export type Disk = Readonly<z.infer<typeof disk>>;
 /** Nothing is open yet. */
 export const UNKNOWN_DISK: Disk = { isFull: true, syncMs: 0 };
 
-const QUESTION = 'disk';
-const LOOK_MS = 1_000;
+const DISK_REQUEST = 'disk';
+const CHECK_MS = 1_000;
 /** A disk is slow that takes so long, and so many times as long as that of another. */
 const SLOW_MS = 200;
 const TIMES_SLOWER = 5;
 /** Looks in a row at which it must be slow: a single sync may take long for many reasons. */
-const SLOW_LOOKS = 5;
+const SLOW_CHECKS = 5;
 /** So long passes until others are asked again, after one took over or nobody could. */
-const PAUSE_LOOKS = { heir: 5, nobody: 30 };
+const PAUSE_CHECKS = { transferee: 5, nobody: 30 };
 
 export function diskOf(storage: OpenStorage): Disk {
   return { isFull: storage.logStore.isSpaceLow?.() ?? false, syncMs: storage.syncMs?.() ?? 0 };
 }
 
 /** Lets other nodes ask for the disk of this one. */
-export function tellingOfDisk({ facts, judge, onObjection, answer }: PeerHooks, look: () => Disk): PeerHooks {
+export function withDiskReport(
+  { facts, judge, onObjection, answer }: PeerHooks,
+  readDisk: () => Disk,
+): PeerHooks {
   return {
     facts,
     judge,
     onObjection,
     answer: async (question, from) => {
       const isForDisk = typeof question === 'object' && question !== null && 'ask' in question;
-      return isForDisk && question.ask === QUESTION ? look() : await answer(question, from);
+      return isForDisk && question.ask === DISK_REQUEST ? readDisk() : await answer(question, from);
     },
   };
 }
 
-export interface DiskWatchOptions {
+export interface DiskMonitorOptions {
   readonly clock: Clock;
   readonly node: KvNode;
   readonly network: Pick<PeerNetwork, 'ask' | 'addressOf'>;
-  readonly look: () => Disk;
+  readonly readDisk: () => Disk;
   readonly onWarning: (warning: Warning) => void;
 }
 
 /** Makes a leader whose disk is full, or has become slow, hand over to a node that is better off. */
-export class DiskWatch {
-  readonly #options: DiskWatchOptions;
+export class DiskMonitor {
+  readonly #options: DiskMonitorOptions;
   readonly #cancel: Cancel;
-  #slowLooks = 0;
+  #slowChecks = 0;
   #pause = 0;
 
-  constructor(options: DiskWatchOptions) {
+  constructor(options: DiskMonitorOptions) {
     this.#options = options;
-    this.#cancel = every(options.clock, LOOK_MS, () => this.#look());
+    this.#cancel = every(options.clock, CHECK_MS, () => this.#check());
   }
 
   stop(): void {
     this.#cancel();
   }
 
-  #look(): void {
-    const { node, look } = this.#options;
+  #check(): void {
+    const { node, readDisk } = this.#options;
     if (this.#pause > 0) this.#pause--;
-    const own = look();
-    this.#slowLooks = own.syncMs >= SLOW_MS ? this.#slowLooks + 1 : 0;
-    const isPoor = own.isFull || this.#slowLooks >= SLOW_LOOKS;
+    const own = readDisk();
+    this.#slowChecks = own.syncMs >= SLOW_MS ? this.#slowChecks + 1 : 0;
+    const isPoor = own.isFull || this.#slowChecks >= SLOW_CHECKS;
     if (!isPoor || this.#pause > 0 || node.status().role !== 'leader') return;
-    this.#pause = PAUSE_LOOKS.nobody;
+    this.#pause = PAUSE_CHECKS.nobody;
     void this.#handOver(own);
   }
 
   async #handOver(own: Disk): Promise<void> {
     const { node, onWarning } = this.#options;
     const what = own.isFull ? 'has no space for the log' : `takes ${Math.round(own.syncMs)} ms per write`;
-    const heir = await this.#findHeir(own);
-    const then = heir === null ? 'no other node has a better one' : `transferring leadership to ${heir}`;
+    const transferee = await this.#findTransferee(own);
+    const then =
+      transferee === null ? 'no other node has a better one' : `transferring leadership to ${transferee}`;
     onWarning({
       component: 'storage',
       code: 'poor_leader',
       message: `the disk of this leader ${what}: ${then}`,
     });
-    if (heir === null) return;
-    this.#pause = PAUSE_LOOKS.heir;
-    await node.transferLeadership(heir);
+    if (transferee === null) return;
+    this.#pause = PAUSE_CHECKS.transferee;
+    await node.transferLeadership(transferee);
   }
 
-  async #findHeir(own: Disk): Promise<NodeId | null> {
+  async #findTransferee(own: Disk): Promise<NodeId | null> {
     const { voters, peers } = this.#options.node.status();
-    const heirs = peers.filter(({ id, recentlyActive }) => recentlyActive && voters.includes(id));
-    const asked = await Promise.all(heirs.map(async ({ id }) => ({ id, disk: await this.#ask(id) })));
-    const better = asked.filter(
+    const candidates = peers.filter(({ id, recentlyActive }) => recentlyActive && voters.includes(id));
+    const reports = await Promise.all(
+      candidates.map(async ({ id }) => ({ id, disk: await this.#requestDisk(id) })),
+    );
+    const better = reports.filter(
       ({ disk: its }) =>
         its !== null && !its.isFull && (own.isFull || its.syncMs * TIMES_SLOWER <= own.syncMs),
     );
@@ -109,12 +115,12 @@ export class DiskWatch {
   }
 
   /** Null where it does not answer, or belongs to a release that does not tell. */
-  async #ask(id: NodeId): Promise<Disk | null> {
+  async #requestDisk(id: NodeId): Promise<Disk | null> {
     const { network } = this.#options;
     const address = network.addressOf(id);
     if (address === null) return null;
     try {
-      return disk.parse(await network.ask(address, { ask: QUESTION }));
+      return disk.parse(await network.ask(address, { ask: DISK_REQUEST }));
     } catch {
       return null;
     }

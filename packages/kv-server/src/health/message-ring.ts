@@ -94,12 +94,15 @@ export class MessageRing {
 }
 
 /** The way to the others, with somebody who hears what is sent over it. */
-export function overheard(transport: Transport, hear: (to: NodeId, message: Message) => void): Transport {
+export function tapTransport(
+  transport: Transport,
+  onSend: (to: NodeId, message: Message) => void,
+): Transport {
   return {
     start: (handler) => transport.start(handler),
     send: (to, message) => {
       transport.send(to, message);
-      hear(to, message);
+      onSend(to, message);
     },
     sendSnapshot: (to, offer, read) => transport.sendSnapshot(to, offer, read),
     setPeers: (peers) => transport.setPeers(peers),

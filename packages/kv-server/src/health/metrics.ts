@@ -4,23 +4,23 @@ import type { NodeStatus } from '@seaworthy/core';
 import { Registry, type Metric, type RegistryContentType } from 'prom-client';
 
 import { ETCD_VERSION } from '../api/etcd/maintenance.ts';
-import type { ClientDoors } from '../api/listener/client-listener.ts';
-import type { NativeDoor } from '../api/native/native-api.ts';
+import type { ClientApis } from '../api/listener/client-listener.ts';
+import type { NativeApi } from '../api/native/native-api.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { usedBytes } from '../util/used-bytes.ts';
-import type { Observer } from './node-monitor.ts';
+import type { NodeMonitor } from './node-monitor.ts';
 import type { Scrubber } from './scrubber.ts';
 
 /** What the metrics are read from, whenever somebody asks for them. */
 export interface MetricSources {
   /** Null while the node recovers. */
   readonly status: () => NodeStatus | null;
-  readonly observer: Observer;
+  readonly monitor: NodeMonitor;
   readonly service: KvService;
-  readonly native: NativeDoor;
-  readonly doors: () => ClientDoors | null;
+  readonly native: NativeApi;
+  readonly apis: () => ClientApis | null;
   readonly stateMachine: KvStateMachine;
   readonly certificates: () => readonly Pick<Certificates, 'use' | 'expiry'>[];
 }
@@ -87,7 +87,7 @@ export class Metrics {
   }
 }
 
-function observeRaft(registry: AnyRegistry, { status, observer }: MetricSources): void {
+function observeRaft(registry: AnyRegistry, { status, monitor }: MetricSources): void {
   const raft = (name: string, help: string, read: (status: NodeStatus) => number): void =>
     addGauge(registry, `seaworthy_raft_${name}`, help, () => {
       const now = status();
@@ -115,27 +115,27 @@ function observeRaft(registry: AnyRegistry, { status, observer }: MetricSources)
   );
   const count = (name: string, help: string, read: () => number): void =>
     addCounter(registry, `seaworthy_${name}`, help, read);
-  count('raft_leader_changes', 'Changes of the leader', () => observer.leaderChanges);
-  count('log_writes', 'Durable writes to the log', () => observer.log?.writes ?? 0);
+  count('raft_leader_changes', 'Changes of the leader', () => monitor.leaderChanges);
+  count('log_writes', 'Durable writes to the log', () => monitor.log?.writes ?? 0);
   count('log_write_seconds', 'Total time of these writes', () => {
-    return (observer.log?.waitedMs ?? 0) / MS_PER_SECOND;
+    return (monitor.log?.waitedMs ?? 0) / MS_PER_SECOND;
   });
 }
 
-function observeScrubber(registry: AnyRegistry, { observer }: MetricSources): void {
+function observeScrubber(registry: AnyRegistry, { monitor }: MetricSources): void {
   const scrubs = (name: string, help: string, read: (scrubber: Scrubber) => number): void =>
     addCounter(registry, `seaworthy_${name}`, help, () =>
-      observer.scrubber === null ? undefined : read(observer.scrubber),
+      monitor.scrubber === null ? undefined : read(monitor.scrubber),
     );
   scrubs('scrubs', 'Complete checks of the stored data', ({ finished }) => finished);
   scrubs('scrub_failures', 'Checks that failed, or could not repair damage', ({ failed }) => failed);
   scrubs('scrub_damages', 'Damaged files found by these checks', ({ damages }) => damages);
 }
 
-function observeConditions(registry: AnyRegistry, { observer, certificates }: MetricSources): void {
+function observeConditions(registry: AnyRegistry, { monitor, certificates }: MetricSources): void {
   const help = '1 while something needs an operator; /readyz?verbose says what to do';
   add(registry, 'gauge', 'seaworthy_condition', help, (observe) => {
-    for (const { name, ok } of observer.conditions?.all ?? []) observe(ok ? 0 : 1, { name });
+    for (const { name, ok } of monitor.conditions?.all ?? []) observe(ok ? 0 : 1, { name });
   });
   const expiry = 'Time at which a certificate expires, in seconds since 1970';
   add(registry, 'gauge', 'seaworthy_certificate_expiry_timestamp_seconds', expiry, (observe) => {
@@ -144,7 +144,7 @@ function observeConditions(registry: AnyRegistry, { observer, certificates }: Me
 }
 
 function observeService(registry: AnyRegistry, sources: MetricSources): void {
-  const { service, native, doors, stateMachine } = sources;
+  const { service, native, apis, stateMachine } = sources;
   add(registry, 'counter', 'seaworthy_requests_total', 'Requests, by operation', (observe) => {
     for (const [operation, count] of service.requests) observe(count, { operation });
   });
@@ -152,7 +152,7 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
     for (const [code, count] of service.refusals) observe(count, { code });
   });
   addCounter(registry, 'seaworthy_connections_refused', 'Client connections refused at the limit', () => {
-    return doors()?.turnedAway ?? 0;
+    return apis()?.turnedAway ?? 0;
   });
   const gauge = (name: string, help: string, read: () => number | undefined): void =>
     addGauge(registry, `seaworthy_${name}`, help, read);
@@ -161,10 +161,10 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
   gauge(
     'bulk_share',
     'Share of the time for bulk work; below 1 while it gives way to light clients',
-    () => service.rightOfWay.share,
+    () => service.bulkThrottle.share,
   );
   gauge('native_connections', 'Open client WebSockets', () => native.connections);
-  gauge('connections', 'Open client connections', () => doors()?.connections);
+  gauge('connections', 'Open client connections', () => apis()?.connections);
   gauge('revision', 'Revision of the store', () => stateMachine.revision);
   gauge('keys', 'Keys in the store', () => stateMachine.keys);
   gauge('store_bytes', 'Memory of keys and values', () => stateMachine.heldBytes);
@@ -179,7 +179,7 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
 }
 
 /** What alerts and dashboards for etcd look at, by the names that it has there. */
-function observeAsEtcd(registry: AnyRegistry, { status, observer, stateMachine }: MetricSources): void {
+function observeAsEtcd(registry: AnyRegistry, { status, monitor, stateMachine }: MetricSources): void {
   add(registry, 'gauge', 'etcd_server_version', 'The release of etcd that clients are told', (observe) =>
     observe(1, { server_version: ETCD_VERSION }),
   );
@@ -193,7 +193,7 @@ function observeAsEtcd(registry: AnyRegistry, { status, observer, stateMachine }
   raft('has_leader', ({ leader }) => leader !== null);
   raft('is_leader', ({ role }) => role === 'leader');
   addCounter(registry, 'etcd_server_leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => {
-    return observer.leaderChanges;
+    return monitor.leaderChanges;
   });
   gauge(
     'mvcc_db_total_size_in_bytes',

@@ -4,7 +4,7 @@ import { tracesIn } from '../machine/entries/traces.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 
 /** A log store that tells how it fares. */
-export class WatchedLogStore implements LogStore {
+export class MonitoredLogStore implements LogStore {
   readonly #store: LogStore;
   readonly #clock: Clock;
   readonly #tracer: Tracer | null;

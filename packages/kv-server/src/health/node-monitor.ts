@@ -1,7 +1,7 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
 
-import type { Backlog } from '../admission/bulk-throttle.ts';
-import type { Whereabouts } from '../api/etcd/store.ts';
+import type { Scheduler } from '../admission/bulk-throttle.ts';
+import type { NodeLocation } from '../api/etcd/store.ts';
 import type { Check } from '../api/http/operations-routes.ts';
 import type { ServerStatus } from '../api/http/schemas.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
@@ -13,7 +13,7 @@ import type { Conditions } from './conditions.ts';
 import type { Disk } from './disk-monitor.ts';
 import { EventRing } from './event-ring.ts';
 import { MessageRing } from './message-ring.ts';
-import type { WatchedLogStore } from './monitored-log-store.ts';
+import type { MonitoredLogStore } from './monitored-log-store.ts';
 import type { Scrubber } from './scrubber.ts';
 
 /** A write that is not durable after this long means that the disk hangs. */
@@ -22,7 +22,7 @@ const FULL = 'no disk space or file descriptor for the log';
 /** Work on a digest in one turn of the event loop. */
 const DIGEST_MS = 2;
 
-export interface ObserverOptions {
+export interface NodeMonitorOptions {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly stateMachine: KvStateMachine;
@@ -30,11 +30,11 @@ export interface ObserverOptions {
 }
 
 /** What a server knows about itself: its status, its health, and what it counts. */
-export class Observer {
+export class NodeMonitor {
   /** Set once the node has recovered. */
   node: (KvNode & Pick<RaftNode<unknown>, 'inspect'>) | null = null;
   /** Set once the storage is open. */
-  log: WatchedLogStore | null = null;
+  log: MonitoredLogStore | null = null;
   /** Replaced once the storage is open. */
   disk: () => Disk | null = () => null;
   /** Set while the server runs. */
@@ -42,7 +42,7 @@ export class Observer {
   /** Set while what is stored is read again now and then. */
   scrubber: Scrubber | null = null;
   /** Set where the node's place in its cluster is known from its data. */
-  membership: Pick<Membership, 'isCaughtUp' | 'waitsFor' | 'place' | 'lookAt'> | null = null;
+  membership: Pick<Membership, 'isCaughtUp' | 'waitsFor' | 'place' | 'requestReport'> | null = null;
   /** Why the node failed and cannot continue. */
   failure: Error | null = null;
   stopping = false;
@@ -52,7 +52,7 @@ export class Observer {
   /** Settles with the digest that is being made. */
   #digest: Promise<void> = Promise.resolve();
   #nextDigest: Promise<ServerStatus | null> | null = null;
-  readonly #options: ObserverOptions;
+  readonly #options: NodeMonitorOptions;
   /** For those who look at the cluster. */
   readonly events = new EventRing();
   readonly messages: MessageRing;
@@ -61,7 +61,7 @@ export class Observer {
   /** When this process began, which no other start has. */
   readonly boot: number;
 
-  constructor(options: ObserverOptions) {
+  constructor(options: NodeMonitorOptions) {
     this.#options = options;
     this.messages = new MessageRing(options.clock, () => this.events.next());
     this.boot = options.clock.wallNow();
@@ -77,7 +77,7 @@ export class Observer {
   }
 
   /** Which node this is, of which cluster, and in which term. */
-  get whereabouts(): Whereabouts {
+  get location(): NodeLocation {
     const identity = this.membership?.place?.identity ?? '';
     return {
       node: this.node?.id ?? '',
@@ -87,7 +87,7 @@ export class Observer {
   }
 
   /** What keeps a server busy that has no node yet. */
-  get whatItDoes(): string {
+  get activity(): string {
     return this.membership?.waitsFor ?? 'is reading its data';
   }
 
@@ -116,29 +116,29 @@ export class Observer {
    * The status with a digest of the state, which is made bit by bit while everything goes on. Those who ask while another is being
    * made share the next one. Null before the node has recovered.
    */
-  statusWithHash(backlog: Backlog = this.#options.clock): Promise<ServerStatus | null> {
+  statusWithHash(scheduler: Scheduler = this.#options.clock): Promise<ServerStatus | null> {
     this.#nextDigest ??= this.#digest.then(async () => {
       this.#nextDigest = null;
-      const made = this.#makeDigest(backlog);
+      const made = this.#makeDigest(scheduler);
       this.#digest = made.then(() => undefined);
       return await made;
     });
     return this.#nextDigest;
   }
 
-  async #makeDigest(backlog: Backlog): Promise<ServerStatus | null> {
+  async #makeDigest(scheduler: Scheduler): Promise<ServerStatus | null> {
     const status = this.status(false);
     if (status === null) return null;
     const { clock, stateMachine } = this.#options;
     const work = stateMachine.hashing();
     for (;;) {
-      const nextTurn = new Promise<void>((resolve) => backlog.defer(resolve));
-      const endsAt = clock.monotonicNow() + DIGEST_MS * (backlog.share ?? 1);
+      const nextTick = new Promise<void>((resolve) => scheduler.defer(resolve));
+      const endsAt = clock.monotonicNow() + DIGEST_MS * (scheduler.share ?? 1);
       do {
         const step = work.next();
         if (step.done === true) return { ...status, stateHash: step.value };
       } while (clock.monotonicNow() < endsAt);
-      await nextTurn;
+      await nextTick;
     }
   }
 
@@ -161,7 +161,7 @@ export class Observer {
     const leader = this.node?.status().leader ?? null;
     const isCaughtUp = this.membership?.isCaughtUp ?? true;
     return [
-      { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.whatItDoes : 'yes' },
+      { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.activity : 'yes' },
       { name: 'leader', ok: leader !== null, detail: leader ?? 'none is known' },
       {
         name: 'caught-up',

@@ -54,7 +54,7 @@ export class Scrubber {
     const { clock, everyMs, onFailure } = this.#options;
     if (this.#stopped) return;
     this.#cancel = clock.schedule(everyMs, () => {
-      this.#look()
+      this.#check()
         .catch((error: unknown) => {
           this.#failed++;
           onFailure(error);
@@ -63,7 +63,7 @@ export class Scrubber {
     });
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { scrub, onDamage, renew } = this.#options;
     const before = this.#damages;
     for await (const error of scrub()) {

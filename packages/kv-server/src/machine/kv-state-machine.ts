@@ -28,7 +28,7 @@ import {
 import { floorAbove, successionIn, type Succession } from './entries/succession.ts';
 import { isTraces } from './entries/traces.ts';
 import { compactAt } from './keys/compaction.ts';
-import { HistoryMarks } from './keys/history-marks.ts';
+import { HistoryCheckpoints } from './keys/history-marks.ts';
 import type { HashSecret } from './keys/key-hash.ts';
 import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
@@ -70,7 +70,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #sessions = new Sessions();
   #settings: Settings = INITIAL_SETTINGS;
   #access = new Access();
-  #marks = new HistoryMarks();
+  #marks = new HistoryCheckpoints();
   #level = 1;
   #keepsOrder = false;
   #logTime = 0;
@@ -224,7 +224,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   succeed(revision: number, keepsAccess: boolean): void {
     this.#store.skipTo(revision);
     this.#sessions = new Sessions();
-    this.#marks = new HistoryMarks();
+    this.#marks = new HistoryCheckpoints();
     if (!keepsAccess) this.#access = new Access();
   }
 
@@ -240,7 +240,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#transactions = new Transactions(restored.store, restored.leases);
       this.#sessions = new Sessions(restored.sessions.values());
       this.#access = restored.access;
-      this.#marks = new HistoryMarks(restored.marks);
+      this.#marks = new HistoryCheckpoints(restored.marks);
       this.#level = restored.level;
       this.#keepsOrder = restored.keepsOrder;
       this.#logTime = restored.logTime;

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
 
-import { formatStanding, lacks, parseStanding } from './acknowledged.ts';
+import { formatLogState, lacks, parseLogState } from './acknowledged.ts';
 
 const ACKNOWLEDGED = { term: 5, lastTerm: 5, lastIndex: 90 };
 
 it.each([
-  ['the same log', formatStanding(ACKNOWLEDGED), false],
+  ['the same log', formatLogState(ACKNOWLEDGED), false],
   ['a longer log', '5 5/95', false],
   ['a log that a later leader cut', '6 6/88', false],
   ['a release that does not tell', undefined, false],
   ['a shorter log', '5 5/89', true],
   ['a longer log of an earlier term', '4 4/101', true],
   ['the term, and a longer log that was replaced in it', '5 4/101', true],
-])('a node with %s (%s) lacks what it acknowledged: %s', (_what, told, expected) => {
-  expect(lacks(parseStanding(told), ACKNOWLEDGED)).toBe(expected);
+])('a node with %s (%s) lacks what it acknowledged: %s', (_what, reported, expected) => {
+  expect(lacks(parseLogState(reported), ACKNOWLEDGED)).toBe(expected);
 });

@@ -1,64 +1,70 @@
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import { Search, type Party } from './bootstrap.ts';
+import { Bootstrap, type BootstrapMode } from './bootstrap.ts';
 import { MembershipError } from './errors.ts';
-import type { Place } from './member-record.ts';
-import { encodeRefusal, parseQuestion, type Admission, type Question, type Who } from './peer-requests.ts';
+import type { MemberIdentity } from './member-record.ts';
+import {
+  encodeRefusal,
+  parsePeerRequest,
+  type Admission,
+  type PeerRequest,
+  type PeerInfo,
+} from './peer-requests.ts';
 
-const LIFE = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
+const RANDOM_ID = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
 
 /** Nodes by their addresses, which are their names with a port. */
 class Neighbourhood {
   readonly clock = new VirtualClock();
   readonly random = new SeededRandom(1);
-  readonly searches = new Map<string, Search>();
-  readonly places = new Map<string, Place | null>();
+  readonly searches = new Map<string, Bootstrap>();
+  readonly places = new Map<string, MemberIdentity | null>();
   readonly errors = new Map<string, unknown>();
   readonly said: string[] = [];
   /** Answers of nodes that do not search. */
-  readonly others = new Map<string, (question: Question) => unknown>();
+  readonly others = new Map<string, (request: PeerRequest) => unknown>();
   readonly down = new Set<string>();
 
-  begin(name: string, party: Party): void {
-    const search = new Search({
+  begin(name: string, party: BootstrapMode): void {
+    const bootstrap = new Bootstrap({
       name,
-      life: LIFE(name),
+      directoryId: RANDOM_ID(name),
       address: () => `${name}:1`,
-      party,
-      ask: (address, question) => this.#ask(address, question),
+      mode: party,
+      send: (address, request) => this.#send(address, request),
       clock: this.clock,
       random: this.random,
       onWaiting: (what) => this.said.push(`${name} ${what}`),
     });
-    this.searches.set(`${name}:1`, search);
-    search.run().then(
+    this.searches.set(`${name}:1`, bootstrap);
+    bootstrap.run().then(
       (place) => this.places.set(name, place),
       (error: unknown) => this.errors.set(name, error),
     );
   }
 
-  async #ask(address: string, question: Question): Promise<unknown> {
+  async #send(address: string, request: PeerRequest): Promise<unknown> {
     await Promise.resolve();
     const name = address.split(':')[0] ?? '';
-    const search = this.searches.get(address);
+    const bootstrap = this.searches.get(address);
     if (this.down.has(name)) throw new Error('refused');
     const answer = this.others.get(name);
-    if (answer !== undefined) return answer(parseQuestion(question));
-    if (search === undefined) throw new Error('refused');
-    return this.who(name, search);
+    if (answer !== undefined) return answer(parsePeerRequest(request));
+    if (bootstrap === undefined) throw new Error('refused');
+    return this.who(name, bootstrap);
   }
 
-  who(name: string, search: Search): Who {
+  who(name: string, bootstrap: Bootstrap): PeerInfo {
     const place = this.places.get(name) ?? null;
     return {
-      name: name as Who['name'],
-      life: LIFE(name),
+      name: name as PeerInfo['name'],
+      life: RANDOM_ID(name),
       release: '0',
       address: `${name}:1`,
       place: place && { ...place, id: place.id },
-      party: search.party,
-      sees: { ...search.sees },
+      party: bootstrap.party,
+      sees: { ...bootstrap.sees },
       members: null,
       leader: null,
     };
@@ -73,17 +79,17 @@ class Neighbourhood {
   }
 }
 
-const list = (...names: string[]): Party => ({
+const list = (...names: string[]): BootstrapMode => ({
   kind: 'listed',
   members: new Map(names.map((name) => [name, `${name}:1`])),
 });
 
 const withData = (name: string, removed: boolean): object => ({
   name,
-  life: LIFE(name),
+  life: RANDOM_ID(name),
   release: '0',
   address: `${name}:1`,
-  place: { id: name, identity: LIFE('cluster'), founders: {}, removed },
+  place: { id: name, identity: RANDOM_ID('cluster'), founders: {}, removed },
   party: null,
   sees: {},
   members: null,
@@ -106,7 +112,7 @@ describe('nodes without data', () => {
     const places = ['a', 'b', 'c'].map((name) => here.places.get(name));
     expect(places).toMatchObject([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
     expect(new Set(places.map((place) => place?.identity)).size).toBe(1);
-    expect(places[0]?.founders).toEqual({ a: LIFE('a'), b: LIFE('b'), c: LIFE('c') });
+    expect(places[0]?.founders).toEqual({ a: RANDOM_ID('a'), b: RANDOM_ID('b'), c: RANDOM_ID('c') });
   });
 
   it('take over the birth from any who knows of it, when the one that decided is gone', async () => {
@@ -135,7 +141,7 @@ describe('nodes without data', () => {
   it('begin one without names when as many as expected see each other', async () => {
     const here = new Neighbourhood();
     let found = ['a:1', 'b:1'];
-    const party: Party = { kind: 'expected', count: 3, find: () => Promise.resolve(found) };
+    const party: BootstrapMode = { kind: 'expected', count: 3, find: () => Promise.resolve(found) };
     for (const name of ['a', 'b', 'c']) here.begin(name, party);
     await here.pass();
     expect(here.places.size).toBe(0);
@@ -157,7 +163,7 @@ describe('nodes without data', () => {
 
 describe('nodes without data under one name', () => {
   const FIVE = ['a', 'b', 'c', 'd', 'e'];
-  const expecting = (count: number, names: () => readonly string[]): Party => ({
+  const expecting = (count: number, names: () => readonly string[]): BootstrapMode => ({
     kind: 'expected',
     count,
     find: () => Promise.resolve().then(() => names().map((name) => `${name}:1`)),
@@ -224,8 +230,8 @@ describe('nodes without data under one name', () => {
   it('begin none after they have met a member, even if its address leaves the name', async () => {
     const here = new Neighbourhood();
     let names = ['a', 'b', 'c', 'd'];
-    here.others.set('d', ({ ask }) =>
-      ask === 'who' ? withData('d', false) : encodeRefusal('no_leader', 'no leader'),
+    here.others.set('d', ({ ask: kind }) =>
+      kind === 'who' ? withData('d', false) : encodeRefusal('no_leader', 'no leader'),
     );
     for (const name of ['a', 'b', 'c'])
       here.begin(
@@ -266,20 +272,25 @@ describe('nodes without data under one name', () => {
 describe('a node without data that finds a cluster', () => {
   const admission: Admission = {
     id: 'c..12345678' as Admission['id'],
-    identity: LIFE('cluster'),
+    identity: RANDOM_ID('cluster'),
     index: 7,
     addresses: { a: 'a:1' },
     names: ['a', 'b', 'c'],
     replaces: null,
   };
-  const member = (life: string, members: string[]) => (question: Question) =>
-    question.ask === 'who'
+  const member = (life: string, members: string[]) => (request: PeerRequest) =>
+    request.ask === 'who'
       ? {
           name: 'a',
-          life: LIFE('a'),
+          life: RANDOM_ID('a'),
           release: '0',
           address: 'a:1',
-          place: { id: 'a', identity: LIFE('cluster'), founders: { a: LIFE('a'), c: life }, removed: false },
+          place: {
+            id: 'a',
+            identity: RANDOM_ID('cluster'),
+            founders: { a: RANDOM_ID('a'), c: life },
+            removed: false,
+          },
           party: null,
           sees: {},
           members: { index: 5, addresses: Object.fromEntries(members.map((id) => [id, `${id}:1`])) },
@@ -289,15 +300,15 @@ describe('a node without data that finds a cluster', () => {
 
   it('is one of those that it began with if it had no data then either', async () => {
     const here = new Neighbourhood();
-    here.others.set('a', member(LIFE('c'), ['a', 'b', 'c']));
+    here.others.set('a', member(RANDOM_ID('c'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.places.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: LIFE('c') } });
+    expect(here.places.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: RANDOM_ID('c') } });
   });
 
   it('comes back under a new id if its disk was emptied', async () => {
     const here = new Neighbourhood();
-    here.others.set('a', member(LIFE('what c was'), ['a', 'b', 'c']));
+    here.others.set('a', member(RANDOM_ID('what c was'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
     expect(here.places.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
@@ -305,20 +316,20 @@ describe('a node without data that finds a cluster', () => {
 
   it('does not take a newcomer that knows nobody yet for a cluster without it', async () => {
     const here = new Neighbourhood();
-    const place = { id: 'a..12345678', identity: LIFE('cluster'), founders: {}, removed: false };
+    const place = { id: 'a..12345678', identity: RANDOM_ID('cluster'), founders: {}, removed: false };
     here.others.set('a', () => ({ ...(member('', [])({ ask: 'who' }) as object), place, members: null }));
     here.begin('c', list('a', 'c'));
     await here.pass();
     expect(here.errors.get('c')).toBeUndefined();
     expect(here.said.at(-1)).toContain('waits for a member that knows the others: a');
-    here.others.set('a', member(LIFE('what c was'), ['a', 'c']));
+    here.others.set('a', member(RANDOM_ID('what c was'), ['a', 'c']));
     await here.pass();
     expect(here.places.get('c')).toMatchObject({ id: 'c..12345678' });
   });
 
   it('does not enter by a list that the cluster does not know, and says how it can', async () => {
     const here = new Neighbourhood();
-    here.others.set('a', member(LIFE('x'), ['a']));
+    here.others.set('a', member(RANDOM_ID('x'), ['a']));
     here.begin('d', list('a', 'd'));
     await here.pass();
     expect(here.errors.get('d')).toBeInstanceOf(MembershipError);

@@ -1,19 +1,19 @@
 import type { Clock, Random } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
-import { drawLife, isNamed, roleOfUnstarted } from './member-id.ts';
-import type { Place } from './member-record.ts';
+import { randomId, isNamed, roleOfUnstarted } from './member-id.ts';
+import type { MemberIdentity } from './member-record.ts';
 import {
   parseAdmission,
-  parseWho,
+  parsePeerInfo,
   unlessRefused,
   type Change,
-  type Question,
-  type Who,
+  type PeerRequest,
+  type PeerInfo,
 } from './peer-requests.ts';
 
 /** With whom a node without data looks for its place. */
-export type Party =
+export type BootstrapMode =
   /** All that shall begin the cluster, by their names, this node among them. */
   | { readonly kind: 'listed'; readonly members: ReadonlyMap<string, string> }
   /** All nodes that are found, at addresses that may change, begin it once they are at least `count`. */
@@ -28,25 +28,25 @@ export type Party =
   /** Somebody will say where to. */
   | { readonly kind: 'invited' };
 
-export interface SearchOptions {
+export interface BootstrapOptions {
   readonly name: string;
-  readonly life: string;
+  readonly directoryId: string;
   /** Where peers reach this node. */
   readonly address: () => string;
-  readonly party: Party;
-  readonly ask: (address: string, question: Question, timeoutMs?: number) => Promise<unknown>;
+  readonly mode: BootstrapMode;
+  readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
   readonly clock: Clock;
   readonly random: Random;
   /** Hears what the node waits for, once for each thing. */
   readonly onWaiting: (what: string) => void;
 }
 
-interface Met {
+interface Responder {
   readonly address: string;
-  readonly who: Who;
+  readonly who: PeerInfo;
 }
 
-interface Silent {
+interface Unreachable {
   readonly address: string;
   /** A sentence that names the address. */
   readonly why: string;
@@ -64,29 +64,29 @@ const VOTER = 'voter';
  * data, for whoever has some could tell of a cluster that exists; then the one with the smallest name decides, and the others
  * take over what it decided. Where a cluster exists, the node asks to be taken in.
  */
-export class Search {
-  readonly #options: SearchOptions;
-  #party: Party;
+export class Bootstrap {
+  readonly #options: BootstrapOptions;
+  #mode: BootstrapMode;
   /** The nodes without data with which this node would begin a cluster, by their names. */
   #sees: Readonly<Record<string, string>>;
   /** The member of an existing cluster that this node met last. */
-  #metMember: Met | null = null;
+  #metMember: Responder | null = null;
   #said = '';
   #stopped = false;
   #pauseMs = PAUSE_MS;
   #wake: () => void = () => undefined;
 
-  constructor(options: SearchOptions) {
+  constructor(options: BootstrapOptions) {
     this.#options = options;
-    this.#party = options.party;
-    this.#sees = { [options.name]: options.life };
+    this.#mode = options.mode;
+    this.#sees = { [options.name]: options.directoryId };
   }
 
   /** What it waits for, as it is told to others. */
-  get party(): Who['party'] {
-    const party = this.#party;
-    if (party.kind === 'listed') return [...party.members.keys()].sort();
-    return party.kind === 'expected' ? party.count : null;
+  get party(): PeerInfo['party'] {
+    const mode = this.#mode;
+    if (mode.kind === 'listed') return [...mode.members.keys()].sort();
+    return mode.kind === 'expected' ? mode.count : null;
   }
 
   get waitsFor(): string | null {
@@ -98,8 +98,8 @@ export class Search {
   }
 
   /** Somebody says where to join. */
-  invite(party: Extract<Party, { kind: 'joining' }>): void {
-    this.#party = party;
+  invite(mode: Extract<BootstrapMode, { kind: 'joining' }>): void {
+    this.#mode = mode;
     this.#wake();
   }
 
@@ -109,7 +109,7 @@ export class Search {
   }
 
   /** Resolves with the place, or with null when it was stopped. Fails with a {@link MembershipError} that names the way out. */
-  async run(): Promise<Place | null> {
+  async run(): Promise<MemberIdentity | null> {
     while (!this.#stopped) {
       const place = await this.#round();
       if (place !== null) return place;
@@ -118,30 +118,30 @@ export class Search {
     return null;
   }
 
-  async #round(): Promise<Place | null> {
+  async #round(): Promise<MemberIdentity | null> {
     const addresses = await this.#addresses();
     if (addresses === null) {
-      this.#sees = livesOf(this.#options, []);
+      this.#sees = directoryIdsOf(this.#options, []);
       this.#pauseMs = PAUSE_MS;
       return null;
     }
-    const answers = await Promise.all(addresses.map((address) => this.#meet(address)));
-    const met = answers.filter((answer): answer is Met => 'who' in answer);
-    const silent = answers.filter((answer): answer is Silent => 'why' in answer);
-    const others = met.filter(({ who }) => who.life !== this.#options.life);
+    const answers = await Promise.all(addresses.map((address) => this.#requestInfo(address)));
+    const met = answers.filter((answer): answer is Responder => 'who' in answer);
+    const silent = answers.filter((answer): answer is Unreachable => 'why' in answer);
+    const others = met.filter(({ who }) => who.life !== this.#options.directoryId);
     const settled = others.filter(({ who }) => who.place?.removed === false);
     this.#metMember = settled[0] ?? this.#metMember;
     const doubt = this.#whyDataMayExist(others, silent);
     // The node that decides may get other addresses from DNS, so it must not count on a node that is in doubt.
-    this.#sees = livesOf(this.#options, doubt === null ? others : []);
+    this.#sees = directoryIdsOf(this.#options, doubt === null ? others : []);
     this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
     if (settled.length > 0) return await this.#enter(settled);
     if (doubt !== null) return this.#wait(doubt);
-    switch (this.#party.kind) {
+    switch (this.#mode.kind) {
       case 'listed':
-        return this.#beginListed(this.#party.members, others, silent);
+        return this.#beginListed(this.#mode.members, others, silent);
       case 'expected':
-        return this.#beginExpected(this.#party.count, met, others);
+        return this.#beginExpected(this.#mode.count, met, others);
       case 'joining':
         return this.#wait(`waits for a member of the cluster: ${describe(silent, others)}`);
       case 'invited':
@@ -150,8 +150,8 @@ export class Search {
   }
 
   /** What keeps this node from beginning a cluster because one may exist, with the remedy; null if nothing does. */
-  #whyDataMayExist(others: readonly Met[], silent: readonly Silent[]): string | null {
-    const { kind } = this.#party;
+  #whyDataMayExist(others: readonly Responder[], silent: readonly Unreachable[]): string | null {
+    const { kind } = this.#mode;
     if (kind === 'joining' || kind === 'invited') return null;
     const removed = others.find(({ who }) => who.place?.removed === true);
     if (removed !== undefined)
@@ -176,28 +176,31 @@ export class Search {
 
   /** Null where the lookup failed: this node cannot tell then who else there is. */
   async #addresses(): Promise<readonly string[] | null> {
-    const party = this.#party;
-    switch (party.kind) {
+    const mode = this.#mode;
+    switch (mode.kind) {
       case 'listed':
-        return [...party.members]
+        return [...mode.members]
           .filter(([name]) => name !== this.#options.name)
           .map(([, address]) => address);
       case 'joining':
-        return party.addresses;
+        return mode.addresses;
       case 'invited':
         return [];
       case 'expected':
         try {
-          return await party.find();
+          return await mode.find();
         } catch (error) {
           return this.#wait(`waits because the DNS lookup of the other nodes failed: ${reasonOf(error)}`);
         }
     }
   }
 
-  async #meet(address: string): Promise<Met | Silent> {
+  async #requestInfo(address: string): Promise<Responder | Unreachable> {
     try {
-      return { address, who: parseWho(unlessRefused(await this.#options.ask(address, { ask: 'who' }))) };
+      return {
+        address,
+        who: parsePeerInfo(unlessRefused(await this.#options.send(address, { ask: 'who' }))),
+      };
     } catch (error) {
       const reason = reasonOf(error);
       const state = error instanceof MembershipError ? 'is not ready' : 'does not respond';
@@ -208,9 +211,9 @@ export class Search {
   /** Begins a cluster with everybody on the list, once all of them were seen without data. */
   #beginListed(
     members: ReadonlyMap<string, string>,
-    others: readonly Met[],
-    silent: readonly Silent[],
-  ): Place | null {
+    others: readonly Responder[],
+    silent: readonly Unreachable[],
+  ): MemberIdentity | null {
     if (silent.length > 0)
       return this.#wait(
         `waits for all initial members (${[...members.keys()].join(', ')}) to start the cluster: ${describe(silent, [])}`,
@@ -220,7 +223,7 @@ export class Search {
     if (other !== undefined)
       return this.#wait(
         `waits because ${other.who.name} at ${other.address} was started with another list of members: ` +
-          `${describeParty(other.who.party)} there, ${describeParty(this.party)} here`,
+          `${describeMode(other.who.party)} there, ${describeMode(this.party)} here`,
       );
     const wrong = [...members].find(
       ([name]) => name !== this.#options.name && !others.some(({ who }) => who.name === name),
@@ -234,18 +237,22 @@ export class Search {
    * Begins a cluster with all that were found, once they are at least as many as expected and all see the same ones. Nodes
    * beyond `count` are founders too: left out, they could be enough to begin a second cluster.
    */
-  #beginExpected(count: number, met: readonly Met[], others: readonly Met[]): Place | null {
+  #beginExpected(
+    count: number,
+    met: readonly Responder[],
+    others: readonly Responder[],
+  ): MemberIdentity | null {
     const names = Object.keys(this.#sees);
-    const lives = new Set(others.map(({ who }) => who.life));
+    const directoryIds = new Set(others.map(({ who }) => who.life));
     const found = `waits for ${count} nodes to start the cluster; found: ${names.join(', ')}`;
-    if (lives.size + 1 !== names.length)
+    if (directoryIds.size + 1 !== names.length)
       return this.#wait(`${found}; two of them have the same name: give each its own --node-id`);
     if (names.length < count) return this.#wait(found);
     const other = others.find(({ who }) => who.party !== count);
     if (other !== undefined)
       return this.#wait(
         `${found}; ${other.who.name} at ${other.address} was started differently: ` +
-          `${describeParty(other.who.party)} there, ${describeParty(count)} here. Give all the same --cluster and --expect`,
+          `${describeMode(other.who.party)} there, ${describeMode(count)} here. Give all the same --cluster and --expect`,
       );
     const sight = sorted(this.#sees);
     if (others.some(({ who }) => sorted(who.sees) !== sight))
@@ -253,26 +260,30 @@ export class Search {
         `${found}; not all of them have found each other yet; if this lasts, their logs say what they wait for`,
       );
     // A node finds its own address among them, as the others have it.
-    const own = met.find(({ who }) => who.life === this.#options.life)?.address;
+    const own = met.find(({ who }) => who.life === this.#options.directoryId)?.address;
     const addresses = new Map([[this.#options.name, own ?? this.#options.address()]]);
     for (const { who, address } of others) addresses.set(who.name, address);
     return this.#begin(others, addresses);
   }
 
-  #begin(others: readonly Met[], addresses: ReadonlyMap<string, string>): Place | null {
-    const { name, life, random } = this.#options;
+  #begin(others: readonly Responder[], addresses: ReadonlyMap<string, string>): MemberIdentity | null {
+    const { name, directoryId, random } = this.#options;
     const names = [name, ...others.map(({ who }) => who.name)].sort();
     const [first] = names;
     if (first !== name) return this.#wait(`waits for ${first} to start the cluster`);
-    const lives = others.map(({ who }) => [who.name, who.life] as const);
-    const founders = Object.fromEntries<string>([[name, life], ...lives]);
-    return this.#found(drawLife(random), founders, Object.fromEntries(addresses));
+    const directoryIds = others.map(({ who }) => [who.name, who.life] as const);
+    const founders = Object.fromEntries<string>([[name, directoryId], ...directoryIds]);
+    return this.#found(randomId(random), founders, Object.fromEntries(addresses));
   }
 
-  #found(identity: string, founders: Place['founders'], addresses: Place['addresses']): Place {
+  #found(
+    identity: string,
+    founders: MemberIdentity['founders'],
+    addresses: MemberIdentity['addresses'],
+  ): MemberIdentity {
     const { name } = this.#options;
     return {
-      id: name as Place['id'],
+      id: name as MemberIdentity['id'],
       identity,
       founders,
       addresses,
@@ -285,8 +296,8 @@ export class Search {
   }
 
   /** Takes the place among those who began the cluster, or asks to be taken in. */
-  async #enter(settled: readonly Met[]): Promise<Place | null> {
-    const { name, life } = this.#options;
+  async #enter(settled: readonly Responder[]): Promise<MemberIdentity | null> {
+    const { name, directoryId } = this.#options;
     const identities = new Set(settled.map(({ who }) => who.place?.identity));
     if (identities.size > 1) {
       const list = settled.map(
@@ -299,15 +310,15 @@ export class Search {
     }
     const known = settled.map(({ who }) => who.members).filter((members) => members !== null);
     const newest = known.sort((a, b) => b.index - a.index)[0] ?? null;
-    const place = settled.map(({ who }) => who.place).find((it) => it?.founders[name] === life);
+    const place = settled.map(({ who }) => who.place).find((it) => it?.founders[name] === directoryId);
     if (place && (newest === null || name in newest.addresses)) {
-      const told = settled.flatMap(({ who }) => Object.entries(who.members?.addresses ?? {}));
-      const addresses = told.filter((entry): entry is [string, string] => entry[1] !== null);
+      const reported = settled.flatMap(({ who }) => Object.entries(who.members?.addresses ?? {}));
+      const addresses = reported.filter((entry): entry is [string, string] => entry[1] !== null);
       return this.#found(place.identity, place.founders, Object.fromEntries(addresses));
     }
-    const party = this.#party;
+    const mode = this.#mode;
     const members = Object.keys(newest?.addresses ?? settled[0]?.who.place?.founders ?? {});
-    if (party.kind === 'listed' && members.length === 0)
+    if (mode.kind === 'listed' && members.length === 0)
       return this.#wait(
         `waits for a member that knows the others: ${settled.map(({ who }) => who.name).join(', ')} ${settled.length > 1 ? 'are' : 'is'} still joining`,
       );
@@ -315,26 +326,26 @@ export class Search {
       roleOfUnstarted(id) !== null && at === this.#options.address();
     const isExpected =
       members.some((id) => isNamed(id, name)) || Object.entries(newest?.addresses ?? {}).some(isAwaited);
-    if (party.kind === 'listed' && !isExpected)
+    if (mode.kind === 'listed' && !isExpected)
       throw new MembershipError(
         'contradiction',
         `this node has no data and is not a member of the running cluster: its members are ${members.join(', ')}. ` +
           `To add it, start it with --join ${settled[0]?.address} instead of --cluster`,
       );
-    return await this.#askToBeTakenIn(settled, party.kind === 'joining' ? party : null);
+    return await this.#requestAdmission(settled, mode.kind === 'joining' ? mode : null);
   }
 
-  async #askToBeTakenIn(
-    settled: readonly Met[],
-    party: Extract<Party, { kind: 'joining' }> | null,
-  ): Promise<Place | null> {
-    const { name, life, address, ask } = this.#options;
-    const role = party?.role ?? VOTER;
-    const replaces = party?.replaces ?? null;
+  async #requestAdmission(
+    settled: readonly Responder[],
+    mode: Extract<BootstrapMode, { kind: 'joining' }> | null,
+  ): Promise<MemberIdentity | null> {
+    const { name, directoryId, address, send } = this.#options;
+    const role = mode?.role ?? VOTER;
+    const replaces = mode?.replaces ?? null;
     const change: Change = {
       type: 'admit',
-      name: name as Place['id'],
-      life,
+      name: name as MemberIdentity['id'],
+      life: directoryId,
       address: address(),
       role,
       replaces,
@@ -342,7 +353,7 @@ export class Search {
     let why = '';
     for (const { address: member } of settled) {
       try {
-        const answer = await ask(member, { ask: 'change', relayed: false, change }, ADMISSION_MS);
+        const answer = await send(member, { ask: 'change', relayed: false, change }, ADMISSION_MS);
         const {
           id,
           identity,
@@ -391,25 +402,28 @@ export class Search {
 /** Refusals that no waiting helps against. */
 const FINAL: ReadonlySet<string> = new Set(['not_joinable', 'member_not_found', 'invalid_request']);
 
-function livesOf({ name, life }: SearchOptions, others: readonly Met[]): Readonly<Record<string, string>> {
+function directoryIdsOf(
+  { name, directoryId }: BootstrapOptions,
+  others: readonly Responder[],
+): Readonly<Record<string, string>> {
   const unborn = others.filter(({ who }) => who.place === null);
-  return Object.fromEntries([...unborn.map(({ who }) => [who.name, who.life] as const), [name, life]]);
+  return Object.fromEntries([...unborn.map(({ who }) => [who.name, who.life] as const), [name, directoryId]]);
 }
 
-function sorted(lives: Readonly<Record<string, string>>): string {
-  return JSON.stringify(Object.entries(lives).sort(([a], [b]) => (a < b ? -1 : 1)));
+function sorted(directoryIds: Readonly<Record<string, string>>): string {
+  return JSON.stringify(Object.entries(directoryIds).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function describe(silent: readonly Silent[], others: readonly Met[]): string {
+function describe(silent: readonly Unreachable[], others: readonly Responder[]): string {
   const lines = silent.map(({ why }) => why);
   const empty = others.map(({ address, who }) => `${who.name} at ${address} has no data either`);
   return [...lines, ...empty].join('; ');
 }
 
-function describeParty(party: Who['party']): string {
-  if (party === null) return 'to be added to one';
-  if (typeof party !== 'number') return party.join(', ');
-  return party === 1 ? '1 node' : `${party} nodes`;
+function describeMode(mode: PeerInfo['party']): string {
+  if (mode === null) return 'to be added to one';
+  if (typeof mode !== 'number') return mode.join(', ');
+  return mode === 1 ? '1 node' : `${mode} nodes`;
 }
 
 function reasonOf(error: unknown): string {

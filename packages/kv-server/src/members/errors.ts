@@ -32,14 +32,14 @@ export type ChangeRefusal = (typeof CHANGE_REFUSALS)[number];
  * - `outdated`: the others saw a later state of this node than its directory holds.
  * - `born_apart`: the nodes that it is to join belong to different clusters.
  */
-export type PlaceRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart';
+export type StartRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart';
 
 /** What `@seaworthy/kv-server` says about members; switch on `code`. */
 export class MembershipError extends Error {
   override readonly name = 'MembershipError';
-  readonly code: ChangeRefusal | PlaceRefusal;
+  readonly code: ChangeRefusal | StartRefusal;
 
-  constructor(code: ChangeRefusal | PlaceRefusal, message: string) {
+  constructor(code: ChangeRefusal | StartRefusal, message: string) {
     super(message);
     this.code = code;
   }

@@ -3,24 +3,24 @@ import { describe, expect, it } from 'vitest';
 import {
   begin,
   descends,
-  formatLineage,
+  formatIncarnations,
   NO_STARTS,
-  parseLineage,
-  sightingOf,
-  type Lineage,
+  parseIncarnations,
+  latestIncarnation,
+  type IncarnationHistory,
 } from './incarnation-history.ts';
 
 const start = (number: number): string => number.toString(16).padStart(8, '0');
 
-function after(count: number, lineage: Lineage = NO_STARTS, from = 1): Lineage {
-  let now = lineage;
+function after(count: number, incarnations: IncarnationHistory = NO_STARTS, from = 1): IncarnationHistory {
+  let now = incarnations;
   for (let number = from; number < from + count; number++) now = begin(now, start(number));
   return now;
 }
 
 describe('a lineage', () => {
   it('shows whether data descend from those that were seen', () => {
-    const seen = sightingOf(after(5));
+    const seen = latestIncarnation(after(5));
     expect(descends(after(5), seen), 'the same start').toBe(true);
     expect(descends(after(7), seen), 'later ones').toBe(true);
     expect(descends(after(4), seen), 'an earlier state').toBe(false);
@@ -29,14 +29,14 @@ describe('a lineage', () => {
   });
 
   it('lets in who was away for longer than is remembered', () => {
-    expect(descends(after(33), sightingOf(after(1)))).toBe(true);
-    expect(descends(after(32), sightingOf(after(1)))).toBe(true);
-    expect(descends(after(32, NO_STARTS, 100), sightingOf(after(1))), 'as far as it is').toBe(false);
+    expect(descends(after(33), latestIncarnation(after(1)))).toBe(true);
+    expect(descends(after(32), latestIncarnation(after(1)))).toBe(true);
+    expect(descends(after(32, NO_STARTS, 100), latestIncarnation(after(1))), 'as far as it is').toBe(false);
   });
 
   it('is told as text', () => {
-    for (const lineage of [after(1), after(3), after(40)])
-      expect(parseLineage(formatLineage(lineage))).toEqual(lineage);
+    for (const incarnations of [after(1), after(3), after(40)])
+      expect(parseIncarnations(formatIncarnations(incarnations))).toEqual(incarnations);
     for (const text of [
       '',
       '1',
@@ -47,6 +47,6 @@ describe('a lineage', () => {
       '1:0000001g',
       '-1:00000001',
     ])
-      expect(parseLineage(text), text).toBeNull();
+      expect(parseIncarnations(text), text).toBeNull();
   });
 });

@@ -3,7 +3,7 @@
  * start of a node can tell whether the data that the node has now descend from it: an old copy of the directory that was put
  * back does not know that start, and of two processes on copies of one directory, neither knows the other's.
  */
-export interface Lineage {
+export interface IncarnationHistory {
   /** How many there have been. */
   readonly count: number;
   /** The last of them. */
@@ -11,7 +11,7 @@ export interface Lineage {
 }
 
 /** The newest start that was seen of another node, and how many there had been. */
-export interface Sighting {
+export interface Incarnation {
   readonly count: number;
   readonly start: string;
 }
@@ -19,33 +19,33 @@ export interface Sighting {
 /** So many are remembered: whoever missed more of them in a row cannot tell any more, and lets the node in. */
 const REMEMBERED = 32;
 
-export const NO_STARTS: Lineage = { count: 0, recent: [] };
+export const NO_STARTS: IncarnationHistory = { count: 0, recent: [] };
 
-export function begin({ count, recent }: Lineage, start: string): Lineage {
+export function begin({ count, recent }: IncarnationHistory, start: string): IncarnationHistory {
   return { count: count + 1, recent: [...recent, start].slice(-REMEMBERED) };
 }
 
 /** Whether data with this lineage descend from those of which `seen` was a start. */
-export function descends({ count, recent }: Lineage, seen: Sighting): boolean {
+export function descends({ count, recent }: IncarnationHistory, seen: Incarnation): boolean {
   const place = recent.length - 1 - (count - seen.count);
   // It began longer ago than is remembered.
   if (place < 0 && count > seen.count) return true;
   return recent[place] === seen.start;
 }
 
-export function sightingOf({ count, recent }: Lineage): Sighting {
+export function latestIncarnation({ count, recent }: IncarnationHistory): Incarnation {
   return { count, start: recent.at(-1) ?? '' };
 }
 
 const TEXT = /^([1-9]\d{0,14}):((?:[0-9a-f]{8},){0,31}[0-9a-f]{8})$/;
 
 /** As a node tells its lineage to its peers. */
-export function formatLineage({ count, recent }: Lineage): string {
+export function formatIncarnations({ count, recent }: IncarnationHistory): string {
   return `${count}:${recent.join(',')}`;
 }
 
 /** Reads what a peer tells; null if it is no lineage. */
-export function parseLineage(text: string): Lineage | null {
+export function parseIncarnations(text: string): IncarnationHistory | null {
   const [, count, starts] = TEXT.exec(text) ?? [];
   if (count === undefined || starts === undefined) return null;
   const recent = starts.split(',');

@@ -1,23 +1,23 @@
 import type { Configuration, NodeId, Random } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
-import { drawLife, isNamed } from './member-id.ts';
+import { randomId, isNamed } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
-import type { Place } from './member-record.ts';
+import type { MemberIdentity } from './member-record.ts';
 
 /** Data of release 0.1.0: its members were told by flags, which count this once where the log does not tell. */
-export function placeOfOldData(
+export function identityOfLegacyData(
   name: string,
   configuration: Configuration | null,
   listed: ReadonlyMap<string, string>,
   random: Random,
-): Place {
+): MemberIdentity {
   const others = (configuration === null ? [] : membersOf(configuration)).filter((id) => id !== name);
   const members = configuration === null ? [...listed.keys()] : [name, ...others];
   return {
     id: name as NodeId,
     // Alone, it need not get along with nodes of that release. And if it did have others, they must not take it for theirs.
-    identity: members.length > 1 ? '' : drawLife(random),
+    identity: members.length > 1 ? '' : randomId(random),
     founders: Object.fromEntries(members.map((id) => [id, ''])),
     addresses: Object.fromEntries(listed),
     since: 0,
@@ -40,7 +40,7 @@ export function checkVote(name: string, votedFor: string | null): void {
 
 /** A list may be old. But whom it names beyond the members cannot be added by it. Fails with a {@link MembershipError}. */
 export function checkList(
-  place: Place,
+  place: MemberIdentity,
   configuration: Configuration | null,
   listed: ReadonlyMap<string, string>,
   address: string,

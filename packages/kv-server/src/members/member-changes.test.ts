@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../testing/fake-node.ts';
-import { Changes, type ChangesOptions } from './member-changes.ts';
-import { drawLife } from './member-id.ts';
+import { MemberChanges, type MemberChangesOptions } from './member-changes.ts';
+import { randomId } from './member-id.ts';
 
 it('removes no successor where the voter is promoted whose disk was emptied', async () => {
   const clock = new VirtualClock();
@@ -13,14 +13,14 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
   const status = { ...new FakeNode(new KvStateMachine(), clock).status(), configuration: members };
   const asked: MembershipChange[] = [];
   const changeMembership = (changes: MembershipChange[]) => Promise.resolve(asked.push(...changes));
-  const changes = new Changes({
+  const changes = new MemberChanges({
     clock,
     node: { id: status.id, status: () => status, changeMembership },
     place: () => ({ identity: 'a' }),
     addressOf: () => null,
     factsOf: () => ({}),
-  } as unknown as ChangesOptions);
-  await changes.carryOut({ type: 'promote', id: 'n2', replaces: null });
+  } as unknown as MemberChangesOptions);
+  await changes.execute({ type: 'promote', id: 'n2', replaces: null });
   expect(asked).toEqual([]);
 });
 
@@ -31,14 +31,14 @@ it('brings no member back that is removed while its promotion waits', async () =
     configuration: configuration(['n1', 'n2'].map(nodeId)),
     peers: [{ id: 'n2', recentlyActive: true }],
   };
-  const changes = new Changes({
+  const changes = new MemberChanges({
     clock,
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: () => 'n2:1',
     // As a member of the first release answers.
-    ask: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
-  } as unknown as ChangesOptions);
-  const promotion = changes.carryOut({ type: 'promote', id: 'n2', replaces: null });
+    send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+  } as unknown as MemberChangesOptions);
+  const promotion = changes.execute({ type: 'promote', id: 'n2', replaces: null });
   status.configuration = configuration([nodeId('n1')]);
   await expect(promotion).rejects.toMatchObject({ code: 'member_not_found' });
 });
@@ -49,15 +49,15 @@ it('takes no node in when another of its name was taken in while it waited', asy
     ...new FakeNode(new KvStateMachine(), clock).status(),
     configuration: configuration([nodeId('n1')]),
   };
-  const newcomer = { name: nodeId('n2'), life: drawLife(new SeededRandom(1)), address: 'n2:1' };
+  const newcomer = { name: nodeId('n2'), life: randomId(new SeededRandom(1)), address: 'n2:1' };
   const who = { ...newcomer, release: '1', place: null, party: null, sees: {}, members: null, leader: null };
-  const changes = new Changes({
+  const changes = new MemberChanges({
     clock,
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: () => null,
-    ask: () => Promise.resolve(who),
-  } as unknown as ChangesOptions);
-  const admission = changes.carryOut({ type: 'admit', ...newcomer, role: 'voter', replaces: null });
+    send: () => Promise.resolve(who),
+  } as unknown as MemberChangesOptions);
+  const admission = changes.execute({ type: 'admit', ...newcomer, role: 'voter', replaces: null });
   status.configuration = configuration(['n1', 'n2..1id4rl21'].map(nodeId));
   await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });
@@ -69,13 +69,13 @@ it('refuses the second of two removals that together leave no majority', async (
     configuration: configuration(['n1', 'n2', 'n3', 'n4'].map(nodeId)),
     peers: ['n3', 'n4'].map((id) => ({ id, recentlyActive: true })),
   };
-  const changes = new Changes({
+  const changes = new MemberChanges({
     clock,
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: (id: string) => `${id}:1`,
-    ask: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
-  } as unknown as ChangesOptions);
-  const removal = changes.carryOut({ type: 'remove', id: 'n4' });
+    send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+  } as unknown as MemberChangesOptions);
+  const removal = changes.execute({ type: 'remove', id: 'n4' });
   status.configuration = configuration(['n1', 'n2', 'n4'].map(nodeId));
   await expect(removal).rejects.toMatchObject({ code: 'quorum_at_risk' });
 });

@@ -11,49 +11,49 @@ import {
 import { MembershipError } from './errors.ts';
 import { isNamed, laterId, nameOf, roleOfUnstarted, startedId, unstartedId } from './member-id.ts';
 import { findMember, listMembers, type MemberList, type MemberStatus } from './member-list.ts';
-import type { Place } from './member-record.ts';
+import type { MemberIdentity } from './member-record.ts';
 import {
-  parseWho,
+  parsePeerInfo,
   unlessRefused,
   type Admission,
   type Change,
-  type Question,
-  type Who,
+  type PeerRequest,
+  type PeerInfo,
 } from './peer-requests.ts';
 import type { MemberFacts } from './peers.ts';
 import { assertDispensable, refusalFor } from './refusals.ts';
 
-export interface ChangesOptions {
+export interface MemberChangesOptions {
   readonly clusterId: string;
   readonly node: Pick<
     RaftNode<unknown>,
     'id' | 'inspect' | 'status' | 'changeMembership' | 'transferLeadership'
   >;
-  readonly place: () => Place;
+  readonly place: () => MemberIdentity;
   readonly clock: Clock;
   readonly random: Random;
-  readonly ask: (address: string, question: Question, timeoutMs?: number) => Promise<unknown>;
+  readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
   readonly addressOf: (member: NodeId) => string | null;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
 }
 
 /** How long a change waits for another one to end. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 const RETRY_MS = 50;
 /** A leader waits for others, which wait for it. */
 const RELAY_MS = 15_000;
 
 /** Carries out changes of the members: on the leader itself, elsewhere by asking it. */
-export class Changes {
-  readonly #options: ChangesOptions;
+export class MemberChanges {
+  readonly #options: MemberChangesOptions;
 
-  constructor(options: ChangesOptions) {
+  constructor(options: MemberChangesOptions) {
     this.#options = options;
   }
 
   /** Fails with a {@link MembershipError}. `relayed`: another node took this one for the leader. */
-  async carryOut(change: Change, relayed = false): Promise<unknown> {
-    const { node, ask, addressOf } = this.#options;
+  async execute(change: Change, relayed = false): Promise<unknown> {
+    const { node, send, addressOf } = this.#options;
     const { role, leader } = node.status();
     if (role === 'leader') return await this.#lead(change);
     const address = leader === null ? null : addressOf(leader);
@@ -63,7 +63,7 @@ export class Changes {
       throw new MembershipError('no_leader', `${node.id} knows no leader: ${this.#whyNone()}`);
     }
     try {
-      return unlessRefused(await ask(address, { ask: 'change', relayed: true, change }, RELAY_MS));
+      return unlessRefused(await send(address, { ask: 'change', relayed: true, change }, RELAY_MS));
     } catch (error) {
       // The one that led may have been removed a moment ago.
       if (change.type === 'list') return this.#list();
@@ -90,7 +90,7 @@ export class Changes {
       case 'remove':
         return await this.#remove(this.#find(change.id));
       case 'lead':
-        return await this.#handOver(change.to);
+        return await this.#transferLeadership(change.to);
     }
   }
 
@@ -105,15 +105,15 @@ export class Changes {
   /** Makes a node without data a learner. What stands in its way is found out before anything changes. */
   async #admit({
     name,
-    life,
+    life: directoryId,
     address,
     role,
     replaces,
   }: Extract<Change, { type: 'admit' }>): Promise<Admission> {
     const namesakes = (): NodeId[] => this.#members().filter((id) => isNamed(id, name));
     const predecessors = namesakes();
-    const who = await this.#meet(address);
-    if (who.life !== life || who.name !== name)
+    const who = await this.#requestInfo(address);
+    if (who.life !== directoryId || who.name !== name)
       throw new MembershipError(
         'node_unreachable',
         `${name} advertises the peer address ${address}, but ${who.name} answers there; correct --advertise-peers`,
@@ -122,9 +122,9 @@ export class Changes {
     const wanted = replaces === null ? null : findMember(this.#members(), replaces);
     const unstarted = this.#unstartedAt(address, wanted);
     const replaced = wanted === unstarted ? null : wanted;
-    for (const id of predecessors) if (id !== replaced) await this.#assertGone(id, name, life);
+    for (const id of predecessors) if (id !== replaced) await this.#assertGone(id, name, directoryId);
     // Nobody can know for certain whether a node of this name was a member before: only founders have their plain name.
-    const id = unstarted === null ? laterId(name, life) : startedId(name, unstarted);
+    const id = unstarted === null ? laterId(name, directoryId) : startedId(name, unstarted);
     if (roleOfUnstarted(id) !== null)
       throw new MembershipError(
         'not_joinable',
@@ -181,7 +181,7 @@ export class Changes {
   }
 
   /** Two nodes of one name would undo each other's work: the one before must be gone. */
-  async #assertGone(id: NodeId, name: string, life: string): Promise<void> {
+  async #assertGone(id: NodeId, name: string, directoryId: string): Promise<void> {
     const { node, addressOf } = this.#options;
     const taken = new MembershipError(
       'not_joinable',
@@ -189,8 +189,8 @@ export class Changes {
     );
     if (id === node.id) throw taken;
     const address = addressOf(id);
-    const who = address === null ? null : await this.#meet(address).catch(() => null);
-    if (who?.place?.id === id && who.life !== life) throw taken;
+    const who = address === null ? null : await this.#requestInfo(address).catch(() => null);
+    if (who?.place?.id === id && who.life !== directoryId) throw taken;
     if (this.#isActive(id) && who === null)
       throw new MembershipError(
         'change_in_progress',
@@ -202,7 +202,7 @@ export class Changes {
   async #add({ address, role, replaces, unstarted }: Extract<Change, { type: 'add' }>): Promise<unknown> {
     if (replaces !== null) this.#find(replaces);
     const mayCome = unstarted === true && replaces === null;
-    const who = await this.#meet(address).catch((error: unknown) => {
+    const who = await this.#requestInfo(address).catch((error: unknown) => {
       if (mayCome && error instanceof MembershipError && error.code === 'node_unreachable') return null;
       throw error;
     });
@@ -298,19 +298,25 @@ export class Changes {
     return this.#list();
   }
 
-  async #handOver(to: string | null): Promise<{ leader: string | null }> {
+  async #transferLeadership(to: string | null): Promise<{ leader: string | null }> {
     const { node } = this.#options;
-    const heir = to === null ? undefined : this.#find(to);
-    if (heir === node.id) return { leader: node.id };
-    if (heir !== undefined && !this.#configuration().voters.includes(heir))
-      throw new MembershipError('invalid_request', `${heir} is not a voter, so it cannot become leader`);
-    if (heir !== undefined && !this.#isActive(heir))
-      throw new MembershipError('node_unreachable', `${heir} does not respond, so it cannot become leader`);
-    const handed = await node.transferLeadership(heir);
+    const transferee = to === null ? undefined : this.#find(to);
+    if (transferee === node.id) return { leader: node.id };
+    if (transferee !== undefined && !this.#configuration().voters.includes(transferee))
+      throw new MembershipError(
+        'invalid_request',
+        `${transferee} is not a voter, so it cannot become leader`,
+      );
+    if (transferee !== undefined && !this.#isActive(transferee))
+      throw new MembershipError(
+        'node_unreachable',
+        `${transferee} does not respond, so it cannot become leader`,
+      );
+    const handed = await node.transferLeadership(transferee);
     if (!handed)
       throw new MembershipError(
         'change_in_progress',
-        `${heir ?? 'no other voter'} did not take over in time; ${node.id} remains the leader`,
+        `${transferee ?? 'no other voter'} did not take over in time; ${node.id} remains the leader`,
       );
     return { leader: await this.#nextLeader() };
   }
@@ -318,7 +324,7 @@ export class Changes {
   /** Who leads now, once that is known here. */
   async #nextLeader(): Promise<string | null> {
     const { node, clock } = this.#options;
-    const end = clock.monotonicNow() + PATIENCE_MS;
+    const end = clock.monotonicNow() + TIMEOUT_MS;
     while (node.status().leader === null && clock.monotonicNow() < end) await this.#pause();
     return node.status().leader;
   }
@@ -333,7 +339,7 @@ export class Changes {
    */
   async #apply(changes: () => readonly MembershipChange[]): Promise<void> {
     const { node, clock } = this.#options;
-    const end = clock.monotonicNow() + PATIENCE_MS;
+    const end = clock.monotonicNow() + TIMEOUT_MS;
     for (;;) {
       try {
         const left = changes();
@@ -349,13 +355,13 @@ export class Changes {
     }
   }
 
-  async #meet(address: string): Promise<Who> {
-    return parseWho(unlessRefused(await this.#reach(address, { ask: 'who' })));
+  async #requestInfo(address: string): Promise<PeerInfo> {
+    return parsePeerInfo(unlessRefused(await this.#reach(address, { ask: 'who' })));
   }
 
-  async #reach(address: string, question: Question, timeoutMs?: number): Promise<unknown> {
+  async #reach(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {
     try {
-      return await this.#options.ask(address, question, timeoutMs);
+      return await this.#options.send(address, request, timeoutMs);
     } catch (error) {
       throw new MembershipError(
         'node_unreachable',
@@ -380,12 +386,12 @@ export class Changes {
 
   /** Whether a member is there now: one that died a moment ago still counts as active, and a change that needs it would hang. */
   async #answers(id: NodeId): Promise<boolean> {
-    const { node, ask, addressOf } = this.#options;
+    const { node, send, addressOf } = this.#options;
     const address = addressOf(id);
     if (id === node.id) return true;
     if (!this.#isActive(id) || address === null) return false;
     try {
-      return parseWho(unlessRefused(await ask(address, { ask: 'who' }))).place?.id === id;
+      return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }))).place?.id === id;
     } catch (error) {
       // Members of release 0.1.0 know no questions.
       return error instanceof Error && 'code' in error && error.code === 'unsupported';

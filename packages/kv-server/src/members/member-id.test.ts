@@ -3,7 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import {
-  drawLife,
+  randomId,
   isNamed,
   laterId,
   nameOf,
@@ -18,18 +18,18 @@ describe('the id of a member', () => {
 
   it('tells its name, also where another node of that name came later', () => {
     for (const name of ['n2', 'a', 'db.example-1', 'x'.repeat(63)]) {
-      const id = laterId(name, drawLife(random));
+      const id = laterId(name, randomId(random));
       expect(isNodeId(id), id).toBe(true);
       expect(id).not.toBe(name);
       expect([isNamed(id, name), isNamed(name, name), isNamed(id, 'other')]).toEqual([true, true, false]);
     }
-    expect(nameOf(laterId('n2', drawLife(random)))).toBe('n2');
+    expect(nameOf(laterId('n2', randomId(random)))).toBe('n2');
     expect(nameOf('n2')).toBe('n2');
   });
 
   it('tells what a node is to become that was not started, and stays unique when it is', () => {
     const id = unstartedId('learner', random);
-    expect([isNodeId(id), roleOfUnstarted(id), roleOfUnstarted(laterId('n1', drawLife(random)))]).toEqual([
+    expect([isNodeId(id), roleOfUnstarted(id), roleOfUnstarted(laterId('n1', randomId(random)))]).toEqual([
       true,
       'learner',
       null,
@@ -44,7 +44,7 @@ describe('the id of a member', () => {
   });
 
   it('is another one for every data directory', () => {
-    const ids = Array.from({ length: 1000 }, () => laterId('n1', drawLife(random)));
+    const ids = Array.from({ length: 1000 }, () => laterId('n1', randomId(random)));
     expect(new Set(ids).size).toBe(1000);
     expect(laterId('n1', '0'.repeat(32))).toBe('n1..00000000');
   });

@@ -11,9 +11,9 @@ const SUFFIX_CHARACTERS = 8;
 /** What of a name fits into an id beside the suffix. */
 const MAX_STEM = 63 - SUFFIX_CHARACTERS - 2;
 
-/** The id of the node of `name` whose data directory has this life; see {@link drawLife}. */
-export function laterId(name: string, life: string): NodeId {
-  const digits = Number.parseInt(life.slice(0, 10), 16).toString(36).padStart(SUFFIX_CHARACTERS, '0');
+/** The id of the node of `name` whose data directory has this life; see {@link randomId}. */
+export function laterId(name: string, directoryId: string): NodeId {
+  const digits = Number.parseInt(directoryId.slice(0, 10), 16).toString(36).padStart(SUFFIX_CHARACTERS, '0');
   return nodeId(`${name.slice(0, MAX_STEM)}..${digits.slice(-SUFFIX_CHARACTERS)}`);
 }
 
@@ -25,7 +25,7 @@ const UNSTARTED = /^unstarted-(voter|learner)\.\.([0-9a-z]{8})$/;
 
 /** The id of a member whose node has not been started yet. */
 export function unstartedId(role: 'voter' | 'learner', random: Random): NodeId {
-  return laterId(`unstarted-${role}`, drawLife(random));
+  return laterId(`unstarted-${role}`, randomId(random));
 }
 
 /** What a member is to become whose node has not been started yet; null for any other member. */
@@ -54,11 +54,11 @@ export function isNamed(id: string, name: string): boolean {
 }
 
 /** Names a data directory, or a cluster, for good: 32 hexadecimal digits by chance. */
-export function drawLife(random: Random): string {
-  return Array.from({ length: 4 }, () => drawStart(random)).join('');
+export function randomId(random: Random): string {
+  return Array.from({ length: 4 }, () => randomIncarnation(random)).join('');
 }
 
 /** Names one start of a node: 8 hexadecimal digits by chance. */
-export function drawStart(random: Random): string {
+export function randomIncarnation(random: Random): string {
   return random.uint32().toString(16).padStart(8, '0');
 }

@@ -10,7 +10,7 @@ import type { PeerHooks } from './peers.ts';
 const FACT = 'stateMemory';
 
 /** Adds the memory of this node, where it is known, to what the node tells when it meets a peer. */
-export function tellingOfMemory(hooks: PeerHooks, stateMemory: number | null): PeerHooks {
+export function withMemoryFact(hooks: PeerHooks, stateMemory: number | null): PeerHooks {
   if (stateMemory === null) return hooks;
   return { ...hooks, facts: () => ({ ...hooks.facts(), [FACT]: String(stateMemory) }) };
 }
@@ -38,10 +38,10 @@ export interface MemoryView {
 /** `settings` with the limits that they leave open, chosen for the member with the least memory. */
 export function fitToMembers(settings: Settings, { stateMemory, others, current }: MemoryView): Settings {
   // A member of an earlier release tells nothing, and is taken to be no smaller than the rest.
-  const told = others.flatMap((facts) =>
+  const reported = others.flatMap((facts) =>
     /^\d{1,15}$/.test(facts?.[FACT] ?? '') ? Number(facts?.[FACT]) : [],
   );
-  const fitted = settingsWithin(Math.min(stateMemory, ...told), settings);
+  const fitted = settingsWithin(Math.min(stateMemory, ...reported), settings);
   if (!others.includes(undefined)) return fitted;
   // The member that is away may be the smallest, and must be able to come back: no limit rises meanwhile.
   const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>

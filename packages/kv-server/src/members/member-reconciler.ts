@@ -11,17 +11,17 @@ import type {
 import { every } from '../util/every.ts';
 import { nameOf } from './member-id.ts';
 import type { MemberList } from './member-list.ts';
-import type { RecordKeeper } from './member-record-store.ts';
-import type { Place } from './member-record.ts';
-import { parseWho, unlessRefused, type Change, type Who } from './peer-requests.ts';
-import { tellAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
+import type { MemberRecordStore } from './member-record-store.ts';
+import type { MemberIdentity } from './member-record.ts';
+import { parsePeerInfo, unlessRefused, type Change, type PeerInfo } from './peer-requests.ts';
+import { setPeerAddress, type MemberFacts, type PeerNetwork } from './peers.ts';
 
-export interface ChoresOptions {
+export interface MemberReconcilerOptions {
   readonly node: Pick<
     RaftNode<unknown>,
     'id' | 'inspect' | 'status' | 'changeMembership' | 'read' | 'campaign'
   >;
-  readonly record: RecordKeeper;
+  readonly record: MemberRecordStore;
   readonly network: PeerNetwork;
   readonly clock: Clock;
   /** Where peers reach this node. */
@@ -29,7 +29,7 @@ export interface ChoresOptions {
   /** Where `--cluster` says that nodes are, by their names. */
   readonly listed: ReadonlyMap<string, string>;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
-  readonly carryOut: (change: Change) => Promise<unknown>;
+  readonly execute: (change: Change) => Promise<unknown>;
   /** Hears how far a newcomer has come. */
   readonly onProgress: (what: string) => void;
   /** The cluster goes on without this node. */
@@ -38,7 +38,7 @@ export interface ChoresOptions {
 
 const PERIOD_MS = 500;
 /** Without a leader for so many periods, others are asked whether this node is still a member. */
-const PATIENCE = 6;
+const LEADERLESS_PERIODS = 6;
 /** For about a second, whoever begins a cluster looks whether the others take part. */
 const OPENING_MS = 25;
 const OPENING_TRIES = 40;
@@ -46,21 +46,21 @@ const OPENING_TRIES = 40;
 const PROGRESS = 4;
 
 /** What a member sees to now and then: that it gets the vote it was promised, that its cluster knows the way to everybody, and that it leaves when it was removed. */
-export class Chores {
-  readonly #options: ChoresOptions;
+export class MemberReconciler {
+  readonly #options: MemberReconcilerOptions;
   readonly #cancel: Cancel;
   #stopped = false;
   #changing = false;
   #periodsWithoutLeader = 0;
   #isCaughtUp = false;
   #isSettled = false;
-  #asking = false;
+  #isRequesting = false;
   #periods = 0;
 
-  constructor(options: ChoresOptions) {
+  constructor(options: MemberReconcilerOptions) {
     this.#options = options;
     this.#catchUp();
-    this.#cancel = every(options.clock, PERIOD_MS, () => this.#look());
+    this.#cancel = every(options.clock, PERIOD_MS, () => this.#check());
     this.#openCluster(OPENING_TRIES);
   }
 
@@ -106,14 +106,14 @@ export class Chores {
     });
   }
 
-  #look(): void {
+  #check(): void {
     const { node, record } = this.#options;
     const { place } = record;
     const view = node.inspect().view;
     if (place !== null && view.configurationIndex <= view.commit) this.#onCommitted(view, place);
     if (this.#stopped) return;
     this.#periodsWithoutLeader = view.leader === null ? this.#periodsWithoutLeader + 1 : 0;
-    if (this.#periodsWithoutLeader >= PATIENCE) void this.#askForNews(view);
+    if (this.#periodsWithoutLeader >= LEADERLESS_PERIODS) void this.#requestMembers(view);
     if (place === null) return;
     if (!this.#isCaughtUp && place.since > 0 && ++this.#periods % PROGRESS === 0) void this.#showProgress();
     if (view.role === 'leader') void this.#correctAddresses(view.configuration);
@@ -122,10 +122,10 @@ export class Chores {
       view.configuration.target === null &&
       this.#lacksItsVote(view.configuration, place)
     )
-      void this.#askForVote(place);
+      void this.#requestPromotion(place);
   }
 
-  #onCommitted({ configuration, configurationIndex }: RaftView, place: Place): void {
+  #onCommitted({ configuration, configurationIndex }: RaftView, place: MemberIdentity): void {
     const { node, record } = this.#options;
     const members = membersOf(configuration);
     if (!members.includes(node.id) && configurationIndex > place.since && members.length > 0) {
@@ -143,7 +143,7 @@ export class Chores {
     record.amend({ removed: true }).then(onRemoved, onRemoved);
   }
 
-  #lacksItsVote({ learners, voters }: Configuration, place: Place): boolean {
+  #lacksItsVote({ learners, voters }: Configuration, place: MemberIdentity): boolean {
     const { node } = this.#options;
     if (place.wants !== 'voter') return false;
     if (learners.includes(node.id)) return true;
@@ -152,8 +152,8 @@ export class Chores {
   }
 
   async #showProgress(): Promise<void> {
-    const { node, carryOut, onProgress } = this.#options;
-    const list = (await carryOut({ type: 'list' }).catch(() => null)) as MemberList | null;
+    const { node, execute, onProgress } = this.#options;
+    const list = (await execute({ type: 'list' }).catch(() => null)) as MemberList | null;
     const self = list?.members.find(({ id }) => id === node.id);
     if (self === undefined || list?.leader === null || this.#isCaughtUp) return;
     const { match, last } = self;
@@ -162,9 +162,9 @@ export class Chores {
     );
   }
 
-  async #askForVote({ id, replaces }: Place): Promise<void> {
+  async #requestPromotion({ id, replaces }: MemberIdentity): Promise<void> {
     await this.#oneAtATime(async () => {
-      await this.#options.carryOut({ type: 'promote', id, replaces });
+      await this.#options.execute({ type: 'promote', id, replaces });
     });
   }
 
@@ -191,8 +191,8 @@ export class Chores {
     const isKnown = Object.hasOwn(configuration.addresses, id);
     // Whoever is silent may have been moved since it told its address.
     if (isKnown && !peers.some((peer) => peer.id === id && peer.recentlyActive)) return undefined;
-    const told = factsOf(id).peerAddress;
-    if (told !== undefined || isKnown) return told;
+    const reported = factsOf(id).peerAddress;
+    if (reported !== undefined || isKnown) return reported;
     return listed.get(nameOf(id)) ?? record.place?.addresses[id];
   }
 
@@ -213,34 +213,34 @@ export class Chores {
    * Who was away when it was removed is refused by the others, and would never hear why. Who was away when all the others changed
    * would refuse them. Who waits for a program to add it would refuse a leader that its options do not name.
    */
-  async #askForNews({ configurationIndex, configuration }: RaftView): Promise<void> {
+  async #requestMembers({ configurationIndex, configuration }: RaftView): Promise<void> {
     const { node, network, record, listed, address: own } = this.#options;
-    if (this.#asking) return;
-    this.#asking = true;
+    if (this.#isRequesting) return;
+    this.#isRequesting = true;
     const past = record.place?.addresses ?? Object.fromEntries(listed);
     const others = membersOf(configuration).filter((id) => id !== node.id);
     const now = others.map((id) => network.addressOf(id) ?? listed.get(nameOf(id)) ?? past[id]);
     // Who was removed before it had received anything knows only those who took it in.
     const addresses = new Set([...now, ...Object.values(past)].filter((address) => address !== own()));
-    const answers = await Promise.all([...addresses].map((address) => this.#meet(address)));
-    this.#asking = false;
+    const answers = await Promise.all([...addresses].map((address) => this.#requestInfo(address)));
+    this.#isRequesting = false;
     const { place } = record;
     const ours = answers.filter((who) => place === null || who?.place?.identity === place.identity);
-    const told = ours.flatMap((who) => who?.members ?? []);
-    const [news] = told.sort((a, b) => b.index - a.index);
+    const reported = ours.flatMap((who) => who?.members ?? []);
+    const [newest] = reported.sort((a, b) => b.index - a.index);
     // What this node has at the same index may not have committed, as far as it knows; this has.
     const known = Math.max(configurationIndex, place?.since ?? 0);
-    if (news === undefined || news.index < known || this.#stopped) return;
+    if (newest === undefined || newest.index < known || this.#stopped) return;
     // Where it may be added again, it must hear those who do.
-    for (const [id, address] of Object.entries(news.addresses))
-      if (id !== node.id && address !== null) tellAddress(network, id as NodeId, address);
-    if (place !== null && !Object.hasOwn(news.addresses, node.id)) this.#leave();
+    for (const [id, address] of Object.entries(newest.addresses))
+      if (id !== node.id && address !== null) setPeerAddress(network, id as NodeId, address);
+    if (place !== null && !Object.hasOwn(newest.addresses, node.id)) this.#leave();
   }
 
-  async #meet(address: string | undefined): Promise<Who | null> {
+  async #requestInfo(address: string | undefined): Promise<PeerInfo | null> {
     if (address === undefined) return null;
     try {
-      return parseWho(unlessRefused(await this.#options.network.ask(address, { ask: 'who' })));
+      return parsePeerInfo(unlessRefused(await this.#options.network.ask(address, { ask: 'who' })));
     } catch {
       return null;
     }

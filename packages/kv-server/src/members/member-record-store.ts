@@ -1,8 +1,20 @@
 import type { NodeId, Random } from '@seaworthy/core';
 
-import { begin, descends, sightingOf, type Lineage, type Sighting } from './incarnation-history.ts';
-import { drawLife, drawStart } from './member-id.ts';
-import { decodeRecord, encodeRecord, newRecord, type MemberRecord, type Place } from './member-record.ts';
+import {
+  begin,
+  descends,
+  latestIncarnation,
+  type IncarnationHistory,
+  type Incarnation,
+} from './incarnation-history.ts';
+import { randomId, randomIncarnation } from './member-id.ts';
+import {
+  decodeRecord,
+  encodeRecord,
+  newRecord,
+  type MemberRecord,
+  type MemberIdentity,
+} from './member-record.ts';
 
 /** A small record beside log and snapshots, replaced as a whole; `openStorage` of `@seaworthy/storage-fs` has one. */
 export interface Note {
@@ -12,7 +24,7 @@ export interface Note {
 }
 
 /** Keeps the {@link MemberRecord} of a data directory. */
-export class RecordKeeper {
+export class MemberRecordStore {
   readonly #note: Note;
   #record: MemberRecord;
   /** Whether the node was started on this directory before, and never took part. */
@@ -25,33 +37,33 @@ export class RecordKeeper {
   }
 
   /** Reads the record, or makes one that is durable before anybody can hear of it. */
-  static async open(note: Note, random: Random): Promise<RecordKeeper> {
+  static async open(note: Note, random: Random): Promise<MemberRecordStore> {
     const stored = await note.read();
-    if (stored !== null) return new RecordKeeper(note, decodeRecord(stored), true);
-    const keeper = new RecordKeeper(note, newRecord(drawLife(random)), false);
+    if (stored !== null) return new MemberRecordStore(note, decodeRecord(stored), true);
+    const keeper = new MemberRecordStore(note, newRecord(randomId(random)), false);
     await keeper.#save({});
     return keeper;
   }
 
-  get life(): string {
+  get directoryId(): string {
     return this.#record.life;
   }
 
-  get starts(): Lineage {
+  get starts(): IncarnationHistory {
     return this.#record.starts;
   }
 
-  get place(): Place | null {
+  get place(): MemberIdentity | null {
     return this.#record.place;
   }
 
   /** Takes a place in a cluster, for good. */
-  async settle(place: Place): Promise<void> {
+  async saveIdentity(place: MemberIdentity): Promise<void> {
     await this.#save({ place });
   }
 
   /** Changes what is known of the place. */
-  async amend(changes: Partial<Place>): Promise<void> {
+  async amend(changes: Partial<MemberIdentity>): Promise<void> {
     const { place } = this.#record;
     if (place !== null) await this.#save({ place: { ...place, ...changes } });
   }
@@ -63,7 +75,7 @@ export class RecordKeeper {
   async start(random: Random): Promise<void> {
     const before = this.#record;
     try {
-      await this.#save({ starts: begin(before.starts, drawStart(random)) });
+      await this.#save({ starts: begin(before.starts, randomIncarnation(random)) });
     } catch (error) {
       if (!isRetryable(error)) throw error;
       this.#record = before;
@@ -76,23 +88,25 @@ export class RecordKeeper {
   }
 
   /** The newest start that was seen of a member. */
-  sightOf(peer: NodeId): Sighting | null {
+  lastIncarnationOf(peer: NodeId): Incarnation | null {
     return this.#record.seen[peer] ?? null;
   }
 
   /** Whether this is a start of a member that was not seen before, though an earlier one was. */
-  isNews(peer: NodeId, { count }: Lineage): boolean {
+  isNewIncarnation(peer: NodeId, { count }: IncarnationHistory): boolean {
     const seen = this.#record.seen[peer];
     return seen !== undefined && count > seen.count;
   }
 
   /** Whether a member that shows this lineage has what it had when it was last seen. If so, remembers the sight. */
-  recognises(peer: NodeId, lineage: Lineage): boolean {
+  recognises(peer: NodeId, incarnations: IncarnationHistory): boolean {
     const seen = this.#record.seen[peer];
-    if (seen !== undefined && !descends(lineage, seen)) return false;
-    if (seen?.count !== lineage.count)
+    if (seen !== undefined && !descends(incarnations, seen)) return false;
+    if (seen?.count !== incarnations.count)
       // A disk that fails this write fails those of the log, too, and that ends the node.
-      this.#save({ seen: { ...this.#record.seen, [peer]: sightingOf(lineage) } }).catch(() => undefined);
+      this.#save({ seen: { ...this.#record.seen, [peer]: latestIncarnation(incarnations) } }).catch(
+        () => undefined,
+      );
     return true;
   }
 

@@ -1,10 +1,10 @@
 import { isNodeId, type Configuration, type NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
-import { NO_STARTS, type Lineage, type Sighting } from './incarnation-history.ts';
+import { NO_STARTS, type IncarnationHistory, type Incarnation } from './incarnation-history.ts';
 
 /** The place of a data directory in a cluster. */
-export interface Place {
+export interface MemberIdentity {
   /** The name by which Raft knows this node. */
   readonly id: NodeId;
   /** Drawn at the birth of the cluster; empty for one that release 0.1.0 began. */
@@ -32,17 +32,17 @@ export interface Place {
 export interface MemberRecord {
   /** Names the directory for good, from its first start on. */
   readonly life: string;
-  readonly starts: Lineage;
+  readonly starts: IncarnationHistory;
   /** The newest start that was seen of each other member. */
-  readonly seen: Readonly<Record<string, Sighting>>;
+  readonly seen: Readonly<Record<string, Incarnation>>;
   /** Null as long as the node belongs to no cluster. */
-  readonly place: Place | null;
+  readonly place: MemberIdentity | null;
 }
 
-export const LIFE = /^[0-9a-f]{32}$/;
+export const RANDOM_ID = /^[0-9a-f]{32}$/;
 
 const nodeId = z.string().refine(isNodeId, 'expected a node id');
-const life = z.string().regex(LIFE);
+const life = z.string().regex(RANDOM_ID);
 const start = z.string().regex(/^[0-9a-f]{8}$/);
 const count = z.int().min(0);
 
@@ -84,7 +84,7 @@ export function decodeRecord(bytes: Uint8Array): MemberRecord {
  * record first, then one or two entries, of which the last is at `since`. Whoever was taken in by others was told where they are.
  */
 export function isHalfRecovered(
-  { id, since, replaces, addresses }: Place,
+  { id, since, replaces, addresses }: MemberIdentity,
   last: number,
   members: Configuration | null,
 ): boolean {

@@ -5,43 +5,43 @@ import type { Address } from '../util/address.ts';
 import {
   acknowledgedBy,
   committedOn,
-  formatStanding,
+  formatLogState,
   lacks,
-  parseStanding,
-  type Standing,
+  parseLogState,
+  type LogState,
 } from './acknowledged.ts';
-import { Search, type Party } from './bootstrap.ts';
+import { Bootstrap, type BootstrapMode } from './bootstrap.ts';
 import { MembershipError, refusalCode } from './errors.ts';
-import { formatLineage, parseLineage } from './incarnation-history.ts';
-import { checkList, checkVote, placeOfOldData } from './legacy-data.ts';
-import { Changes } from './member-changes.ts';
+import { formatIncarnations, parseIncarnations } from './incarnation-history.ts';
+import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
+import { MemberChanges } from './member-changes.ts';
 import { nameOf } from './member-id.ts';
-import { Chores, membersOf } from './member-reconciler.ts';
-import type { RecordKeeper } from './member-record-store.ts';
-import { isHalfRecovered, type Place } from './member-record.ts';
-import { Whereabouts } from './peer-addresses.ts';
-import { introduce } from './peer-info.ts';
+import { MemberReconciler, membersOf } from './member-reconciler.ts';
+import type { MemberRecordStore } from './member-record-store.ts';
+import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
+import { PeerAddresses } from './peer-addresses.ts';
+import { peerInfoOf } from './peer-info.ts';
 import {
   encodeRefusal,
-  parseQuestion,
+  parsePeerRequest,
   unlessRefused,
   type Change,
-  type Memory,
-  type Question,
-  type Who,
+  type PeerRecord,
+  type PeerRequest,
+  type PeerInfo,
 } from './peer-requests.ts';
 import {
   factsFrom,
   levelOf,
   type MemberFacts,
-  type Objection,
+  type PeerRejection,
   type PeerHooks,
   type PeerNetwork,
 } from './peers.ts';
-import { Claims, yieldTo } from './split-brain-guard.ts';
-import { callRoll, checkWay, outdated } from './stale-data-check.ts';
-import type { Stored } from './stored-state.ts';
-import { Awaited } from './unstarted-member-monitor.ts';
+import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
+import { checkStaleData, checkJoinTarget, outdated } from './stale-data-check.ts';
+import type { StoredState } from './stored-state.ts';
+import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
 
 export interface MembershipOptions {
   readonly name: string;
@@ -56,15 +56,15 @@ export interface MembershipOptions {
   /** What `--cluster` lists, by names; this node alone without it. */
   readonly listed: ReadonlyMap<string, string>;
   /** With whom a node without data looks for its place. */
-  readonly party: Party;
+  readonly mode: BootstrapMode;
   /** How long a node that is to begin a cluster alone listens for others that take it for one of theirs. */
-  readonly knockMs: number;
+  readonly peerDetectionMs: number;
   readonly clock: Clock;
   readonly random: Random;
   /** Hears what the node waits for, and how far it has come. */
   readonly onWaiting: (what: string) => void;
   /** Describes this node to those who watch the cluster. */
-  readonly look: (since: number) => unknown;
+  readonly report: (since: number) => unknown;
   /** The node must end. */
   readonly onRefused: (error: MembershipError) => void;
   readonly onRemoved: (() => void) | null;
@@ -73,26 +73,26 @@ export interface MembershipOptions {
 /** The place of this node in a cluster: how it comes to it, what it tells others about it, and what it does for it. */
 export class Membership implements PeerHooks {
   readonly #options: MembershipOptions;
-  readonly #record: RecordKeeper;
+  readonly #record: MemberRecordStore;
   #network: PeerNetwork | null = null;
-  #search: Search | null = null;
+  #bootstrap: Bootstrap | null = null;
   #node: RaftNode<unknown> | null = null;
-  #changes: Changes | null = null;
-  #chores: Chores | null = null;
-  #claims: Claims | null = null;
-  #awaited: Awaited | null = null;
+  #changes: MemberChanges | null = null;
+  #reconciler: MemberReconciler | null = null;
+  #splitBrainGuard: SplitBrainGuard | null = null;
+  #unstartedMembers: UnstartedMemberMonitor | null = null;
   /** Whether it is known by now if this node has a place. */
   #isDecided = false;
   /** At this start. */
-  #standing: Standing | undefined;
-  readonly #whereabouts: Whereabouts;
+  #standing: LogState | undefined;
+  readonly #peerAddresses: PeerAddresses;
   /** Members of some cluster that take this node for one of theirs, although it is alone. */
-  readonly #knocks = new Set<string>();
+  readonly #unknownPeers = new Set<string>();
 
-  constructor(options: MembershipOptions, record: RecordKeeper) {
+  constructor(options: MembershipOptions, record: MemberRecordStore) {
     this.#options = options;
     this.#record = record;
-    this.#whereabouts = new Whereabouts({ ...options, record });
+    this.#peerAddresses = new PeerAddresses({ ...options, record });
   }
 
   /** The node's id, once it has a place. */
@@ -100,17 +100,17 @@ export class Membership implements PeerHooks {
     return this.#record.place?.id ?? null;
   }
 
-  get place(): Place | null {
+  get place(): MemberIdentity | null {
     return this.#record.place;
   }
 
   /** What a node without data waits for; null when it does not look for its place. */
   get waitsFor(): string | null {
-    return this.#search?.waitsFor ?? null;
+    return this.#bootstrap?.waitsFor ?? null;
   }
 
   get isCaughtUp(): boolean {
-    return this.#chores?.isCaughtUp === true;
+    return this.#reconciler?.isCaughtUp === true;
   }
 
   /** Told in every introduction. */
@@ -123,13 +123,13 @@ export class Membership implements PeerHooks {
       peerAddress: address(),
       level: String(NEWEST_LEVEL),
       ...(place === null ? {} : { identity: place.identity }),
-      ...(starts.count === 0 ? {} : { starts: formatLineage(starts) }),
-      ...(standing && { reached: String(standing.lastIndex), standing: formatStanding(standing) }),
+      ...(starts.count === 0 ? {} : { starts: formatIncarnations(starts) }),
+      ...(standing && { reached: String(standing.lastIndex), standing: formatLogState(standing) }),
     };
   };
 
   /** Whether a peer belongs to the same cluster, and still has what it had. */
-  readonly judge = (peer: NodeId, facts: PeerFacts): Objection | null => {
+  readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
     const { identity, starts, peerAddress, reached = Infinity, standing } = factsFrom(facts);
     const own = this.#record.place?.identity;
     // It waits for a program to add it; whoever knows it as a member wants it.
@@ -146,26 +146,26 @@ export class Membership implements PeerHooks {
         code: 'wrong_cluster',
         message: `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`,
       };
-    const lineage = starts === undefined ? null : parseLineage(starts);
-    if (lineage === null) return null;
-    const isNews = this.#record.isNews(peer, lineage);
-    const node = isNews ? this.#node?.inspect() : undefined;
+    const incarnations = starts === undefined ? null : parseIncarnations(starts);
+    if (incarnations === null) return null;
+    const isNewIncarnation = this.#record.isNewIncarnation(peer, incarnations);
+    const node = isNewIncarnation ? this.#node?.inspect() : undefined;
     const holdsAll =
       Number(reached) >= committedOn(peer, node) &&
-      !lacks(parseStanding(standing), acknowledgedBy(peer, node));
-    if (holdsAll && this.#record.recognises(peer, lineage)) return null;
+      !lacks(parseLogState(standing), acknowledgedBy(peer, node));
+    if (holdsAll && this.#record.recognises(peer, incarnations)) return null;
     return { code: 'outdated', message: `${peer} has lost data that it had before` };
   };
 
   /** Another node refused this one. */
-  readonly onObjection = (peer: NodeId, { code }: Objection): void => {
+  readonly onObjection = (peer: NodeId, { code }: PeerRejection): void => {
     if (code !== 'outdated') return;
     this.#options.onRefused(outdated(peer));
   };
 
   readonly answer = async (asked: unknown): Promise<unknown> => {
     try {
-      return await this.#answer(parseQuestion(asked));
+      return await this.#answer(parsePeerRequest(asked));
     } catch (error) {
       if (error instanceof MembershipError) return encodeRefusal(refusalCode(error), error.message);
       throw error;
@@ -173,19 +173,19 @@ export class Membership implements PeerHooks {
   };
 
   /** Somebody who is no peer introduced itself. */
-  knocked(peer: string): void {
-    this.#knocks.add(peer);
+  onUnknownPeer(peer: string): void {
+    this.#unknownPeers.add(peer);
   }
 
   /** The place that the data directory tells. Null where it has none yet. Fails with a {@link MembershipError}. */
-  async recall(stored: Stored): Promise<Place | null> {
+  async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
     this.#standing = stored.standing;
-    const place = await this.#recall(stored);
+    const place = await this.#loadIdentity(stored);
     this.#isDecided = true;
     return place;
   }
 
-  async #recall(stored: Stored): Promise<Place | null> {
+  async #loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
     const { place } = this.#record;
     if (place === null) {
       // Repair gives a term to an empty log, too. Taken for data of release 0.1.0, it would vote as the member that had its name.
@@ -203,30 +203,30 @@ export class Membership implements PeerHooks {
         'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
       );
     checkList(place, stored.configuration, this.#options.listed, this.#options.address());
-    await this.#callRoll(place, stored.configuration);
+    await this.#checkStaleData(place, stored.configuration);
     const names = new Set([...place.names, ...this.#options.listed.keys()]);
     if (names.size > place.names.length) await this.#record.amend({ names: [...names] });
     return this.#record.place;
   }
 
-  async #takeOver(stored: Stored): Promise<Place> {
+  async #takeOver(stored: StoredState): Promise<MemberIdentity> {
     const { name, listed, random, address } = this.#options;
     if (stored.configuration === null && listed.size < 2) {
       checkVote(name, stored.votedFor);
       await this.#listen();
     }
-    const place = placeOfOldData(name, stored.configuration, listed, random);
+    const place = identityOfLegacyData(name, stored.configuration, listed, random);
     checkList(place, stored.configuration, listed, address());
-    await this.#record.settle(place);
+    await this.#record.saveIdentity(place);
     return place;
   }
 
   /** Nobody has heard of this start yet, so it does no harm to give up. */
-  async #callRoll(
-    { id, identity, addresses, founders }: Place,
+  async #checkStaleData(
+    { id, identity, addresses, founders }: MemberIdentity,
     configuration: Configuration | null,
   ): Promise<void> {
-    const { listed, party } = this.#options;
+    const { listed, mode } = this.#options;
     const members = configuration === null ? Object.keys(founders) : membersOf(configuration);
     const whereIs = (member: string): readonly string[] => {
       const known = [
@@ -236,61 +236,61 @@ export class Membership implements PeerHooks {
       ];
       return known.filter((address) => address !== undefined);
     };
-    const ask = (where: string, question: Question, timeoutMs?: number): Promise<unknown> =>
-      this.#ask(where, question, timeoutMs);
-    if (party.kind === 'joining') await checkWay({ id, identity, ask }, party.addresses);
-    await callRoll({
+    const send = (where: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> =>
+      this.#send(where, request, timeoutMs);
+    if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send }, mode.addresses);
+    await checkStaleData({
       id,
       identity,
-      life: this.#record.life,
+      directoryId: this.#record.directoryId,
       starts: this.#record.starts,
       standing: this.#standing,
       others: this.#everybody(members.filter((member) => member !== id).flatMap(whereIs), addresses),
       own: whereIs(id),
-      ask,
+      send,
     });
   }
 
   /** An old copy may date from a time when the others were no members yet; but some flag or record may name them. */
-  #everybody(members: readonly string[], addresses: Place['addresses']): readonly string[] {
-    const { listed, party, address } = this.#options;
-    const joined = party.kind === 'joining' ? party.addresses : [];
+  #everybody(members: readonly string[], addresses: MemberIdentity['addresses']): readonly string[] {
+    const { listed, mode, address } = this.#options;
+    const joined = mode.kind === 'joining' ? mode.addresses : [];
     const all = new Set([...members, ...Object.values(addresses), ...listed.values(), ...joined]);
     all.delete(address());
     return [...all];
   }
 
   /** Looks for a place until there is one. Null when it was stopped. */
-  async seek(): Promise<Place | null> {
-    const { party, name, address, listening, clock, random, onWaiting } = this.#options;
-    if (party.kind === 'listed' && party.members.size < 2) await this.#listen();
+  async bootstrap(): Promise<MemberIdentity | null> {
+    const { mode, name, address, listening, clock, random, onWaiting } = this.#options;
+    if (mode.kind === 'listed' && mode.members.size < 2) await this.#listen();
     const port = listening?.().port;
     if (port !== undefined && !address().endsWith(`:${port}`))
       onWaiting(
         `it advertises ${address()} to the other nodes, but listens on port ${port}; make sure that the address is forwarded to this port`,
       );
-    this.#search = new Search({
+    this.#bootstrap = new Bootstrap({
       name,
-      life: this.#record.life,
+      directoryId: this.#record.directoryId,
       address,
-      party,
-      ask: (where, question, timeoutMs) => this.#ask(where, question, timeoutMs),
+      mode,
+      send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
       clock,
       random,
       onWaiting,
     });
-    const place = await this.#search.run();
-    if (place !== null) await this.#record.settle(place);
+    const place = await this.#bootstrap.run();
+    if (place !== null) await this.#record.saveIdentity(place);
     return place;
   }
 
   /** Members of a cluster call those that they lack at least every second. */
   async #listen(): Promise<void> {
-    const { clock, knockMs, clusterId } = this.#options;
-    if (knockMs === 0) return;
-    await new Promise<void>((resolve) => clock.schedule(knockMs, resolve));
-    if (this.#knocks.size === 0) return;
-    const others = [...this.#knocks].join(', ');
+    const { clock, peerDetectionMs, clusterId } = this.#options;
+    if (peerDetectionMs === 0) return;
+    await new Promise<void>((resolve) => clock.schedule(peerDetectionMs, resolve));
+    if (this.#unknownPeers.size === 0) return;
+    const others = [...this.#unknownPeers].join(', ');
     throw new MembershipError(
       'contradiction',
       `this node was started without other members, but ${others} of cluster ${JSON.stringify(clusterId)} have it as a member. ` +
@@ -301,13 +301,13 @@ export class Membership implements PeerHooks {
   /** Questions can be asked and answered from here on. */
   attachNetwork(network: PeerNetwork): void {
     this.#network = network;
-    this.#whereabouts.attach(network);
+    this.#peerAddresses.attach(network);
   }
 
   /** This start is durable before the node takes part. */
   async start(): Promise<void> {
     await this.#record.start(this.#options.random);
-    this.#whereabouts.giveAll();
+    this.#peerAddresses.giveAll();
   }
 
   /** The record of this node's place was found damaged on the disk. */
@@ -317,7 +317,7 @@ export class Membership implements PeerHooks {
 
   /** The members are others now, or were told anew. */
   onConfiguration(configuration: Configuration): void {
-    this.#whereabouts.follow(configuration, () => this.#node?.status().configuration ?? configuration);
+    this.#peerAddresses.follow(configuration, () => this.#node?.status().configuration ?? configuration);
   }
 
   /** Begins to see to the node's place, now that Raft runs. */
@@ -329,18 +329,18 @@ export class Membership implements PeerHooks {
     this.onConfiguration(node.status().configuration);
     const factsOf = (member: NodeId): Partial<MemberFacts> =>
       factsFrom(member === node.id ? this.facts() : network.peerFacts(member));
-    const changes = new Changes({
+    const changes = new MemberChanges({
       clusterId,
       node,
-      place: () => this.#record.place as Place,
+      place: () => this.#record.place as MemberIdentity,
       clock,
       random,
-      ask: (where, question, timeoutMs) => this.#ask(where, question, timeoutMs),
+      send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
       addressOf: (member) => (member === node.id ? address() : network.addressOf(member)),
       factsOf,
     });
     this.#changes = changes;
-    this.#chores = new Chores({
+    this.#reconciler = new MemberReconciler({
       node,
       record: this.#record,
       network,
@@ -348,7 +348,7 @@ export class Membership implements PeerHooks {
       address,
       listed,
       factsOf,
-      carryOut: (change) => changes.carryOut(change),
+      execute: (change) => changes.execute(change),
       onProgress: onWaiting,
       onRemoved,
     });
@@ -356,66 +356,72 @@ export class Membership implements PeerHooks {
       node,
       identity: () => this.#record.place?.identity ?? '',
       clock,
-      ask: (where: string, question: Question) => this.#ask(where, question),
+      send: (where: string, request: PeerRequest) => this.#send(where, request),
     };
-    this.#claims = new Claims({ ...asking, addressOf: (member) => network.addressOf(member) });
-    this.#awaited = new Awaited({ ...asking, carryOut: (change) => changes.carryOut(change) });
+    this.#splitBrainGuard = new SplitBrainGuard({
+      ...asking,
+      addressOf: (member) => network.addressOf(member),
+    });
+    this.#unstartedMembers = new UnstartedMemberMonitor({
+      ...asking,
+      execute: (change) => changes.execute(change),
+    });
   }
 
   /** Carries out a change of the members, here or on the leader. Fails with a {@link MembershipError}. */
   async change(change: Change): Promise<unknown> {
     if (this.#changes === null)
       throw new MembershipError('no_leader', 'this node does not belong to a cluster yet');
-    return await this.#changes.carryOut(change);
+    return await this.#changes.execute(change);
   }
 
   /** How another member describes itself. */
-  async lookAt(member: NodeId, since: number): Promise<unknown> {
+  async requestReport(member: NodeId, since: number): Promise<unknown> {
     const address = this.#network?.addressOf(member) ?? null;
     if (address === null) throw new Error(`nobody knows where ${member} is`);
-    return unlessRefused(await this.#ask(address, { ask: 'look', since }, LOOK_MS));
+    return unlessRefused(await this.#send(address, { ask: 'look', since }, REPORT_TIMEOUT_MS));
   }
 
   stop(): void {
-    this.#search?.stop();
-    this.#chores?.stop();
-    this.#claims?.stop();
-    this.#awaited?.stop();
+    this.#bootstrap?.stop();
+    this.#reconciler?.stop();
+    this.#splitBrainGuard?.stop();
+    this.#unstartedMembers?.stop();
   }
 
-  async #ask(address: string, question: Question, timeoutMs?: number): Promise<unknown> {
+  async #send(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {
     if (this.#network === null) throw new Error('this node has no way to ask others');
-    return await this.#network.ask(address, question, timeoutMs);
+    return await this.#network.ask(address, request, timeoutMs);
   }
 
-  async #answer(question: Question): Promise<unknown> {
-    switch (question.ask) {
+  async #answer(request: PeerRequest): Promise<unknown> {
+    switch (request.ask) {
       case 'who':
         // Whoever has data must not be taken for one that has none.
         if (!this.#isDecided)
           throw new MembershipError('no_leader', `${this.#options.name} is still reading its data`);
-        return this.#introduce();
+        return this.#peerInfo();
       case 'remember':
-        return this.#remember(question.id);
+        return this.#remember(request.id);
       case 'claim':
-        return this.#hearClaim(question);
+        return this.#onClaim(request);
       case 'change':
         if (this.#changes === null)
           throw new MembershipError('no_leader', `${this.#options.name} does not belong to a cluster yet`);
-        return await this.#changes.carryOut(question.change, question.relayed);
+        return await this.#changes.execute(request.change, request.relayed);
       case 'look':
-        return this.#options.look(question.since);
+        return this.#options.report(request.since);
       case 'join':
-        return await this.#accept(question);
+        return await this.#accept(request);
     }
   }
 
   /** Takes up an invitation, and answers once this node has been taken in. */
-  async #accept({ addresses, role, replaces }: Extract<Question, { ask: 'join' }>): Promise<unknown> {
+  async #accept({ addresses, role, replaces }: Extract<PeerRequest, { ask: 'join' }>): Promise<unknown> {
     const { clock, name } = this.#options;
-    if (this.#record.place !== null || this.#search === null)
+    if (this.#record.place !== null || this.#bootstrap === null)
       throw new MembershipError('not_joinable', `${name} has data already`);
-    this.#search.invite({ kind: 'joining', addresses, role, replaces });
+    this.#bootstrap.invite({ kind: 'joining', addresses, role, replaces });
     for (let tries = 0; tries < INVITATION_TRIES; tries++) {
       if (this.id !== null) return { id: this.id };
       await new Promise<void>((resolve) => clock.schedule(INVITATION_MS / INVITATION_TRIES, resolve));
@@ -423,44 +429,44 @@ export class Membership implements PeerHooks {
     throw new MembershipError('change_in_progress', `${name} has not joined yet and keeps trying`);
   }
 
-  #hearClaim(claim: Extract<Question, { ask: 'claim' }>): null {
+  #onClaim(claim: Extract<PeerRequest, { ask: 'claim' }>): null {
     const configuration = this.#node?.status().configuration;
-    const mistake = yieldTo(claim, this.#record.place, configuration ? membersOf(configuration) : []);
+    const mistake = checkClaim(claim, this.#record.place, configuration ? membersOf(configuration) : []);
     if (mistake !== null) this.#options.onRefused(mistake);
     return null;
   }
 
-  #remember(id: NodeId): Memory {
+  #remember(id: NodeId): PeerRecord {
     const { name } = this.#options;
     const { place } = this.#record;
     if (place === null) throw new MembershipError('no_leader', `${name} belongs to no cluster yet`);
     return {
       name: place.id,
       identity: place.identity,
-      seen: this.#record.sightOf(id),
+      seen: this.#record.lastIncarnationOf(id),
       committed: committedOn(id, this.#node?.inspect()),
       acknowledged: acknowledgedBy(id, this.#node?.inspect()),
       address: this.#network?.addressOf(id) ?? null,
     };
   }
 
-  #introduce(): Who {
+  #peerInfo(): PeerInfo {
     const place = this.#record.place;
-    const { life } = this.#record;
+    const { directoryId } = this.#record;
     const { name, address } = this.#options;
-    return introduce({
+    return peerInfoOf({
       name,
-      life,
+      directoryId,
       address: address(),
       place,
       view: this.#node?.inspect().view,
-      search: this.#search,
-      whereabouts: this.#whereabouts,
+      bootstrap: this.#bootstrap,
+      peerAddresses: this.#peerAddresses,
     });
   }
 }
 
 /** Who takes longer is shown as silent. */
-const LOOK_MS = 1_000;
+const REPORT_TIMEOUT_MS = 1_000;
 const INVITATION_MS = 10_000;
 const INVITATION_TRIES = 200;

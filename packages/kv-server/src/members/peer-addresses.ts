@@ -2,30 +2,30 @@ import type { Clock, Configuration, NodeId } from '@seaworthy/core';
 
 import { nameOf } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
-import type { RecordKeeper } from './member-record-store.ts';
-import { tellAddress, type PeerNetwork } from './peers.ts';
+import type { MemberRecordStore } from './member-record-store.ts';
+import { setPeerAddress, type PeerNetwork } from './peers.ts';
 
-export interface WhereaboutsOptions {
+export interface PeerAddressesOptions {
   readonly name: string;
   /** Where peers reach this node. */
   readonly address: () => string;
   /** What `--cluster` lists, by names. */
   readonly listed: ReadonlyMap<string, string>;
-  readonly record: RecordKeeper;
+  readonly record: MemberRecordStore;
   readonly clock: Clock;
 }
 
 /** For how long whoever has left is still called, to be told so. */
-const FAREWELL_MS = 3_000;
+const REMOVED_PEER_GRACE_MS = 3_000;
 
 /** Where members are, as flags and the past say it. What the log tells counts for more, and a network knows that by itself. */
-export class Whereabouts {
-  readonly #options: WhereaboutsOptions;
+export class PeerAddresses {
+  readonly #options: PeerAddressesOptions;
   /** Peers whose addresses the network was given. */
   readonly #given = new Set<NodeId>();
   #network: PeerNetwork | null = null;
 
-  constructor(options: WhereaboutsOptions) {
+  constructor(options: PeerAddressesOptions) {
     this.#options = options;
   }
 
@@ -48,7 +48,7 @@ export class Whereabouts {
     this.#note(configuration);
     // Whom a program has added may be added again, and so must go on hearing all that its options name.
     if (configuration.voters.length === 0 || this.#options.record.place === null) return;
-    this.#options.clock.schedule(FAREWELL_MS, () => {
+    this.#options.clock.schedule(REMOVED_PEER_GRACE_MS, () => {
       const members = membersOf(current());
       for (const id of this.#given) {
         if (members.includes(id)) continue;
@@ -81,7 +81,7 @@ export class Whereabouts {
       // Whoever was there before this node is gone.
       if (address === undefined || address === own() || id === (place?.id ?? name)) continue;
       this.#given.add(id as NodeId);
-      if (this.#network !== null) tellAddress(this.#network, id as NodeId, address);
+      if (this.#network !== null) setPeerAddress(this.#network, id as NodeId, address);
     }
   }
 }

@@ -2,14 +2,14 @@ import { isNodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
 import { CHANGE_REFUSALS, MembershipError, type ChangeRefusal } from './errors.ts';
-import { LIFE } from './member-record.ts';
+import { RANDOM_ID } from './member-record.ts';
 
 /*
  * What nodes ask each other besides Raft, whether they are members or not yet. Everything is JSON; fields that a later
  * release adds are let through.
  */
 const id = z.string().refine(isNodeId, 'expected a node id');
-const life = z.string().regex(LIFE);
+const life = z.string().regex(RANDOM_ID);
 const address = z.string().min(3).max(300);
 const role = z.enum(['voter', 'learner']);
 
@@ -56,10 +56,10 @@ const question = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('join'), addresses: z.array(address), role, replaces: z.string().nullable() }),
 ]);
 
-export type Question = z.infer<typeof question>;
+export type PeerRequest = z.infer<typeof question>;
 
 /** Reads a question. Throws if it is none that this release knows. */
-export function parseQuestion(value: unknown): Question {
+export function parsePeerRequest(value: unknown): PeerRequest {
   const parsed = question.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
@@ -93,9 +93,9 @@ const who = z.object({
 });
 
 /** What a node says of itself. */
-export type Who = z.infer<typeof who>;
+export type PeerInfo = z.infer<typeof who>;
 
-export function parseWho(value: unknown): Who {
+export function parsePeerInfo(value: unknown): PeerInfo {
   return who.parse(value);
 }
 
@@ -114,9 +114,9 @@ const memory = z.object({
 });
 
 /** What a member remembers of another. */
-export type Memory = z.infer<typeof memory>;
+export type PeerRecord = z.infer<typeof memory>;
 
-export function parseMemory(value: unknown): Memory {
+export function parsePeerRecord(value: unknown): PeerRecord {
   return memory.parse(value);
 }
 

@@ -1,7 +1,7 @@
 import type { NodeId, PeerFacts, Transport } from '@seaworthy/core';
 
 /** Why a peer is not talked to. */
-export interface Objection {
+export interface PeerRejection {
   readonly code: 'wrong_cluster' | 'outdated';
   readonly message: string;
 }
@@ -9,8 +9,8 @@ export interface Objection {
 /** What a server adds to the introductions of its transport, see `PeerHooks` of `@seaworthy/transport-ws`. */
 export interface PeerHooks {
   readonly facts: () => PeerFacts;
-  readonly judge: (peer: NodeId, facts: PeerFacts) => Objection | null;
-  readonly onObjection: (peer: NodeId, objection: Objection) => void;
+  readonly judge: (peer: NodeId, facts: PeerFacts) => PeerRejection | null;
+  readonly onObjection: (peer: NodeId, objection: PeerRejection) => void;
   readonly answer: (question: unknown, from: NodeId) => Promise<unknown>;
 }
 
@@ -28,7 +28,7 @@ export interface PeerNetwork extends Transport {
 }
 
 /** An impossible address in the log is a member that nobody reaches. It must not stop all others. */
-export function tellAddress(network: PeerNetwork, peer: NodeId, address: string): void {
+export function setPeerAddress(network: PeerNetwork, peer: NodeId, address: string): void {
   try {
     network.setPeer?.(peer, address);
   } catch (error) {
@@ -50,7 +50,7 @@ export interface MemberFacts {
   readonly starts: string;
   /** Where its log ended when it started; not told where some of it was lost to damage. */
   readonly reached: string;
-  /** The same with its terms, see `formatStanding`. */
+  /** The same with its terms, see `formatLogState`. */
   readonly standing: string;
   /** The newest feature level that it knows; those before the second tell none. */
   readonly level: string;

@@ -2,9 +2,9 @@ import { nodeId, type NodeId } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import type { Place } from './member-record.ts';
-import { parseQuestion } from './peer-requests.ts';
-import { Claims, yieldTo } from './split-brain-guard.ts';
+import type { MemberIdentity } from './member-record.ts';
+import { parsePeerRequest } from './peer-requests.ts';
+import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
 
 const [A, B] = [nodeId('a'), nodeId('b')];
 
@@ -17,11 +17,11 @@ describe('a leader', () => {
       { id: B, recentlyActive: false },
       { id: nodeId('c'), recentlyActive: true },
     ];
-    const claims = new Claims({
+    const claims = new SplitBrainGuard({
       node: { id: A, status: () => ({ role, peers }) as never },
       identity: () => 'x',
       clock,
-      ask: async (address, question) => void asked.push([address, parseQuestion(question)]),
+      send: async (address, request) => void asked.push([address, parsePeerRequest(request)]),
       addressOf: (id: NodeId) => `${id}:1`,
     });
     clock.advance(2000);
@@ -37,19 +37,19 @@ describe('a leader', () => {
 
 describe('a node that is claimed', () => {
   const claim = { ask: 'claim', id: B, by: A, identity: 'x' } as const;
-  const place = (identity: string): Place => ({ id: B, identity }) as Place;
+  const place = (identity: string): MemberIdentity => ({ id: B, identity }) as MemberIdentity;
 
   it('gives way only where it goes on alone, in a cluster of its own', () => {
-    expect(yieldTo(claim, place('y'), ['b'])).toMatchObject({
+    expect(checkClaim(claim, place('y'), ['b'])).toMatchObject({
       code: 'contradiction',
       message: expect.stringMatching(/a leads another cluster that has b as a member/) as string,
     });
-    expect(yieldTo(claim, place('x'), ['b']), 'the same cluster').toBeNull();
-    expect(yieldTo(claim, place('y'), ['b', 'd']), 'it has others').toBeNull();
-    expect(yieldTo({ ...claim, id: A }, place('y'), ['b']), 'somebody else').toBeNull();
-    expect(yieldTo(claim, null, [])).toBeNull();
+    expect(checkClaim(claim, place('x'), ['b']), 'the same cluster').toBeNull();
+    expect(checkClaim(claim, place('y'), ['b', 'd']), 'it has others').toBeNull();
+    expect(checkClaim({ ...claim, id: A }, place('y'), ['b']), 'somebody else').toBeNull();
+    expect(checkClaim(claim, null, [])).toBeNull();
     const later = nodeId('b..k3f9x2ab');
-    expect(yieldTo({ ...claim, id: later }, place('y'), ['b'])).not.toBeNull();
-    expect(yieldTo(claim, { ...place('y'), id: later }, [later]), 'made of what was left').toBeNull();
+    expect(checkClaim({ ...claim, id: later }, place('y'), ['b'])).not.toBeNull();
+    expect(checkClaim(claim, { ...place('y'), id: later }, [later]), 'made of what was left').toBeNull();
   });
 });

@@ -3,14 +3,14 @@ import type { Cancel, Clock, NodeId, RaftNode } from '@seaworthy/core';
 import { every } from '../util/every.ts';
 import { MembershipError } from './errors.ts';
 import { nameOf } from './member-id.ts';
-import type { Place } from './member-record.ts';
-import type { Question } from './peer-requests.ts';
+import type { MemberIdentity } from './member-record.ts';
+import type { PeerRequest } from './peer-requests.ts';
 
-export interface ClaimsOptions {
+export interface SplitBrainGuardOptions {
   readonly node: Pick<RaftNode<unknown>, 'id' | 'status'>;
   readonly identity: () => string;
   readonly clock: Clock;
-  readonly ask: (address: string, question: Question) => Promise<unknown>;
+  readonly send: (address: string, request: PeerRequest) => Promise<unknown>;
   readonly addressOf: (member: NodeId) => string | null;
 }
 
@@ -20,11 +20,11 @@ const PERIOD_MS = 2000;
  * Tells whoever listens at the address of a member that is silent that it is one. A node that was emptied, or whose list was
  * forgotten, may have begun a cluster of its own there, and clients that know all addresses would write to both.
  */
-export class Claims {
-  readonly #options: ClaimsOptions;
+export class SplitBrainGuard {
+  readonly #options: SplitBrainGuardOptions;
   readonly #cancel: Cancel;
 
-  constructor(options: ClaimsOptions) {
+  constructor(options: SplitBrainGuardOptions) {
     this.#options = options;
     this.#cancel = every(options.clock, PERIOD_MS, () => this.#claimSilent());
   }
@@ -35,14 +35,14 @@ export class Claims {
 
   /** Only a leader, which has a majority behind it, may say so. */
   #claimSilent(): void {
-    const { node, identity, ask, addressOf } = this.#options;
+    const { node, identity, send, addressOf } = this.#options;
     const { role, peers } = node.status();
     if (role !== 'leader') return;
     for (const { id, recentlyActive } of peers) {
       const address = recentlyActive ? null : addressOf(id);
       // Whoever is away, or knows better, does not matter.
       if (address !== null)
-        ask(address, { ask: 'claim', id, by: node.id, identity: identity() }).catch(() => undefined);
+        send(address, { ask: 'claim', id, by: node.id, identity: identity() }).catch(() => undefined);
     }
   }
 }
@@ -51,9 +51,9 @@ export class Claims {
  * Why a node must end that goes on alone while a cluster of others has it as a member; null if it need not. One that was made of
  * what was left of a cluster has an id of a later node, and goes on: somebody decided that.
  */
-export function yieldTo(
-  { id, by, identity }: Extract<Question, { ask: 'claim' }>,
-  place: Place | null,
+export function checkClaim(
+  { id, by, identity }: Extract<PeerRequest, { ask: 'claim' }>,
+  place: MemberIdentity | null,
   members: readonly string[],
 ): MembershipError | null {
   if (place?.id !== nameOf(id) || place.identity === identity || members.join() !== place.id) return null;

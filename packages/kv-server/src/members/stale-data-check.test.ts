@@ -1,10 +1,10 @@
 import { nodeId } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
-import type { Memory, Question } from './peer-requests.ts';
-import { callRoll, checkWay, type RollCallOptions } from './stale-data-check.ts';
+import type { PeerRecord, PeerRequest } from './peer-requests.ts';
+import { checkStaleData, checkJoinTarget, type StaleDataCheckOptions } from './stale-data-check.ts';
 
-const LIFE = '0'.repeat(32);
+const RANDOM_ID = '0'.repeat(32);
 const [FIRST, SECOND, OTHER] = ['00000001', '00000002', '0000000f'] as const;
 
 function who(life: string): object {
@@ -25,18 +25,18 @@ function who(life: string): object {
 /** Calls the roll of b, whose directory knows two starts and ends at 10. */
 async function call(
   answers: Readonly<Record<string, object>>,
-  more: Partial<RollCallOptions> = {},
+  more: Partial<StaleDataCheckOptions> = {},
 ): Promise<void> {
-  await callRoll({
+  await checkStaleData({
     id: nodeId('b'),
     identity: 'x',
-    life: LIFE,
+    directoryId: RANDOM_ID,
     starts: { count: 2, recent: [FIRST, SECOND] },
     standing: { term: 1, lastIndex: 10, lastTerm: 1 },
     others: ['a:1', 'c:1'],
     own: ['b:1'],
-    ask: async (address: string, { ask }: Question) => {
-      const answer = answers[`${ask} ${address}`];
+    send: async (address: string, { ask: kind }: PeerRequest) => {
+      const answer = answers[`${kind} ${address}`];
       if (answer === undefined) throw new Error('unreachable');
       return answer;
     },
@@ -44,7 +44,7 @@ async function call(
   });
 }
 
-const memory = (more: Partial<Memory>): Memory => ({
+const memory = (more: Partial<PeerRecord>): PeerRecord => ({
   name: nodeId('a'),
   identity: 'x',
   seen: { count: 2, start: SECOND },
@@ -81,8 +81,8 @@ describe('a member that is about to start', () => {
       code: 'contradiction',
       message: expect.stringContaining(`b is already running at ${address}`) as string,
     });
-    await expect(call({ 'who b:1': who(LIFE) })).rejects.toMatchObject(taken('b:1'));
-    const moved = { 'remember a:1': memory({ address: 'd:1' }), 'who d:1': who(LIFE) };
+    await expect(call({ 'who b:1': who(RANDOM_ID) })).rejects.toMatchObject(taken('b:1'));
+    const moved = { 'remember a:1': memory({ address: 'd:1' }), 'who d:1': who(RANDOM_ID) };
     await expect(call(moved)).rejects.toMatchObject(taken('d:1'));
     // Another node has taken over the address.
     await call({ 'who b:1': who('1'.repeat(32)) });
@@ -90,16 +90,16 @@ describe('a member that is about to start', () => {
 });
 
 describe('a member that is told to join others', () => {
-  const ask = async (address: string): Promise<object> => {
-    if (address === 'b:1') return who(LIFE);
+  const send = async (address: string): Promise<object> => {
+    if (address === 'b:1') return who(RANDOM_ID);
     throw new Error('unreachable');
   };
 
   it('does not go on as what it is when they belong to another cluster', async () => {
     const id = nodeId('a');
-    await checkWay({ id, identity: 'x', ask }, ['b:1', 'c:1']);
-    await checkWay({ id, identity: 'y', ask }, ['c:1']);
-    await expect(checkWay({ id, identity: 'y', ask }, ['c:1', 'b:1'])).rejects.toMatchObject({
+    await checkJoinTarget({ id, identity: 'x', send }, ['b:1', 'c:1']);
+    await checkJoinTarget({ id, identity: 'y', send }, ['c:1']);
+    await expect(checkJoinTarget({ id, identity: 'y', send }, ['c:1', 'b:1'])).rejects.toMatchObject({
       code: 'contradiction',
       message: expect.stringMatching(/contains a of a different cluster than b at b:1/) as string,
     });

@@ -1,47 +1,47 @@
-import { lacks, type Standing } from './acknowledged.ts';
+import { lacks, type LogState } from './acknowledged.ts';
 import type { NodeId } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
-import { descends, type Lineage } from './incarnation-history.ts';
+import { descends, type IncarnationHistory } from './incarnation-history.ts';
 import {
-  parseMemory,
-  parseWho,
+  parsePeerRecord,
+  parsePeerInfo,
   unlessRefused,
-  type Memory,
-  type Question,
-  type Who,
+  type PeerRecord,
+  type PeerRequest,
+  type PeerInfo,
 } from './peer-requests.ts';
 
-export interface RollCallOptions {
+export interface StaleDataCheckOptions {
   readonly id: NodeId;
   readonly identity: string;
-  readonly life: string;
-  readonly starts: Lineage;
+  readonly directoryId: string;
+  readonly starts: IncarnationHistory;
   /** Undefined where some of the log was lost to damage. */
-  readonly standing: Standing | undefined;
+  readonly standing: LogState | undefined;
   /** Where the other members may be. */
   readonly others: readonly string[];
   /** Where this one was reached until now. */
   readonly own: readonly string[];
-  readonly ask: (address: string, question: Question, timeoutMs?: number) => Promise<unknown>;
+  readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
 }
 
 /** Whoever does not answer in time judges later, when it meets this node. */
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 /** What the others remember is worth more patience: a busy leader may be the only one that knows better. */
-const MEMORY_PATIENCE_MS = 3000;
+const RECORD_TIMEOUT_MS = 3000;
 
 /**
  * Asks the other members what they remember of this one before it starts, and whether it runs already. Without this, a node on an
  * old directory would be refused by those that know more, but taken for the newest by those that do not: and they would then
  * refuse the right one. Fails with a {@link MembershipError}.
  */
-export async function callRoll(options: RollCallOptions): Promise<void> {
+export async function checkStaleData(options: StaleDataCheckOptions): Promise<void> {
   const { id, identity, starts, standing, others, own } = options;
   const answers = await Promise.all(others.map((address) => remember(options, address)));
-  const memories = answers.filter((memory): memory is Memory => memory?.identity === identity);
-  const told = memories.flatMap(({ address }) => (address === null ? [] : [address]));
-  const places = [...new Set([...own, ...told])];
+  const records = answers.filter((memory): memory is PeerRecord => memory?.identity === identity);
+  const reported = records.flatMap(({ address }) => (address === null ? [] : [address]));
+  const places = [...new Set([...own, ...reported])];
   const running = await Promise.all(places.map((address) => runsAt(options, address)));
   const twin = places.find((_, position) => running[position]);
   if (twin !== undefined)
@@ -50,19 +50,19 @@ export async function callRoll(options: RollCallOptions): Promise<void> {
       `${id} is already running at ${twin}, and this directory is a copy. To move the node here, stop the other process and copy the directory again. ` +
         'To add a member, start with an empty directory and another --node-id',
     );
-  for (const { name, seen, committed, acknowledged } of memories) {
+  for (const { name, seen, committed, acknowledged } of records) {
     const isBehind = committed > (standing?.lastIndex ?? Infinity) || lacks(standing, acknowledged);
     if (isBehind || (seen !== null && !descends(starts, seen))) throw outdated(name);
   }
 }
 
 /** Refuses to go on as what a node is where it was told to join something else. Fails with a {@link MembershipError}. */
-export async function checkWay(
-  { id, identity, ask }: Pick<RollCallOptions, 'id' | 'identity' | 'ask'>,
+export async function checkJoinTarget(
+  { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,
   join: readonly string[],
 ): Promise<void> {
   const met = await Promise.all(
-    join.map(async (address) => ({ address, who: await meet(ask, address).catch(() => null) })),
+    join.map(async (address) => ({ address, who: await requestInfo(send, address).catch(() => null) })),
   );
   const settled = met.filter(({ who }) => who?.place?.removed === false);
   const [other] = settled;
@@ -83,20 +83,20 @@ export function outdated(witness: string): MembershipError {
   );
 }
 
-async function remember({ id, ask }: RollCallOptions, address: string): Promise<Memory | null> {
+async function remember({ id, send }: StaleDataCheckOptions, address: string): Promise<PeerRecord | null> {
   try {
-    return parseMemory(unlessRefused(await ask(address, { ask: 'remember', id }, MEMORY_PATIENCE_MS)));
+    return parsePeerRecord(unlessRefused(await send(address, { ask: 'remember', id }, RECORD_TIMEOUT_MS)));
   } catch {
     return null;
   }
 }
 
 /** This process itself does not say who it is yet. */
-async function runsAt({ id, life, ask }: RollCallOptions, address: string): Promise<boolean> {
-  const who = await meet(ask, address).catch(() => null);
-  return who?.life === life && who.place?.id === id;
+async function runsAt({ id, directoryId, send }: StaleDataCheckOptions, address: string): Promise<boolean> {
+  const who = await requestInfo(send, address).catch(() => null);
+  return who?.life === directoryId && who.place?.id === id;
 }
 
-async function meet(ask: RollCallOptions['ask'], address: string): Promise<Who> {
-  return parseWho(unlessRefused(await ask(address, { ask: 'who' }, PATIENCE_MS)));
+async function requestInfo(send: StaleDataCheckOptions['send'], address: string): Promise<PeerInfo> {
+  return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }, TIMEOUT_MS)));
 }

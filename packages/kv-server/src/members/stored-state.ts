@@ -7,10 +7,10 @@ import {
   type StoredLog,
 } from '@seaworthy/core';
 
-import type { Standing } from './acknowledged.ts';
+import type { LogState } from './acknowledged.ts';
 
 /** What was in the data directory before this start. */
-export interface Stored {
+export interface StoredState {
   /** Whether there never was anything: a term, a log or a snapshot. */
   readonly isBlank: boolean;
   /** Whether there is nothing but what a repair of the log has left. */
@@ -19,14 +19,14 @@ export interface Stored {
   readonly configuration: Configuration | null;
   readonly votedFor: NodeId | null;
   /** Undefined where some of the log was lost to damage, which the node knows and mends. */
-  readonly standing: Standing | undefined;
+  readonly standing: LogState | undefined;
 }
 
 /** Looks at what a data directory holds before a node is made of it. */
-export async function lookAtStored(
+export async function readStoredState(
   load: (omitThrough: LogIndex) => Promise<StoredLog>,
   snapshotStore: SnapshotStore,
-): Promise<Stored> {
+): Promise<StoredState> {
   const snapshot = await snapshotStore.latest();
   const { hardState, base, omitted, entries, lost } = await load(snapshot?.index ?? (0 as LogIndex));
   const found = entries

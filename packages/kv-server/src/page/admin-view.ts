@@ -3,10 +3,10 @@ import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import { h } from './element.ts';
-import { ask, messageOf } from './api.ts';
+import { requestJson, messageOf } from './api.ts';
 import { fieldsOf } from './fields.ts';
 import { ago, size } from './format.ts';
-import { isSilent, standingOf } from './headline.ts';
+import { isSilent, summaryOf } from './headline.ts';
 import type { Frame } from './recording.ts';
 import { moment, shown } from './state.ts';
 
@@ -23,17 +23,17 @@ const members = signal<readonly Member[]>([]);
 const notice = signal('');
 /** What would be done on the next click. */
 const sure = signal('');
-const LOOK_MS = 3_000;
+const CHECK_MS = 3_000;
 
 async function refresh(): Promise<void> {
-  ({ members: members.value } = await ask<{ members: readonly Member[] }>('v1/members'));
+  ({ members: members.value } = await requestJson<{ members: readonly Member[] }>('v1/members'));
 }
 
 /** Keeps the list new as long as it is looked at. */
 export function watchMembers(): () => void {
   const look = (): void => void refresh().catch(() => undefined);
   look();
-  const timer = window.setInterval(look, LOOK_MS);
+  const timer = window.setInterval(look, CHECK_MS);
   return () => window.clearInterval(timer);
 }
 
@@ -41,7 +41,7 @@ async function change(what: string, path: string, options: RequestInit): Promise
   notice.value = `${what}…`;
   sure.value = '';
   try {
-    await ask(path, options);
+    await requestJson(path, options);
     notice.value = `${what}: done.`;
   } catch (error) {
     notice.value = `${what}: ${messageOf(error)}`;
@@ -49,7 +49,7 @@ async function change(what: string, path: string, options: RequestInit): Promise
   await refresh().catch(() => undefined);
 }
 
-export function careView(): VNode {
+export function adminView(): VNode {
   const { frame } = shown.value;
   if (frame === null) return h('p', { class: 'hint' }, 'Waiting for the first picture of the cluster…');
   return h(
@@ -69,10 +69,10 @@ export function careView(): VNode {
 }
 
 function troubles(frame: Frame): VNode {
-  const { spare } = standingOf(frame);
-  const lines = [...frame.nodes].flatMap(([node, sighting]) => {
-    const { look, silentSince, why } = sighting;
-    if (isSilent(sighting, frame.at)) {
+  const { spare } = summaryOf(frame);
+  const lines = [...frame.nodes].flatMap(([node, sample]) => {
+    const { look, silentSince, why } = sample;
+    if (isSilent(sample, frame.at)) {
       const rest =
         spare < 0
           ? 'Too few are left: start it again now.'
@@ -212,7 +212,7 @@ function addForm(): VNode {
 }
 
 function space(frame: Frame): VNode {
-  const look = [...frame.nodes.values()].find((sighting) => sighting.look !== null)?.look ?? null;
+  const look = [...frame.nodes.values()].find((sample) => sample.look !== null)?.look ?? null;
   if (look === null) return h('p', null, 'Not known yet.');
   const { liveBytes, quotaBytes, quotaUsedBytes = liveBytes, status } = look;
   const limit =

@@ -44,7 +44,7 @@ export async function send(path: string, options: RequestInit = {}): Promise<Res
   throw new ApiError(response.status, (body ?? {}) as Readonly<Record<string, unknown>>);
 }
 
-export async function ask<Answer>(path: string, options: RequestInit = {}): Promise<Answer> {
+export async function requestJson<Answer>(path: string, options: RequestInit = {}): Promise<Answer> {
   return (await (await send(path, options)).json()) as Answer;
 }
 

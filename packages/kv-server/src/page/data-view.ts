@@ -69,14 +69,14 @@ export function dataView(): VNode {
   return h(
     'div',
     { class: 'data' },
-    h('section', { class: 'card', 'aria-label': 'Keys' }, way(), list(), newKey()),
+    h('section', { class: 'card', 'aria-label': 'Keys' }, breadcrumbs(), list(), newKey()),
     h('section', { class: 'card', 'aria-label': 'The chosen key' }, valueView()),
     promptView(),
   );
 }
 
 /** The folders that lead here. */
-function way(): VNode {
+function breadcrumbs(): VNode {
   const parts = prefix.value.split('/').slice(0, -1);
   return h(
     'nav',

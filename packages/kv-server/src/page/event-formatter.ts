@@ -1,17 +1,17 @@
 import type { Configuration, NodeEvent } from '@seaworthy/core';
 
 /** Tells in plain words what happens on the nodes. It runs in browsers as well. */
-export class EventTeller {
+export class EventFormatter {
   readonly #leading = new Set<string>();
 
   /** Null for what is no news. */
-  tell(node: string, event: NodeEvent): string | null {
+  format(node: string, event: NodeEvent): string | null {
     switch (event.type) {
       case 'started':
         this.#leading.delete(node);
         return event.last > 0 ? `started, with a log up to ${event.last}` : 'started without data';
       case 'role':
-        return this.#tellRole(node, event);
+        return this.#formatRole(node, event);
       case 'voted':
         return event.candidate === node ? null : `votes for ${event.candidate} in term ${event.term}`;
       case 'truncated':
@@ -26,7 +26,7 @@ export class EventTeller {
         return `received a snapshot up to ${event.index} from ${event.from}`;
       case 'configuration':
         // The others say the same a moment later.
-        return this.#leading.has(node) ? tellMembers(event.configuration) : null;
+        return this.#leading.has(node) ? formatMembers(event.configuration) : null;
       case 'removed':
         return 'is not a member any more';
       case 'transfer-started':
@@ -41,7 +41,7 @@ export class EventTeller {
     }
   }
 
-  #tellRole(node: string, { role, term, leader }: Extract<NodeEvent, { type: 'role' }>): string | null {
+  #formatRole(node: string, { role, term, leader }: Extract<NodeEvent, { type: 'role' }>): string | null {
     const hasLed = this.#leading.delete(node);
     switch (role) {
       case 'pre-candidate':
@@ -58,7 +58,7 @@ export class EventTeller {
   }
 }
 
-function tellMembers({ voters, learners, outgoing }: Configuration): string {
+function formatMembers({ voters, learners, outgoing }: Configuration): string {
   if (outgoing.length > 0)
     return `changes the members from ${outgoing.join(', ')} to ${[...voters, ...learners].join(', ')}`;
   const learning = learners.length === 0 ? '' : `, and without a vote ${learners.join(', ')}`;

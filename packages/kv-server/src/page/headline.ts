@@ -1,15 +1,15 @@
 import { plural } from '@seaworthy/porcupine/page';
 
-import type { Frame, Sighting } from './recording.ts';
+import type { Frame, NodeSample } from './recording.ts';
 
 /** Whoever did not answer for so long is taken for silent. */
 const SILENT_MS = 1_500;
 
-export function isSilent({ silentSince }: Sighting, now: number): boolean {
+export function isSilent({ silentSince }: NodeSample, now: number): boolean {
   return silentSince !== null && now - silentSince >= SILENT_MS;
 }
 
-export interface Standing {
+export interface ClusterSummary {
   readonly leader: string | null;
   readonly term: number;
   readonly voters: readonly string[];
@@ -21,8 +21,8 @@ export interface Standing {
 }
 
 /** Who leads, and how many more may fail. */
-export function standingOf({ nodes, at }: Frame): Standing {
-  const up = [...nodes].filter(([, sighting]) => sighting.look !== null && !isSilent(sighting, at));
+export function summaryOf({ nodes, at }: Frame): ClusterSummary {
+  const up = [...nodes].filter(([, sample]) => sample.look !== null && !isSilent(sample, at));
   const looks = up.flatMap(([, { look }]) => (look === null ? [] : [look.status]));
   // Who was cut off may still take itself for the leader, of an older term.
   const leading = looks.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
@@ -48,7 +48,7 @@ export function standingOf({ nodes, at }: Frame): Standing {
 
 /** What matters most, in a sentence or two. */
 export function headlineOf(frame: Frame): string {
-  const { leader, term, voters, up, cutOff, spare } = standingOf(frame);
+  const { leader, term, voters, up, cutOff, spare } = summaryOf(frame);
   const all = frame.nodes.size;
   const apart = cutOff.length === 0 ? '' : `, ${cutOff.join(' and ')} cut off`;
   const reached = `${up.length === all ? `All ${plural(all, 'node')}` : `${up.length} of ${plural(all, 'node')}`} up${apart}`;
@@ -66,8 +66,8 @@ export function headlineOf(frame: Frame): string {
 export function inWords(frame: Frame): string {
   return `${plural(frame.nodes.size, 'node')}: ${[...frame.nodes]
     .map(
-      ([node, sighting]) =>
-        `${node} ${isSilent(sighting, frame.at) ? 'silent' : (sighting.look?.status.role ?? 'unknown')}`,
+      ([node, sample]) =>
+        `${node} ${isSilent(sample, frame.at) ? 'silent' : (sample.look?.status.role ?? 'unknown')}`,
     )
     .join(', ')}`;
 }

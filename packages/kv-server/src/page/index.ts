@@ -1,15 +1,18 @@
 /**
  * The live page of a cluster, for those who add something to it. For browsers.
  *
+ * @internal
  * @packageDocumentation
  */
-export { ask, messageOf } from './api.ts';
+export { requestJson, messageOf } from './api.ts';
 export type { Command } from './commands.ts';
 export { h } from './element.ts';
 export { fieldsOf } from './fields.ts';
 export { timeOfDay } from './format.ts';
-export { isSilent, standingOf, type Standing } from './headline.ts';
+export { isSilent, summaryOf, type ClusterSummary } from './headline.ts';
 export { nowView } from './now-view.ts';
-export type { Frame, Sighting } from './recording.ts';
+export type { Frame, NodeSample } from './recording.ts';
 export { startPage, type Panes } from './start-page.ts';
 export { shown, view } from './state.ts';
+
+export * from './deprecated.ts';

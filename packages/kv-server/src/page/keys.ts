@@ -1,4 +1,4 @@
-import { ask } from './api.ts';
+import { requestJson } from './api.ts';
 
 /** A key as the server tells it. */
 export interface Item {
@@ -51,7 +51,7 @@ export async function readFolder(prefix: string): Promise<Folder> {
   while (entries.length < MOST_ENTRIES) {
     const at = revision === 0 ? '' : `&revision=${revision}`;
     const query = `prefix=${encodeURIComponent(prefix)}&from=${encodeURIComponent(from)}`;
-    const page = await ask<Page>(`v1/kv?${query}&keysOnly=true&limit=${PAGE_KEYS}${at}`);
+    const page = await requestJson<Page>(`v1/kv?${query}&keysOnly=true&limit=${PAGE_KEYS}${at}`);
     revision = page.revision;
     let deeper: string | null = null;
     for (const item of page.items) {
@@ -74,6 +74,6 @@ export async function readFolder(prefix: string): Promise<Folder> {
 /** A key as it was before its change at a revision; null where it did not exist, or that is forgotten. */
 export async function readBefore(item: Item): Promise<Item | null> {
   if (item.version <= 1) return null;
-  const found = await ask<Item>(`${pathOf(item)}?revision=${item.modRevision - 1}`).catch(() => null);
+  const found = await requestJson<Item>(`${pathOf(item)}?revision=${item.modRevision - 1}`).catch(() => null);
   return found === null ? null : { ...found, key: item.key };
 }

@@ -4,11 +4,11 @@ import type { VNode } from 'preact';
 import { isOfElection } from '../health/message-ring.ts';
 import { h } from './element.ts';
 import { ago, timeOfDay } from './format.ts';
-import { isSilent, standingOf } from './headline.ts';
+import { isSilent, summaryOf } from './headline.ts';
 import { sentenceOf } from './message-labels.ts';
 import type { Sent } from './message-log.ts';
 import { numbers } from './numbers.ts';
-import type { Frame, Sighting, Told } from './recording.ts';
+import type { Frame, NodeSample, FormattedEvent } from './recording.ts';
 import { ring } from './ring.ts';
 import { moment, play, shown, speed } from './state.ts';
 
@@ -28,7 +28,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
     'A leader that is about to stop lets another one take over, so that nobody has to wait for an election.',
   started: 'A node reads its log from the disk, and knows all that it ever promised.',
 };
-const MOST_TOLD = 60;
+const SHOWN_EVENTS = 60;
 const MOST_SENT = 16;
 /** So long a message is to be seen: on the screen in motion, of the past that stands still, and now. */
 const SEEN_MS = 500;
@@ -45,7 +45,7 @@ export function nowView(): VNode {
   const { frame, recording, at } = shown.value;
   if (frame === null) return h('p', { class: 'hint' }, 'Waiting for the first picture of the cluster…');
   const sent = justSent();
-  const told = recording.told.filter((each) => each.at <= at).slice(-MOST_TOLD);
+  const formatted = recording.formatted.filter((each) => each.at <= at).slice(-SHOWN_EVENTS);
   return h(
     'div',
     { class: 'now' },
@@ -62,7 +62,7 @@ export function nowView(): VNode {
       ),
       numbers(frame, recording),
     ),
-    h('section', { class: 'card words' }, h('h2', null, 'What happened'), words(told)),
+    h('section', { class: 'card words' }, h('h2', null, 'What happened'), words(formatted)),
   );
 }
 
@@ -88,10 +88,10 @@ function said(sent: readonly Sent[]): VNode | null {
 }
 
 function logs(frame: Frame): VNode {
-  const sightings = [...frame.nodes].sort(([a], [b]) => (a < b ? -1 : 1));
-  const end = Math.max(1, ...sightings.map(([, { look }]) => look?.status.last ?? 0));
+  const samples = [...frame.nodes].sort(([a], [b]) => (a < b ? -1 : 1));
+  const end = Math.max(1, ...samples.map(([, { look }]) => look?.status.last ?? 0));
   const start = Math.max(0, end - SHOWN_ENTRIES);
-  const { leader } = standingOf(frame);
+  const { leader } = summaryOf(frame);
   return h(
     'table',
     { class: 'logs' },
@@ -103,23 +103,23 @@ function logs(frame: Frame): VNode {
     h(
       'tbody',
       null,
-      ...sightings.map(([node, sighting]) =>
+      ...samples.map(([node, sample]) =>
         h(
           'tr',
           { key: node },
           h('th', { scope: 'row' }, node, node === leader ? ' ★' : ''),
-          h('td', null, strip(sighting, start, end)),
-          h('td', { class: 'hint' }, stateOf(sighting, end, frame.at)),
+          h('td', null, strip(sample, start, end)),
+          h('td', { class: 'hint' }, stateOf(sample, end, frame.at)),
         ),
       ),
     ),
   );
 }
 
-function stateOf(sighting: Sighting, end: number, now: number): string {
-  const { look, silentSince } = sighting;
-  if (isSilent(sighting, now)) return `silent for ${ago(now - (silentSince ?? now))}`;
-  if (look === null) return visible(sighting.why);
+function stateOf(sample: NodeSample, end: number, now: number): string {
+  const { look, silentSince } = sample;
+  if (isSilent(sample, now)) return `silent for ${ago(now - (silentSince ?? now))}`;
+  if (look === null) return visible(sample.why);
   const behind = end - look.status.last;
   const open = look.status.last - look.status.commit;
   if (behind > 0) return `${count(behind)} behind`;
@@ -127,7 +127,7 @@ function stateOf(sighting: Sighting, end: number, now: number): string {
 }
 
 /** Entries from `start` to `end`, coloured by their terms; what is not committed is hatched. */
-function strip({ look }: Sighting, start: number, end: number): VNode {
+function strip({ look }: NodeSample, start: number, end: number): VNode {
   const width = end - start;
   if (look === null) return h('svg', { class: 'strip', viewBox: `0 0 ${width} 10` });
   const { last, commit, applied, snapshot } = look.status;
@@ -175,18 +175,18 @@ function strip({ look }: Sighting, start: number, end: number): VNode {
 }
 
 /** When the election began that something belongs to. */
-function beginOf(told: readonly Told[], at: number): number {
-  return told
+function beginOf(formatted: readonly FormattedEvent[], at: number): number {
+  return formatted
     .filter((each) => each.isElection && each.at <= at)
     .reduceRight((begin, each) => (begin - each.at < SAME_ELECTION_MS ? each.at : begin), at);
 }
 
-function words(told: readonly Told[]): VNode {
-  if (told.length === 0) return h('p', { class: 'hint' }, 'Nothing yet.');
+function words(formatted: readonly FormattedEvent[]): VNode {
+  if (formatted.length === 0) return h('p', { class: 'hint' }, 'Nothing yet.');
   return h(
     'ol',
     { role: 'log', class: 'told', tabIndex: 0 },
-    ...[...told]
+    ...[...formatted]
       .reverse()
       .map(({ at, node, text, type, isElection }) =>
         h(
@@ -203,7 +203,7 @@ function words(told: readonly Told[]): VNode {
           isElection
             ? h(
                 'button',
-                { class: 'link', onClick: () => play(beginOf(told, at) - RUN_UP_MS, SLOWLY) },
+                { class: 'link', onClick: () => play(beginOf(formatted, at) - RUN_UP_MS, SLOWLY) },
                 'again, slowly',
               )
             : null,

@@ -4,13 +4,13 @@ import type { VNode } from 'preact';
 import { h } from './element.ts';
 import { ago } from './format.ts';
 import { isSilent } from './headline.ts';
-import type { Frame, Recording, Sighting } from './recording.ts';
+import type { Frame, Recording, NodeSample } from './recording.ts';
 
 /** Rates are those of so long. */
 const WINDOW_MS = 2_000;
 
 /** Requests per second that a node answered lately; null where it is not known. */
-function rateOf(now: Sighting | undefined, before: Sighting | undefined): number | null {
+function rateOf(now: NodeSample | undefined, before: NodeSample | undefined): number | null {
   if (!now?.look || !before?.look || now.look.boot !== before.look.boot || now.at <= before.at) return null;
   return (1_000 * (now.look.requests - before.look.requests)) / (now.at - before.at);
 }
@@ -31,12 +31,12 @@ function measure(find: (now: Frame, before: Frame | null) => number): Measure {
 
 /** Requests per second of all nodes. */
 export const rateAt: Measure = measure((now, before) =>
-  [...now.nodes].reduce((sum, [node, sighting]) => sum + (rateOf(sighting, before?.nodes.get(node)) ?? 0), 0),
+  [...now.nodes].reduce((sum, [node, sample]) => sum + (rateOf(sample, before?.nodes.get(node)) ?? 0), 0),
 );
 
 /** Milliseconds that writes took lately, on average over all that were asked of these nodes; null where none was done. */
 function writeMsOf(
-  pairs: readonly (readonly [now: Sighting, before: Sighting | undefined])[],
+  pairs: readonly (readonly [now: NodeSample, before: NodeSample | undefined])[],
 ): number | null {
   let [count, waitedMs] = [0, 0];
   for (const [now, before] of pairs) {
@@ -49,8 +49,7 @@ function writeMsOf(
 
 /** Milliseconds that a write takes, on average; 0 where none is done. */
 export const writeMsAt: Measure = measure(
-  (now, before) =>
-    writeMsOf([...now.nodes].map(([node, sighting]) => [sighting, before?.nodes.get(node)])) ?? 0,
+  (now, before) => writeMsOf([...now.nodes].map(([node, sample]) => [sample, before?.nodes.get(node)])) ?? 0,
 );
 
 /** How long the slowest disk takes for a write, in milliseconds; 0 where nobody tells. */
@@ -61,19 +60,19 @@ export const diskMsAt: Measure = measure((now) =>
 /** What can be said of each node in numbers. */
 export function numbers(frame: Frame, recording: Recording): VNode {
   const before = recording.frameAt(frame.at - WINDOW_MS);
-  const row = ([node, sighting]: readonly [string, Sighting]): VNode => {
-    const { look, at } = sighting;
-    const rate = rateOf(sighting, before?.nodes.get(node));
-    const writeMs = writeMsOf([[sighting, before?.nodes.get(node)]]);
+  const row = ([node, sample]: readonly [string, NodeSample]): VNode => {
+    const { look, at } = sample;
+    const rate = rateOf(sample, before?.nodes.get(node));
+    const writeMs = writeMsOf([[sample, before?.nodes.get(node)]]);
     const cells = [
       look === null
         ? '?'
-        : `${isSilent(sighting, frame.at) ? 'was ' : ''}${look.status.role}, term ${look.status.term}`,
+        : `${isSilent(sample, frame.at) ? 'was ' : ''}${look.status.role}, term ${look.status.term}`,
       rate === null ? '?' : `${count(Math.round(rate))}/s`,
       writeMs === null ? '–' : `${writeMs.toFixed(1)} ms`,
       look === null ? '?' : count(look.connections),
       typeof look?.status.syncMs === 'number' ? `${look.status.syncMs.toFixed(1)} ms` : '?',
-      look === null ? 'never' : isSilent(sighting, frame.at) ? `${ago(frame.at - at)} ago` : 'now',
+      look === null ? 'never' : isSilent(sample, frame.at) ? `${ago(frame.at - at)} ago` : 'now',
     ];
     return h(
       'tr',

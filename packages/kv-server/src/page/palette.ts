@@ -125,7 +125,7 @@ function choice(all: readonly Command[]): VNode {
             id: `command-${each}`,
             role: 'option',
             'aria-selected': each === at,
-            ref: each === at ? toSight : null,
+            ref: each === at ? scrollIntoView : null,
             onClick: (event: MouseEvent) => run(command, event),
           },
           command.name,
@@ -137,6 +137,6 @@ function choice(all: readonly Command[]): VNode {
   );
 }
 
-function toSight(option: Element | null): void {
+function scrollIntoView(option: Element | null): void {
   option?.scrollIntoView({ block: 'nearest' });
 }

@@ -2,7 +2,7 @@ import { visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { ask, messageOf } from './api.ts';
+import { requestJson, messageOf } from './api.ts';
 import { h } from './element.ts';
 import { fieldsOf } from './fields.ts';
 import { pathOf, rangeOf, type Item } from './keys.ts';
@@ -19,7 +19,7 @@ const LISTED = 100;
 const OFFERED = 12;
 
 async function keysWith(prefix: string, limit: number): Promise<readonly Item[]> {
-  const { items } = await ask<{ readonly items: readonly Item[] }>(
+  const { items } = await requestJson<{ readonly items: readonly Item[] }>(
     `v1/kv?${rangeOf(prefix)}&keysOnly=true&limit=${limit}`,
   );
   return items;
@@ -31,15 +31,17 @@ async function run(line: string): Promise<string> {
   const body = JSON.stringify({ value });
   switch (command) {
     case 'get': {
-      const item = await ask<Item>(value === '' ? path : `${path}?revision=${encodeURIComponent(value)}`);
+      const item = await requestJson<Item>(
+        value === '' ? path : `${path}?revision=${encodeURIComponent(value)}`,
+      );
       return item.encoding === 'base64' ? `${item.value} (base64)` : (item.value ?? '');
     }
     case 'put':
-      return tell(await ask(path, { method: 'PUT', body }));
+      return report(await requestJson(path, { method: 'PUT', body }));
     case 'append':
-      return tell(await ask(`${path}/append`, { method: 'POST', body }));
+      return report(await requestJson(`${path}/append`, { method: 'POST', body }));
     case 'del':
-      return tell(await ask(path, { method: 'DELETE' }));
+      return report(await requestJson(path, { method: 'DELETE' }));
     case 'list': {
       const items = await keysWith(key, LISTED);
       const more = items.length === LISTED ? [`(only the first ${LISTED})`] : [];
@@ -48,7 +50,7 @@ async function run(line: string): Promise<string> {
   }
 }
 
-function tell({ revision }: { readonly revision: number }): string {
+function report({ revision }: { readonly revision: number }): string {
   return `Done, revision ${revision}.`;
 }
 

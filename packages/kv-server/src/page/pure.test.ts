@@ -27,11 +27,11 @@ describe('a recording', () => {
     add(silent('n3', 2_000), tick(2_000));
     add(silent('n3', 4_000), tick(4_000));
     add(silent('n2', 5_000), tick(7_000));
-    const told = [1_500, 2_500, 4_500, 8_000].map((moment) => {
+    const formatted = [1_500, 2_500, 4_500, 8_000].map((moment) => {
       const frame = recording.frameAt(moment);
       return frame === null ? '' : headlineOf(frame);
     });
-    expect(told).toEqual([
+    expect(formatted).toEqual([
       'n1 leads term 1. All 3 nodes up; 1 more may fail.',
       // A moment of silence is none.
       'n1 leads term 1. All 3 nodes up; 1 more may fail.',
@@ -71,7 +71,7 @@ describe('a recording', () => {
     for (const line of [...recording.lines(), ...recording.lines()])
       if (line.kind !== 'tick' || line.at > copy.to) copy.add(line);
     expect([...copy.lines()]).toEqual([...recording.lines()]);
-    expect(copy.told.map(({ text }) => text)).toEqual(['stopped n1', 'starts an election in term 2']);
+    expect(copy.formatted.map(({ text }) => text)).toEqual(['stopped n1', 'starts an election in term 2']);
     expect(copy.messages.between(1_101, 1_102)).toEqual([{ ...vote, from: 'n2' }]);
     // Nodes are looked at four times a second; roles are known to the millisecond.
     const roleAt = (moment: number): unknown => copy.stillAt(moment)?.nodes.get('n2')?.look?.status.role;

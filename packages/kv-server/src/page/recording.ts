@@ -1,11 +1,11 @@
 import type { LiveLine, State } from '../api/live/live-feed.ts';
 import type { SeenEvent } from '../health/event-ring.ts';
-import { EventTeller } from './event-formatter.ts';
+import { EventFormatter } from './event-formatter.ts';
 import { firstAfter } from './first-after.ts';
 import { MessageLog } from './message-log.ts';
 
 /** A node as it was last seen. */
-export interface Sighting {
+export interface NodeSample {
   /** When, by the clock of the server that looked. */
   readonly at: number;
   /** Null where it never answered. */
@@ -18,11 +18,11 @@ export interface Sighting {
 /** The cluster at a moment. */
 export interface Frame {
   readonly at: number;
-  readonly nodes: ReadonlyMap<string, Sighting>;
+  readonly nodes: ReadonlyMap<string, NodeSample>;
 }
 
 /** Something that happened, in words. */
-export interface Told {
+export interface FormattedEvent {
   readonly at: number;
   readonly node: string;
   readonly type: string;
@@ -37,26 +37,26 @@ const DETAIL = [
   { youngerThan: 3_600_000, every: 1_000 },
   { youngerThan: 86_400_000, every: 60_000 },
 ] as const;
-const MAX_TOLD = 10_000;
+const MAX_EVENTS = 10_000;
 
 /** What was seen of a cluster. Every picture is made of it and of a moment. */
 export class Recording {
-  readonly #nodes = new Map<string, Sighting>();
+  readonly #nodes = new Map<string, NodeSample>();
   /** Events by node and number: those that come again are the same. */
   readonly #seen = new Set<string>();
   readonly #raw: { readonly node: string; readonly seen: SeenEvent }[] = [];
-  readonly #deeds: Extract<LiveLine, { readonly kind: 'deed' }>[] = [];
+  readonly #notes: Extract<LiveLine, { readonly kind: 'deed' }>[] = [];
   #frames: Frame[] = [];
   /** Null when there is news. */
-  #told: readonly Told[] | null = null;
+  #formatted: readonly FormattedEvent[] | null = null;
   readonly messages = new MessageLog();
 
   get frames(): readonly Frame[] {
     return this.#frames;
   }
 
-  get told(): readonly Told[] {
-    return (this.#told ??= tellAll(this.#raw, this.#deeds));
+  get formatted(): readonly FormattedEvent[] {
+    return (this.#formatted ??= formatAll(this.#raw, this.#notes));
   }
 
   get from(): number {
@@ -88,9 +88,9 @@ export class Recording {
       case 'messages':
         return this.messages.add(line.node, line.messages);
       case 'deed':
-        if (this.#deeds.some(({ at, text }) => at === line.at && text === line.text)) return;
-        this.#deeds.push(line);
-        this.#told = null;
+        if (this.#notes.some(({ at, text }) => at === line.at && text === line.text)) return;
+        this.#notes.push(line);
+        this.#formatted = null;
         return;
       case 'tick':
         return this.#addFrame(line.at, line.nodes);
@@ -111,12 +111,12 @@ export class Recording {
     if (frame === null) return null;
     const nodes = new Map(frame.nodes);
     for (const { node, seen } of this.#raw) {
-      const sighting = nodes.get(node);
+      const sample = nodes.get(node);
       const { at, event } = seen;
-      if (event.type !== 'role' || !sighting?.look || at <= sighting.at || at > moment) continue;
+      if (event.type !== 'role' || !sample?.look || at <= sample.at || at > moment) continue;
       const { role, term, leader } = event;
-      const status = { ...sighting.look.status, role, term, leader };
-      nodes.set(node, { ...sighting, look: { ...sighting.look, status } });
+      const status = { ...sample.look.status, role, term, leader };
+      nodes.set(node, { ...sample, look: { ...sample.look, status } });
     }
     return { at: frame.at, nodes };
   }
@@ -124,14 +124,14 @@ export class Recording {
   /** What makes an equal recording, line by line. */
   *lines(): Generator<LiveLine, void, undefined> {
     for (const { node, seen } of this.#raw) yield { kind: 'events', node, events: [seen] };
-    yield* this.#deeds;
+    yield* this.#notes;
     yield* this.messages.lines();
     let before: Frame['nodes'] = new Map();
     for (const { at, nodes } of this.#frames) {
-      for (const [node, sighting] of nodes) {
-        if (before.get(node) === sighting) continue;
-        const { look, silentSince, why } = sighting;
-        if (look !== null) yield { kind: 'node', node, at: sighting.at, look };
+      for (const [node, sample] of nodes) {
+        if (before.get(node) === sample) continue;
+        const { look, silentSince, why } = sample;
+        if (look !== null) yield { kind: 'node', node, at: sample.at, look };
         if (silentSince !== null) yield { kind: 'silent', node, at: silentSince, why };
       }
       yield { kind: 'tick', at, nodes: [...nodes.keys()] };
@@ -153,7 +153,7 @@ export class Recording {
       if (this.#seen.has(name)) continue;
       this.#seen.add(name);
       this.#raw.push({ node, seen });
-      this.#told = null;
+      this.#formatted = null;
     }
   }
 }
@@ -169,29 +169,29 @@ function thin(frames: readonly Frame[], now: number): Frame[] {
 }
 
 /** Who leads decides what is said of others, so all of it is told anew, in order. */
-function tellAll(
+function formatAll(
   raw: readonly { readonly node: string; readonly seen: SeenEvent }[],
-  deeds: readonly { readonly at: number; readonly text: string }[],
-): readonly Told[] {
-  const teller = new EventTeller();
+  notes: readonly { readonly at: number; readonly text: string }[],
+): readonly FormattedEvent[] {
+  const formatter = new EventFormatter();
   const last = new Map<string, string>();
-  const told = [...raw]
+  const formatted = [...raw]
     .sort((a, b) => a.seen.at - b.seen.at || a.seen.number - b.seen.number)
-    .slice(-MAX_TOLD)
-    .flatMap(({ node, seen: { at, event } }): readonly Told[] => {
-      const text = teller.tell(node, event);
+    .slice(-MAX_EVENTS)
+    .flatMap(({ node, seen: { at, event } }): readonly FormattedEvent[] => {
+      const text = formatter.format(node, event);
       if (text === null || last.get(node) === text) return [];
       last.set(node, text);
       const isElection = event.type === 'role' && event.role !== 'follower';
       return [{ at, node, type: event.type, text, isElection }];
     });
-  if (deeds.length === 0) return told;
-  const done = deeds.map(({ at, text }): Told => ({
+  if (notes.length === 0) return formatted;
+  const done = notes.map(({ at, text }): FormattedEvent => ({
     at,
     node: 'storm',
     type: 'deed',
     text,
     isElection: false,
   }));
-  return [...told, ...done].sort((a, b) => a.at - b.at);
+  return [...formatted, ...done].sort((a, b) => a.at - b.at);
 }

@@ -2,16 +2,16 @@ import type { VNode } from 'preact';
 
 import { isOfElection } from '../health/message-ring.ts';
 import { h } from './element.ts';
-import { inWords, isSilent, standingOf } from './headline.ts';
+import { inWords, isSilent, summaryOf } from './headline.ts';
 import { labelOf } from './message-labels.ts';
 import type { Sent } from './message-log.ts';
-import type { Frame, Sighting } from './recording.ts';
+import type { Frame, NodeSample } from './recording.ts';
 
 const SIZE = 340;
 const RADIUS = 112;
 const NODE = 30;
 
-interface Place {
+interface Point {
   readonly x: number;
   readonly y: number;
 }
@@ -20,26 +20,32 @@ interface Place {
 export function ring(frame: Frame, messages: readonly Sent[]): VNode {
   const names = [...frame.nodes.keys()].sort();
   const places = new Map(
-    names.map((name, position): [string, Place] => {
+    names.map((name, position): [string, Point] => {
       const angle = (2 * Math.PI * position) / names.length - Math.PI / 2;
       const radius = names.length === 1 ? 0 : RADIUS;
       return [name, { x: SIZE / 2 + radius * Math.cos(angle), y: SIZE / 2 + radius * Math.sin(angle) }];
     }),
   );
-  const { leader } = standingOf(frame);
+  const { leader } = summaryOf(frame);
   return h(
     'svg',
     { class: 'ring', viewBox: `0 0 ${SIZE} ${SIZE}`, role: 'img', 'aria-label': inWords(frame) },
     ...(leader === null ? [] : links(frame, leader, places)),
     ...names.map((name) =>
-      drawNode(name, frame.nodes.get(name) as Sighting, places.get(name) as Place, frame.at, name === leader),
+      drawNode(
+        name,
+        frame.nodes.get(name) as NodeSample,
+        places.get(name) as Point,
+        frame.at,
+        name === leader,
+      ),
     ),
     ...messages.map((message) => arrow(message, places)),
   );
 }
 
 /** From the leader to those who answer it, and broken to those who do not. */
-function links(frame: Frame, leader: string, places: ReadonlyMap<string, Place>): VNode[] {
+function links(frame: Frame, leader: string, places: ReadonlyMap<string, Point>): VNode[] {
   const from = places.get(leader);
   const peers = frame.nodes.get(leader)?.look?.status.peers ?? [];
   if (from === undefined) return [];
@@ -58,7 +64,7 @@ function links(frame: Frame, leader: string, places: ReadonlyMap<string, Place>)
 }
 
 /** From the edge of one node to that of another; what goes back has a way of its own. */
-function arrow(message: Sent, places: ReadonlyMap<string, Place>): VNode | null {
+function arrow(message: Sent, places: ReadonlyMap<string, Point>): VNode | null {
   const [from, to] = [places.get(message.from), places.get(message.to)];
   if (from === undefined || to === undefined) return null;
   const length = Math.hypot(to.x - from.x, to.y - from.y) - 2 * NODE;
@@ -80,9 +86,9 @@ function arrow(message: Sent, places: ReadonlyMap<string, Place>): VNode | null 
   );
 }
 
-function drawNode(name: string, sighting: Sighting, { x, y }: Place, now: number, leads: boolean): VNode {
-  const { look } = sighting;
-  const silent = look === null || isSilent(sighting, now);
+function drawNode(name: string, sample: NodeSample, { x, y }: Point, now: number, leads: boolean): VNode {
+  const { look } = sample;
+  const silent = look === null || isSilent(sample, now);
   const role = silent
     ? 'silent'
     : look.learners.includes(name)

@@ -2,7 +2,7 @@ import { visible } from '@seaworthy/porcupine/page';
 import { effect } from '@preact/signals';
 import { render, type VNode } from 'preact';
 
-import { careView, watchMembers } from './admin-view.ts';
+import { adminView, watchMembers } from './admin-view.ts';
 import { logIn, needsLogin } from './api.ts';
 import { commandOf, commandsFor, type Command } from './commands.ts';
 import { dataView, watchData } from './data-view.ts';
@@ -18,19 +18,19 @@ import { tape } from './timeline.ts';
 /** What can be looked at, by its name, in order. */
 export type Panes = Readonly<Record<string, () => VNode>>;
 
-let panes: Panes = { Now: nowView, Data: dataView, Care: careView };
+let panes: Panes = { Now: nowView, Data: dataView, Care: adminView };
 /** Says something more in the head of the page. */
 let addition = (): VNode | null => null;
 /** The server may only be slow. */
 const LOST_MS = 2_000;
 /** What can be done besides, by name. */
-let deeds = (): readonly Command[] => [];
+let notes = (): readonly Command[] => [];
 
 function commands(): readonly Command[] {
   return [
     ...commandsFor(Object.keys(panes)),
     { name: 'Show all keys', key: '?', act: () => open('keys') },
-    ...deeds(),
+    ...notes(),
   ];
 }
 
@@ -146,7 +146,7 @@ export function startPage(
 ): void {
   panes = { ...panes, ...more };
   addition = alsoSay;
-  deeds = alsoDo;
+  notes = alsoDo;
   // What the server knows comes while the page is drawn for the first time.
   void follow();
   document.addEventListener('keydown', onKey);

@@ -120,9 +120,9 @@ export function close(): void {
 export function walk(direction: 1 | -1): void {
   const {
     at,
-    recording: { told, from, to },
+    recording: { formatted, from, to },
   } = shown.value;
-  const others = told.filter(
+  const others = formatted.filter(
     (each) => each.at >= from && each.at <= to && (direction > 0 ? each.at > at : each.at < at),
   );
   const next = direction > 0 ? others[0] : others.at(-1);

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 
 import { h } from './element.ts';
 import { ago, timeOfDay } from './format.ts';
-import { standingOf } from './headline.ts';
+import { summaryOf } from './headline.ts';
 import { diskMsAt, rateAt, writeMsAt } from './numbers.ts';
 import type { Frame, Recording } from './recording.ts';
 import { close, isFile, moment, open, play, save, shift, shown, speed, STEP_MS, walk } from './state.ts';
@@ -33,7 +33,7 @@ export function replay(wanted: number): void {
 /** The time line of all views: who led in which term, and what happened. */
 export function tape(): VNode {
   const { recording, at } = shown.value;
-  const { from, to, frames, told } = recording;
+  const { from, to, frames, formatted } = recording;
   const span = Math.max(1, to - from);
   const place = (time: number): number => (WIDTH * (time - from)) / span;
   const isNow = moment.value === null;
@@ -67,7 +67,7 @@ export function tape(): VNode {
       h(
         'svg',
         { viewBox: `0 0 ${WIDTH} ${HEIGHT + MARKS}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' },
-        ...reigns(frames).map(({ begin, end, leader, term }) =>
+        ...leaderTerms(frames).map(({ begin, end, leader, term }) =>
           h(
             'rect',
             {
@@ -83,7 +83,7 @@ export function tape(): VNode {
         h('polyline', { class: 'line rate', points: course(recording, rateAt) }),
         h('polyline', { class: 'line wait', points: course(recording, writeMsAt) }),
         h('polyline', { class: 'line disk', points: course(recording, diskMsAt) }),
-        ...told
+        ...formatted
           .filter((each) => each.at >= from && each.at <= to)
           .slice(-300)
           .map((each) =>
@@ -168,7 +168,7 @@ function course(recording: Recording, valueAt: (recording: Recording, moment: nu
     .join(' ');
 }
 
-interface Reign {
+interface LeaderTerm {
   readonly begin: number;
   end: number;
   readonly leader: string | null;
@@ -178,10 +178,10 @@ interface Reign {
 /** Frames never change, so who led then is found out once. */
 const known = new WeakMap<Frame, { readonly leader: string | null; readonly term: number }>();
 
-function reigns(frames: readonly Frame[]): readonly Reign[] {
-  const found: Reign[] = [];
+function leaderTerms(frames: readonly Frame[]): readonly LeaderTerm[] {
+  const found: LeaderTerm[] = [];
   for (const frame of frames) {
-    const { leader, term } = known.get(frame) ?? standingOf(frame);
+    const { leader, term } = known.get(frame) ?? summaryOf(frame);
     known.set(frame, { leader, term });
     const last = found.at(-1);
     if (last !== undefined) last.end = frame.at;

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import { h } from './element.ts';
-import { ApiError, ask, messageOf } from './api.ts';
+import { ApiError, requestJson, messageOf } from './api.ts';
 import { compareLines } from './compare.ts';
 import { ago } from './format.ts';
 import { pathOf, readBefore, type Item } from './keys.ts';
@@ -29,7 +29,7 @@ export const isOutdated = signal(false);
 
 export async function choose({ key, keyEncoding }: Pick<Item, 'key' | 'keyEncoding'>): Promise<void> {
   const name = { key, ...(keyEncoding === undefined ? {} : { keyEncoding }) };
-  chosen.value = [{ ...(await ask<Item>(pathOf(name))), ...name }];
+  chosen.value = [{ ...(await requestJson<Item>(pathOf(name))), ...name }];
   version.value = 0;
   draft.value = null;
   trouble.value = '';
@@ -40,12 +40,12 @@ export async function choose({ key, keyEncoding }: Pick<Item, 'key' | 'keyEncodi
   const [open] = chosen.value;
   if (!open?.lease) return;
   // It may just have ended.
-  const shown = await ask<{ readonly leftMs: number }>(`v1/leases/${open.lease}`).catch(() => null);
+  const shown = await requestJson<{ readonly leftMs: number }>(`v1/leases/${open.lease}`).catch(() => null);
   // Another key may be open by now.
   if (chosen.value[0] === open) leaseEnd.value = shown === null ? null : Date.now() + shown.leftMs;
 }
 
-function tellLease({ lease }: Item): string {
+function showLease({ lease }: Item): string {
   if (!lease) return 'no lease';
   const end = leaseEnd.value;
   if (end === null) return `with lease ${lease}`;
@@ -76,7 +76,7 @@ async function write(
   const condition = item === null ? { 'if-none-match': '*' } : { 'if-match': `"${item.modRevision}"` };
   const lease = item?.lease ? `?lease=${item.lease}` : '';
   try {
-    await ask(`${pathOf(key)}${lease}`, {
+    await requestJson(`${pathOf(key)}${lease}`, {
       method: 'PUT',
       headers: condition,
       body: JSON.stringify({ value }),
@@ -103,7 +103,7 @@ export async function create(key: string, value: string): Promise<boolean> {
 }
 
 async function remove(item: Item): Promise<void> {
-  await ask(pathOf(item), { method: 'DELETE', headers: { 'if-match': `"${item.modRevision}"` } });
+  await requestJson(pathOf(item), { method: 'DELETE', headers: { 'if-match': `"${item.modRevision}"` } });
   chosen.value = [];
 }
 
@@ -125,7 +125,7 @@ export function valueView(): VNode {
     h(
       'p',
       { class: 'hint' },
-      `revision ${item.modRevision}, version ${item.version}, ${tellLease(item)}`,
+      `revision ${item.modRevision}, version ${item.version}, ${showLease(item)}`,
       isNewest ? '' : '. This is not the newest version.',
     ),
     isOutdated.value

@@ -1,4 +1,4 @@
-import type { NativeDoorOptions } from '../api/native/native-api.ts';
+import type { NativeApiOptions } from '../api/native/native-api.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
@@ -14,10 +14,10 @@ interface Parts {
 }
 
 /** What a server tells a native client of itself and its cluster as the connection begins. */
-export function welcomeOf(
+export function handshakeOf(
   { id, clusterId, tracing }: CompleteOptions,
   { node, membership, stateMachine: { floor }, findUrl }: Parts,
-): ReturnType<NativeDoorOptions['welcome']> {
+): ReturnType<NativeApiOptions['welcome']> {
   const { leader = null, voters = [] } = node?.status() ?? {};
   const identity = membership?.place?.identity ?? '';
   return {

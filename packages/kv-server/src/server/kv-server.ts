@@ -9,26 +9,26 @@ import {
 } from '@seaworthy/core';
 
 import type { ServerStatus } from '../api/http/schemas.ts';
-import type { ClientDoors } from '../api/listener/client-listener.ts';
-import { lookAround } from '../api/live/node-probes.ts';
-import { NativeDoor } from '../api/native/native-api.ts';
+import type { ClientApis } from '../api/listener/client-listener.ts';
+import { reportNode } from '../api/live/node-probes.ts';
+import { NativeApi } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
-import { diskOf, DiskWatch, tellingOfDisk, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
-import { overheard } from '../health/message-ring.ts';
+import { diskOf, DiskMonitor, withDiskReport, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
+import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
-import { WatchedLogStore } from '../health/monitored-log-store.ts';
-import { Observer } from '../health/node-monitor.ts';
+import { MonitoredLogStore } from '../health/monitored-log-store.ts';
+import { NodeMonitor } from '../health/node-monitor.ts';
 import { startScrubber } from '../health/scrubber.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { commonLevel } from '../members/common-level.ts';
 import { MembershipError } from '../members/errors.ts';
-import { factsOfOthers, fitToMembers, tellingOfMemory } from '../members/member-memory.ts';
-import { RecordKeeper } from '../members/member-record-store.ts';
-import type { Place } from '../members/member-record.ts';
+import { factsOfOthers, fitToMembers, withMemoryFact } from '../members/member-memory.ts';
+import { MemberRecordStore } from '../members/member-record-store.ts';
+import type { MemberIdentity } from '../members/member-record.ts';
 import { Membership } from '../members/membership.ts';
 import type { Change } from '../members/peer-requests.ts';
 import { isPeerNetwork, type PeerNetwork } from '../members/peers.ts';
-import { lookAtStored } from '../members/stored-state.ts';
+import { readStoredState } from '../members/stored-state.ts';
 import { Accounts } from '../service/auth/accounts.ts';
 import { Backups } from '../service/backups.ts';
 import { KvService } from '../service/kv-service.ts';
@@ -37,9 +37,9 @@ import { Tracer } from '../tracing/tracer.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
-import { welcomeOf } from './handshake.ts';
+import { handshakeOf } from './handshake.ts';
 import { membershipOptions, membersIn } from './membership-options.ts';
-import { openDoors } from './open-apis.ts';
+import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
 import { openDirectory } from './open-directory.ts';
 import { createPeerTransport } from './peer-transport.ts';
@@ -53,7 +53,7 @@ import {
 /** What the parts of a stop may take at most, in milliseconds: less than 8 s together. */
 const TRANSFER_MS = 2000;
 const DRAIN_MS = 2500;
-const GOODBYE_MS = 1000;
+const LINGER_MS = 1000;
 const CLOSE_MS = 2000;
 /** The longest request, and the short ones that may share its entry. Peers take frames of 16 MiB. */
 const MAX_ENTRY_BYTES = 12 * 1_048_576;
@@ -63,24 +63,24 @@ export class KvServer {
   readonly #options: CompleteOptions;
   readonly #members: ReadonlyMap<NodeId, Address>;
   readonly #stateMachine: KvStateMachine;
-  readonly #observer: Observer;
+  readonly #monitor: NodeMonitor;
   readonly #service: KvService;
-  readonly #native: NativeDoor;
+  readonly #native: NativeApi;
   /** Made when somebody asks for it. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
   readonly #tracer: Tracer | null;
-  #listener: ClientDoors | null = null;
+  #listener: ClientApis | null = null;
   readonly #certificates: Certificates[] = [];
   #storage: OpenStorage | null = null;
-  #diskWatch: DiskWatch | null = null;
+  #diskMonitor: DiskMonitor | null = null;
   #transport: Transport | null = null;
   #peerAddress: () => Address;
   #node: RaftNode<Replies> | null = null;
   /** Null where the parts that were given do not allow for it: options alone then say who the members are. */
   #membership: Membership | null = null;
   /** The search for a place in a cluster, as long as there is none. */
-  #seeking: Promise<void> = Promise.resolve();
+  #bootstrapping: Promise<void> = Promise.resolve();
   #stopped: Promise<void> | null = null;
   readonly #onceReady: ((error: RaftError | null) => void)[] = [];
 
@@ -94,7 +94,7 @@ export class KvServer {
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     this.#stateMachine = stateMachine;
-    this.#observer = new Observer({ clusterId, clock, stateMachine, findUrl });
+    this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
@@ -119,17 +119,17 @@ export class KvServer {
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
       isReplaying: () => (this.#node?.status().applied ?? 0) < (this.#membership?.place?.since ?? 0),
       findUrl,
-      passOn: options.forwardProposals,
+      forwardWrites: options.forwardProposals,
       memberLevel: () => commonLevel(this.#node, this.#transport),
       ...(authorise === undefined ? {} : { authorise }),
     });
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
-    this.#native = new NativeDoor({
+    this.#native = new NativeApi({
       service: this.#service,
       clock,
       welcome: () =>
-        welcomeOf(options, { node: this.#node, membership: this.#membership, stateMachine, findUrl }),
-      onOffence: ({ remote, code, reason }) =>
+        handshakeOf(options, { node: this.#node, membership: this.#membership, stateMachine, findUrl }),
+      onViolation: ({ remote, code, reason }) =>
         options.onWarning({ component: 'clients', code: String(code), message: `${remote}: ${reason}` }),
     });
   }
@@ -162,7 +162,7 @@ export class KvServer {
 
   /** Why the node failed and cannot continue, or null. */
   get failure(): Error | null {
-    return this.#observer.failure;
+    return this.#monitor.failure;
   }
 
   /**
@@ -170,7 +170,7 @@ export class KvServer {
    * time in proportion to that.
    */
   status(withHash = false): ServerStatus | null {
-    return this.#observer.status(withHash);
+    return this.#monitor.status(withHash);
   }
 
   /**
@@ -182,7 +182,7 @@ export class KvServer {
     if (node !== null && node.status().leader !== null) return;
     await new Promise<void>((resolve, reject) => {
       this.#onceReady.push((error) => (error === null ? resolve() : reject(error)));
-      if (this.#observer.failure !== null || this.#stopped !== null) this.#settleReady();
+      if (this.#monitor.failure !== null || this.#stopped !== null) this.#settleReady();
     });
   }
 
@@ -214,24 +214,24 @@ export class KvServer {
     const { clock, id, random, waitToBeAdded } = this.#options;
     const accounts = new Accounts(this.#service.privileges, this.#stateMachine, random);
     // Whoever asks for its health while a node recovers gets an answer.
-    this.#listener = await openDoors(this.#options, {
+    this.#listener = await openApis(this.#options, {
       service: this.#service,
       machine: this.#stateMachine,
       native: this.#native,
-      observer: this.#observer,
+      monitor: this.#monitor,
       readMetrics: (isOpenMetrics) => this.#readMetrics(isOpenMetrics),
       changeMembers: (change) => this.#changeMembers(change),
       accounts,
       backups: this.#backups,
       certificates: this.#keep(await openClientCertificates(this.#options)),
     });
-    this.#observer.connections = () => this.#listener?.connections ?? 0;
+    this.#monitor.connections = () => this.#listener?.connections ?? 0;
     this.#storage = await openDirectory(this.#options, !this.#isAlone);
-    this.#observer.disk = () => (this.#storage === null ? null : diskOf(this.#storage));
-    this.#observer.conditions = this.#startConditions();
-    this.#observer.log = new WatchedLogStore(this.#storage.logStore, clock, this.#tracer);
+    this.#monitor.disk = () => (this.#storage === null ? null : diskOf(this.#storage));
+    this.#monitor.conditions = this.#startConditions();
+    this.#monitor.log = new MonitoredLogStore(this.#storage.logStore, clock, this.#tracer);
     const { note } = this.#storage;
-    const record = note === undefined ? null : await RecordKeeper.open(note, random);
+    const record = note === undefined ? null : await MemberRecordStore.open(note, random);
     const membership = record === null ? null : this.#createMembership(record);
     this.#transport = await this.#createTransport(membership);
     if (membership === null || !isPeerNetwork(this.#transport)) {
@@ -239,63 +239,67 @@ export class KvServer {
       return;
     }
     this.#membership = membership;
-    this.#observer.membership = membership;
-    await this.#findPlace(membership, this.#transport, this.#observer.log, this.#storage);
+    this.#monitor.membership = membership;
+    await this.#findIdentity(membership, this.#transport, this.#monitor.log, this.#storage);
   }
 
   /** What the data tell, or else a search that goes on while the server is up: others may start much later. */
-  async #findPlace(
+  async #findIdentity(
     membership: Membership,
     network: PeerNetwork,
-    log: WatchedLogStore,
+    log: MonitoredLogStore,
     { snapshotStore }: OpenStorage,
   ): Promise<void> {
     membership.attachNetwork(network);
     await network.open();
-    const stored = await lookAtStored((omitThrough) => log.preload(omitThrough), snapshotStore);
+    const stored = await readStoredState((omitThrough) => log.preload(omitThrough), snapshotStore);
     if (this.#options.waitToBeAdded && membership.place === null) {
       await membership.start();
       await this.#takePart(this.#options.id, []);
       return;
     }
-    const place = await membership.recall(stored);
-    if (place !== null) return await this.#settle(membership, network, place);
-    const seeking = this.#seek(membership, network);
-    if (this.#isAlone) return await seeking;
-    this.#seeking = seeking.catch((error: unknown) => this.#giveUp(error as Error));
+    const place = await membership.loadIdentity(stored);
+    if (place !== null) return await this.#startAs(membership, network, place);
+    const bootstrapping = this.#bootstrap(membership, network);
+    if (this.#isAlone) return await bootstrapping;
+    this.#bootstrapping = bootstrapping.catch((error: unknown) => this.#giveUp(error as Error));
   }
 
-  async #seek(membership: Membership, network: PeerNetwork): Promise<void> {
-    const place = await membership.seek();
-    if (place !== null && this.#stopped === null) await this.#settle(membership, network, place);
+  async #bootstrap(membership: Membership, network: PeerNetwork): Promise<void> {
+    const place = await membership.bootstrap();
+    if (place !== null && this.#stopped === null) await this.#startAs(membership, network, place);
   }
 
-  async #settle(membership: Membership, network: PeerNetwork, { id, founders }: Place): Promise<void> {
+  async #startAs(
+    membership: Membership,
+    network: PeerNetwork,
+    { id, founders }: MemberIdentity,
+  ): Promise<void> {
     if (id !== this.#options.id) network.rename(id);
     await membership.start();
     await this.#takePart(id, Object.keys(founders).map(nodeId));
   }
 
   async #takePart(id: NodeId, voters: readonly NodeId[]): Promise<void> {
-    const { log } = this.#observer;
+    const { log } = this.#monitor;
     const [storage, transport] = [this.#storage, this.#transport];
     if (log === null || storage === null || transport === null)
       throw new Error('the storage is not open yet');
     const node = await this.#startNode(id, voters, log, storage, transport);
     this.#node = node;
-    this.#observer.node = node;
+    this.#monitor.node = node;
     this.#membership?.attachNode(node);
     this.#service.attach(node);
-    this.#observer.scrubber = startScrubber(this.#options, node, storage, () =>
+    this.#monitor.scrubber = startScrubber(this.#options, node, storage, () =>
       this.#membership?.renewRecord(),
     );
     const { clock, onWarning } = this.#options;
     if (isPeerNetwork(transport))
-      this.#diskWatch = new DiskWatch({
+      this.#diskMonitor = new DiskMonitor({
         clock,
         node,
         network: transport,
-        look: () => diskOf(storage),
+        readDisk: () => diskOf(storage),
         onWarning,
       });
   }
@@ -303,7 +307,7 @@ export class KvServer {
   /** The node cannot take its place, or must leave it. */
   #giveUp(error: Error): void {
     if (this.#stopped !== null) return;
-    this.#observer.failure = error;
+    this.#monitor.failure = error;
     this.#settleReady();
     this.#membership?.stop();
     // Why it ends is told below; what else fails now is of no use to anybody.
@@ -323,13 +327,13 @@ export class KvServer {
     return await this.#membership.change(change);
   }
 
-  #createMembership(record: RecordKeeper): Membership {
+  #createMembership(record: MemberRecordStore): Membership {
     const options = membershipOptions(this.#options, this.#members, () => this.peerAddress);
     const onRefused = (error: Error): void => this.#giveUp(error);
     const level = (): number => this.#stateMachine.level;
-    const knows = { observer: this.#observer, service: this.#service, machine: this.#stateMachine };
-    const look = (since: number): unknown => lookAround(knows, since);
-    return new Membership({ ...options, clientUrl: () => this.clientUrl, level, look, onRefused }, record);
+    const knows = { monitor: this.#monitor, service: this.#service, machine: this.#stateMachine };
+    const report = (since: number): unknown => reportNode(knows, since);
+    return new Membership({ ...options, clientUrl: () => this.clientUrl, level, report, onRefused }, record);
   }
 
   #startConditions(): Conditions {
@@ -338,7 +342,7 @@ export class KvServer {
       clock,
       memoryBytes,
       stateMachine: this.#stateMachine,
-      disk: () => this.#observer.disk(),
+      disk: () => this.#monitor.disk(),
       space: async () => (await this.#storage?.space?.()) ?? null,
       certificates: this.#certificates,
       onWarning,
@@ -352,8 +356,9 @@ export class KvServer {
 
   async #createTransport(membership: Membership | null): Promise<Transport> {
     const { createTransport, stateMemory } = this.#options;
-    const look = (): Disk => (this.#storage === null ? UNKNOWN_DISK : diskOf(this.#storage));
-    const hooks = membership === null ? null : tellingOfMemory(tellingOfDisk(membership, look), stateMemory);
+    const readDisk = (): Disk => (this.#storage === null ? UNKNOWN_DISK : diskOf(this.#storage));
+    const hooks =
+      membership === null ? null : withMemoryFact(withDiskReport(membership, readDisk), stateMemory);
     if (createTransport !== undefined) return createTransport(hooks);
     const certificates = this.#keep(await openPeerCertificates(this.#options));
     const transport = createPeerTransport(this.#options, hooks, membership, certificates);
@@ -364,7 +369,7 @@ export class KvServer {
   #startNode(
     id: NodeId,
     voters: readonly NodeId[],
-    logStore: WatchedLogStore,
+    logStore: MonitoredLogStore,
     { snapshotStore }: OpenStorage,
     transport: Transport,
   ): Promise<RaftNode<Replies>> {
@@ -378,7 +383,7 @@ export class KvServer {
       forwardProposals: true,
       logStore,
       snapshotStore,
-      transport: overheard(transport, (to, message) => this.#observer.messages.see(to, message)),
+      transport: tapTransport(transport, (to, message) => this.#monitor.messages.see(to, message)),
       stateMachine: this.#stateMachine,
       clock,
       random,
@@ -389,10 +394,10 @@ export class KvServer {
   #readMetrics(isOpenMetrics?: boolean): Promise<string> {
     this.#metrics ??= new Metrics({
       status: () => this.#node?.status() ?? null,
-      observer: this.#observer,
+      monitor: this.#monitor,
       service: this.#service,
       native: this.#native,
-      doors: () => this.#listener,
+      apis: () => this.#listener,
       certificates: () => this.#certificates,
       stateMachine: this.#stateMachine,
     });
@@ -400,7 +405,7 @@ export class KvServer {
   }
 
   #onEvent(event: NodeEvent): void {
-    this.#observer.see(event);
+    this.#monitor.see(event);
     this.#options.onEvent(event);
     if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
     if (
@@ -415,7 +420,7 @@ export class KvServer {
   #settleReady(): void {
     const leader = this.#node?.status().leader ?? null;
     const error =
-      this.#observer.failure === null && leader !== null
+      this.#monitor.failure === null && leader !== null
         ? null
         : new RaftError('stopped', 'the server ended before a leader was known');
     for (const settle of this.#onceReady.splice(0)) settle(error);
@@ -429,7 +434,7 @@ export class KvServer {
 
   async #stop(): Promise<void> {
     const { clock } = this.#options;
-    this.#observer.stopping = true;
+    this.#monitor.stopping = true;
     if (this.#node !== null) await within(clock, TRANSFER_MS, this.#node.transferLeadership());
     this.#service.refuseNew();
     await within(clock, DRAIN_MS, this.#service.drained());
@@ -439,17 +444,17 @@ export class KvServer {
   async #close(): Promise<void> {
     const { clock } = this.#options;
     this.#membership?.stop();
-    await within(clock, CLOSE_MS, this.#seeking);
+    await within(clock, CLOSE_MS, this.#bootstrapping);
     // A node tells of its end itself.
     if (this.#node === null) this.#settleReady();
-    this.#observer.scrubber?.stop();
-    this.#diskWatch?.stop();
-    this.#observer.conditions?.stop();
+    this.#monitor.scrubber?.stop();
+    this.#diskMonitor?.stop();
+    this.#monitor.conditions?.stop();
     this.#backups.close();
     for (const certificates of this.#certificates) certificates.stop();
     const listener = this.#listener;
-    const doors = Promise.all([this.#native.close(), listener?.close()]);
-    if (!(await within(clock, GOODBYE_MS, doors))) listener?.closeNow();
+    const apis = Promise.all([this.#native.close(), listener?.close()]);
+    if (!(await within(clock, LINGER_MS, apis))) listener?.closeNow();
     // Without a node, nobody else closes these two.
     const closeNode = this.#node === null ? this.#transport?.close() : this.#node.stop();
     await within(
@@ -458,7 +463,7 @@ export class KvServer {
       Promise.all([closeNode]).finally(() => this.#storage?.close()),
     );
     this.#metrics?.close();
-    if (this.#tracer !== null) await within(clock, GOODBYE_MS, this.#tracer.close());
+    if (this.#tracer !== null) await within(clock, LINGER_MS, this.#tracer.close());
   }
 }
 

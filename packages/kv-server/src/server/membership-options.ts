@@ -1,6 +1,6 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 
-import type { Party } from '../members/bootstrap.ts';
+import type { BootstrapMode } from '../members/bootstrap.ts';
 import type { MembershipOptions } from '../members/membership.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
@@ -16,8 +16,8 @@ export function membershipOptions(
   options: CompleteOptions,
   members: ReadonlyMap<NodeId, Address>,
   listening: () => Address,
-): Omit<MembershipOptions, 'clientUrl' | 'level' | 'look' | 'onRefused'> {
-  const { id, clusterId, knockMs, clock, random, onWarning, onRemoved } = options;
+): Omit<MembershipOptions, 'clientUrl' | 'level' | 'report' | 'onRefused'> {
+  const { id, clusterId, peerDetectionMs, clock, random, onWarning, onRemoved } = options;
   const listed = new Map([...members].map(([name, address]) => [name as string, formatAddress(address)]));
   const { advertisePeers = members.get(id) } = options;
   const isAsListed = advertisePeers === undefined || formatAddress(advertisePeers) === listed.get(id);
@@ -27,8 +27,8 @@ export function membershipOptions(
     address: () => advertised(advertisePeers, listening),
     listening: isAsListed ? listening : null,
     listed,
-    party: partyOf(options, listed),
-    knockMs,
+    mode: bootstrapModeOf(options, listed),
+    peerDetectionMs,
     clock,
     random,
     onWaiting: (message) => onWarning({ component: 'server', code: 'waiting', message }),
@@ -37,7 +37,10 @@ export function membershipOptions(
 }
 
 /** With whom a node looks for its place while it has no data. */
-function partyOf({ join, joinAs, discover }: CompleteOptions, members: ReadonlyMap<string, string>): Party {
+function bootstrapModeOf(
+  { join, joinAs, discover }: CompleteOptions,
+  members: ReadonlyMap<string, string>,
+): BootstrapMode {
   if (join?.length === 0) return { kind: 'invited' };
   if (join !== undefined) return { kind: 'joining', addresses: join, role: joinAs, replaces: null };
   if (discover !== undefined) return { kind: 'expected', count: discover.expect, find: discover.find };

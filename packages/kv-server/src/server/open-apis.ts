@@ -1,23 +1,23 @@
 import type { IncomingMessage } from 'node:http';
 
-import { Places } from '../admission/connection-limiter.ts';
+import { ConnectionLimiter } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
 import { etcdMethods } from '../api/etcd/etcd-api.ts';
-import { GrpcDoor } from '../api/grpc/grpc-api.ts';
+import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
-import { refusalOfPage } from '../api/http/browsers.ts';
+import { whyBrowserRefused } from '../api/http/browsers.ts';
 import { HttpError } from '../api/http/http-error.ts';
 import type { ChangeMembers } from '../api/http/member-routes.ts';
 import { NO_MEMORY } from '../api/http/read-body.ts';
-import { LineDoor } from '../api/lines/line-api.ts';
-import { listenForClients, type ClientDoors, type ClientListener } from '../api/listener/client-listener.ts';
-import { createHttpDoor } from '../api/listener/http-api.ts';
+import { LineApi } from '../api/lines/line-api.ts';
+import { listenForClients, type ClientApis, type ClientListener } from '../api/listener/client-listener.ts';
+import { createHttpApi } from '../api/listener/http-api.ts';
 import { LiveFeed } from '../api/live/live-feed.ts';
 import { LiveSockets } from '../api/live/live-sockets.ts';
-import { lookAround, sightsFrom } from '../api/live/node-probes.ts';
-import type { NativeDoor } from '../api/native/native-api.ts';
-import { Watchers } from '../api/shared/watch-feed.ts';
-import type { Observer } from '../health/node-monitor.ts';
+import { reportNode, probesFrom } from '../api/live/node-probes.ts';
+import type { NativeApi } from '../api/native/native-api.ts';
+import { WatchLimiter } from '../api/shared/watch-feed.ts';
+import type { NodeMonitor } from '../health/node-monitor.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/auth/accounts.ts';
 import type { Backups } from '../service/backups.ts';
@@ -28,11 +28,11 @@ import type { Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /** What clients find behind the doors. */
-export interface Interior {
+export interface ApiDependencies {
   readonly service: KvService;
   readonly machine: KvStateMachine;
-  readonly native: NativeDoor;
-  readonly observer: Observer;
+  readonly native: NativeApi;
+  readonly monitor: NodeMonitor;
   readonly readMetrics: (isOpenMetrics?: boolean) => Promise<string>;
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
@@ -42,12 +42,12 @@ export interface Interior {
 }
 
 /** Opens the doors that were given, or else the ports for clients. */
-export async function openDoors(options: CompleteOptions, interior: Interior): Promise<ClientDoors> {
-  const { listenClients, listenHealth: health, clock, onWarning, openDoors: open } = options;
-  const { service, machine, native, observer } = interior;
-  const { readMetrics, changeMembers, accounts, backups, certificates } = interior;
+export async function openApis(options: CompleteOptions, dependencies: ApiDependencies): Promise<ClientApis> {
+  const { listenClients, listenHealth: health, clock, onWarning, openApis: open } = options;
+  const { service, machine, native, monitor } = dependencies;
+  const { readMetrics, changeMembers, accounts, backups, certificates } = dependencies;
   if (open !== undefined) return await open(native);
-  const watchers = new Watchers();
+  const watchers = new WatchLimiter();
   const onInternal = (error: unknown): void =>
     onWarning({ component: 'server', code: 'internal', message: 'a request could not be answered', error });
   const { headroom } = options;
@@ -58,35 +58,35 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     service,
     machine,
     clock,
-    whereabouts: () => observer.whereabouts,
-    status: () => observer.status(false),
+    location: () => monitor.location,
+    status: () => monitor.status(false),
     changeMembers,
     accounts,
     backups,
     headroom,
   });
-  const onOffence = (remote: string, { code, message }: Http2Error): void =>
+  const onViolation = (remote: string, { code, message }: Http2Error): void =>
     onWarning({ component: 'clients', code, message: `${remote}: ${message}` });
-  const grpc = new GrpcDoor({ service, clock, methods: etcd, onOffence, onInternal });
-  const seen = { observer, service, machine };
+  const grpc = new GrpcApi({ service, clock, methods: etcd, onViolation, onInternal });
+  const seen = { monitor, service, machine };
   const live = {
-    feed: new LiveFeed({ clock, sights: () => sightsFrom(seen), isOver: () => service.stopping }),
-    look: (since: number) => lookAround(seen, since),
+    feed: new LiveFeed({ clock, probes: () => probesFrom(seen), isOver: () => service.stopping }),
+    look: (since: number) => reportNode(seen, since),
   };
-  const app = createHttpDoor({
+  const app = createHttpApi({
     live,
     etcd,
     service,
     operations: {
-      status: (withHash) => (withHash ? observer.statusWithHash(service.rightOfWay) : observer.status(false)),
-      doing: () => observer.whatItDoes,
-      liveness: () => observer.liveness(),
-      readiness: () => observer.readiness(),
-      conditions: () => observer.conditions?.all ?? [],
+      status: (withHash) => (withHash ? monitor.statusWithHash(service.bulkThrottle) : monitor.status(false)),
+      doing: () => monitor.activity,
+      liveness: () => monitor.liveness(),
+      readiness: () => monitor.readiness(),
+      conditions: () => monitor.conditions?.all ?? [],
       metrics: readMetrics,
     },
     changeMembers,
-    sights: () => sightsFrom(seen),
+    probes: () => probesFrom(seen),
     accounts,
     backups,
     onInternal,
@@ -100,10 +100,10 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
   const maxConnections = withinDescriptors(options);
   const tls = certificates === null ? undefined : { ...options.tls, certificates };
   const hosts = publicNamesOf(options);
-  const refusePage = (request: IncomingMessage): HttpError | null => refusalOfPage(request, hosts);
+  const refusePage = (request: IncomingMessage): HttpError | null => whyBrowserRefused(request, hosts);
   const refuse = (request: IncomingMessage): HttpError | null =>
     refusePage(request) ?? whyUnread(request, service);
-  const door = await listenForClients({
+  const api = await listenForClients({
     ...listenClients,
     health,
     fetch,
@@ -111,23 +111,23 @@ export async function openDoors(options: CompleteOptions, interior: Interior): P
     live: new LiveSockets(live.feed, clock),
     grpc,
     clock,
-    backlog: service.rightOfWay,
+    scheduler: service.bulkThrottle,
     maxConnections,
     refuse,
     refuseUpgrade: refusePage,
     tls,
   });
   const { listenLines: listen } = options;
-  if (listen === undefined) return door;
-  const places = door.places ?? new Places(clock, maxConnections);
+  if (listen === undefined) return api;
+  const limiter = api.limiter ?? new ConnectionLimiter(clock, maxConnections);
   try {
-    return new TwoDoors(
-      door,
-      await LineDoor.open({ listen, service, clock, places, watchers, onInternal, tls }),
+    return new ListenerWithLines(
+      api,
+      await LineApi.open({ listen, service, clock, limiter, watchers, onInternal, tls }),
     );
   } catch (error) {
-    door.closeNow();
-    await door.close();
+    api.closeNow();
+    await api.close();
     throw error;
   }
 }
@@ -139,11 +139,11 @@ function publicNamesOf({ allowedHosts = [], advertiseClients = '' }: CompleteOpt
 }
 
 /** The door for HTTP and WebSockets, and the one for lines next to it. */
-class TwoDoors implements ClientDoors {
+class ListenerWithLines implements ClientApis {
   readonly #first: ClientListener;
-  readonly #lines: LineDoor;
+  readonly #lines: LineApi;
 
-  constructor(first: ClientListener, lines: LineDoor) {
+  constructor(first: ClientListener, lines: LineApi) {
     this.#first = first;
     this.#lines = lines;
   }
@@ -184,7 +184,7 @@ export function whyUnread(
     const seconds = String(Math.ceil(retryAfterMs / 1_000));
     return new HttpError(code, message, { headers: { 'retry-after': seconds }, details: { retryAfterMs } });
   }
-  if (length > limits.frameBytes || memory.hasRoom(length)) return null;
+  if (length > limits.frameBytes || memory.hasCapacity(length)) return null;
   const { code, message } = service.refused(refusal('busy', NO_MEMORY));
   return new HttpError(code, message);
 }

@@ -7,7 +7,7 @@ import type { CompleteOptions } from './server-options.ts';
 export async function openClientCertificates(options: CompleteOptions): Promise<Certificates | null> {
   const { tls, advertiseClients, onWarning } = options;
   if (tls === undefined) return null;
-  const certificates = await open(options, { use: 'clients', read: tls.read, trial: tryForClients });
+  const certificates = await open(options, { use: 'clients', read: tls.read, testHandshake: tryForClients });
   const warn = (code: string, message: string): void => onWarning({ component: 'clients', code, message });
   if (tls.requireCertificate === true && certificates.current.context.ca === undefined)
     warn('certificates_unusable', 'clients are not asked for certificates, as no authority (ca) was given');
@@ -31,9 +31,9 @@ export async function openPeerCertificates(options: CompleteOptions): Promise<Ce
   const hasPeers = (members?.size ?? 1) > 1 || join !== undefined || discover !== undefined;
   const address =
     hasPeers && advertisePeers !== undefined && !isWildcard(advertisePeers.host) ? advertisePeers.host : null;
-  const trial: CertificatesOptions['trial'] = (credentials) =>
+  const testHandshake: CertificatesOptions['testHandshake'] = (credentials) =>
     tryForPeers(credentials, peerTls.name ?? address);
-  const certificates = await open(options, { use: 'peers', read: peerTls.read, trial });
+  const certificates = await open(options, { use: 'peers', read: peerTls.read, testHandshake });
   if (certificates.current.context.ca === undefined) {
     const message =
       'no authority (ca) was given, so every server certificate of a public authority counts as that of a node';
@@ -49,7 +49,7 @@ export function advertisedUrl(url: string, { tls }: Pick<CompleteOptions, 'tls'>
 
 function open(
   { clock, onWarning }: CompleteOptions,
-  own: Pick<CertificatesOptions, 'use' | 'read' | 'trial'>,
+  own: Pick<CertificatesOptions, 'use' | 'read' | 'testHandshake'>,
 ): Promise<Certificates> {
   const warn = (message: string): void =>
     onWarning({ component: own.use, code: 'certificates_unusable', message });

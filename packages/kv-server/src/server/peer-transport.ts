@@ -26,7 +26,7 @@ export function createPeerTransport(
     random,
     onWarning: ({ code, message, peer }) => {
       // Members that lack this node call it before it takes part; the other way round it is no news either.
-      if (code === 'busy' && peer !== null) return membership?.knocked(peer);
+      if (code === 'busy' && peer !== null) return membership?.onUnknownPeer(peer);
       onWarning({ component: 'peers', code, message: peer === null ? message : `${peer}: ${message}` });
     },
   });

@@ -17,8 +17,8 @@ import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { Headroom } from '../admission/headroom.ts';
 import { buffersFor, stateMemoryOf } from '../admission/memory-budget.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
-import type { ClientDoors } from '../api/listener/client-listener.ts';
-import type { NativeDoor } from '../api/native/native-api.ts';
+import type { ClientApis } from '../api/listener/client-listener.ts';
+import type { NativeApi } from '../api/native/native-api.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
@@ -145,13 +145,17 @@ export interface KvServerOptions extends EngineOptions {
    */
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   /** Default: HTTP and WebSockets on {@link KvServerOptions.listenClients}. */
-  readonly openDoors?: (native: NativeDoor) => Promise<ClientDoors>;
+  readonly openApis?: (native: NativeApi) => Promise<ClientApis>;
+  /** @deprecated Use {@link KvServerOptions.openApis}. */
+  readonly openDoors?: (native: NativeApi) => Promise<ClientApis>;
   /** Hears of everything that happens to the node, in order. */
   readonly onEvent?: (event: NodeEvent) => void;
   readonly onWarning?: (warning: Warning) => void;
   /** The cluster has removed this node, which is to stop. Default: it goes on, and can be added again. */
   readonly onRemoved?: () => void;
   /** For how long a node that would begin a cluster alone listens, in case others take it for one of theirs. Default 0. */
+  readonly peerDetectionMs?: number;
+  /** @deprecated Use {@link KvServerOptions.peerDetectionMs}. */
   readonly knockMs?: number;
   /** The node cannot go on, such as after a failed sync. The process should end: what is in memory may not be on disk. */
   readonly onFailure?: (error: Error) => void;
@@ -183,7 +187,9 @@ type OptionalParts =
   | 'rates'
   | 'openStorage'
   | 'createTransport'
+  | 'openApis'
   | 'openDoors'
+  | 'knockMs'
   | 'listenHealth'
   | 'listenLines'
   | 'tls'
@@ -209,7 +215,8 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     forwardProposals: false,
     waitToBeAdded: false,
     joinAs: 'voter',
-    knockMs: 0,
+    peerDetectionMs: options.knockMs ?? 0,
+    ...(options.openDoors === undefined ? {} : { openApis: options.openDoors }),
     scrubEveryMs: DEFAULT_SCRUB_EVERY_MS,
     layout: {},
     settings: { ...INITIAL_SETTINGS, valueBytes: limits.valueBytes },

@@ -4,7 +4,7 @@ import type { Cancel, Clock, Random } from '@seaworthy/core';
 import { Headroom } from '../admission/headroom.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { every } from '../util/every.ts';
-import type { Visitor } from './auth/caller.ts';
+import type { Caller } from './auth/caller.ts';
 import type { KvService } from './kv-service.ts';
 
 /** One that nobody reads any further ends after this time: what it needs of the past takes memory. */
@@ -64,11 +64,11 @@ export class Backups {
    * Captures the state with all that was answered before or, if `serializable`, with what this replica has applied. Null where too
    * many are open. Rejects with a `Refusal`, also where the visitor lacks the role root.
    */
-  async begin(visitor: Visitor, serializable: boolean): Promise<BegunBackup | null> {
+  async begin(caller: Caller, serializable: boolean): Promise<BegunBackup | null> {
     await this.#readAnyKey(serializable);
     // Only now, as a replica that was behind may not have known that access control is on.
-    await this.#service.privileges.requireRoot(visitor, 'backup', true);
-    if (this.#open.size >= MAX_OPEN && !this.#makeRoom()) return null;
+    await this.#service.privileges.requireRoot(caller, 'backup', true);
+    if (this.#open.size >= MAX_OPEN && !this.#evictOne()) return null;
     const id = [this.#random.uint32(), this.#random.uint32()].map((each) => each.toString(36)).join('');
     const { revision, keys } = this.#machine;
     const pieces = piecesOf(this.#machine.snapshot());
@@ -84,7 +84,7 @@ export class Backups {
     });
     this.#wait(id);
     this.#cancelCheck ??= every(this.#clock, CHECK_MS, () => this.#checkMemory());
-    this.#service.privileges.noteDone(visitor, 'backup', '');
+    this.#service.privileges.noteDone(caller, 'backup', '');
     return { id, revision, keys, possiblyStale };
   }
 
@@ -135,7 +135,7 @@ export class Backups {
     this.#onEnded();
   }
 
-  #makeRoom(): boolean {
+  #evictOne(): boolean {
     const now = this.#clock.monotonicNow();
     for (const [id, { readAt }] of this.#open) {
       if (now - readAt < QUIET_MS) continue;

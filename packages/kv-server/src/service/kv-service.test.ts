@@ -425,7 +425,7 @@ describe('a node that follows', () => {
   });
 
   it('passes on everything if it is set up so', () => {
-    const all = setUp({ passOn: true });
+    const all = setUp({ forwardWrites: true });
     follow(all);
     expect(all.run(put('a', '1'))).toMatchObject({ ok: true });
   });

@@ -14,33 +14,37 @@ import {
   type WatchRequest,
 } from '@seaworthy/client/wire';
 
-import { RightOfWay } from '../admission/bulk-throttle.ts';
+import { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { RateLimiter } from '../admission/rate-limiter.ts';
 import { RequestMemory } from '../admission/request-memory.ts';
-import { Scans } from '../admission/scan-scheduler.ts';
-import { atOnce, type InTurn } from '../admission/when-writable.ts';
+import { ScanScheduler } from '../admission/scan-scheduler.ts';
+import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { breadthOf } from '../machine/transactions/scan-cost.ts';
+import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import { isAdvertised } from './advertised-address.ts';
 import { AccessGuard } from './auth/access-guard.ts';
 import { Audit } from './auth/audit.ts';
-import type { Visitor } from './auth/caller.ts';
+import type { Caller } from './auth/caller.ts';
 import { Passwords } from './auth/passwords.ts';
 import { Privileges } from './auth/privileges.ts';
 import { whyTooLong } from './command-length.ts';
 import type { KvNode } from './kv-node.ts';
-import { Agreement } from './leader/feature-level-monitor.ts';
-import { TimeKeeper } from './leader/log-time-ticker.ts';
+import { FeatureLevelMonitor } from './leader/feature-level-monitor.ts';
+import { LogTimeTicker } from './leader/log-time-ticker.ts';
 import { LogTime } from './leader/log-time.ts';
-import { Submission, type WritesDone } from './proposer.ts';
+import { Proposer, type WritesDone } from './proposer.ts';
 import { answerRead, type Read } from './read.ts';
 import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
 import { readBody, type BodyRequest } from './request-body.ts';
-import { Tally } from './request-counters.ts';
-import { DEFAULT_REQUEST_MEMORY_BYTES, type KvServiceOptions, type Settle } from './service-options.ts';
-import { OrderKeeper } from './sorted-index-builder.ts';
+import { RequestCounters } from './request-counters.ts';
+import {
+  DEFAULT_REQUEST_MEMORY_BYTES,
+  type KvServiceOptions,
+  type ReplyCallback,
+} from './service-options.ts';
+import { SortedIndexBuilder } from './sorted-index-builder.ts';
 import { guardWatch } from './watch/guard-watch.ts';
 import { StallDetector } from './watch/stall-detector.ts';
 import { Watches, type OnChanges, type OpenWatch } from './watch/watches.ts';
@@ -54,27 +58,27 @@ export class KvService {
   /** Doors take what requests need from it. */
   readonly memory: RequestMemory;
   /** Tells doors when their bulk work may go on. */
-  readonly rightOfWay: RightOfWay;
+  readonly bulkThrottle: BulkThrottle;
   /** Doors ask it for every request; null where there are no such limits. */
   readonly rates: RateLimiter | null;
   readonly writesDone: Readonly<WritesDone> = { count: 0, waitedMs: 0 };
   readonly #options: KvServiceOptions;
   readonly #logTime: LogTime;
-  readonly #timeKeeper: TimeKeeper;
-  readonly #agreement: Agreement;
+  readonly #logTimeTicker: LogTimeTicker;
+  readonly #featureLevel: FeatureLevelMonitor;
   readonly #watches: Watches;
   readonly #stalls: StallDetector;
-  readonly #scans: Scans;
-  readonly #order: OrderKeeper;
+  readonly #scans: ScanScheduler;
+  readonly #sortedIndex: SortedIndexBuilder;
   readonly #guard: AccessGuard;
   /** What not everybody may do, and is no command of the store. */
   readonly privileges: Privileges;
   readonly #audit: Audit | null;
   readonly #tracer: Tracer | null;
-  readonly #submission: Submission<Read>;
+  readonly #proposer: Proposer<Read>;
   /** The request that is being taken. */
   readonly #request = new CommandReader();
-  readonly #tally = new Tally();
+  readonly #counters = new RequestCounters();
   #node: KvNode | null = null;
   #leads = false;
   #leader: NodeId | null = null;
@@ -84,11 +88,11 @@ export class KvService {
     this.limits = options.limits;
     this.#options = options;
     const memoryBytes = options.maxRequestMemoryBytes ?? DEFAULT_REQUEST_MEMORY_BYTES;
-    this.rightOfWay = new RightOfWay(options.clock, options.maxQueueDelayMs);
-    this.memory = new RequestMemory(options.clock, memoryBytes, this.rightOfWay);
+    this.bulkThrottle = new BulkThrottle(options.clock, options.maxQueueDelayMs);
+    this.memory = new RequestMemory(options.clock, memoryBytes, this.bulkThrottle);
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.#logTime = new LogTime(options.clock);
-    this.#agreement = new Agreement({ memberLevel: () => NEWEST_LEVEL, ...options });
+    this.#featureLevel = new FeatureLevelMonitor({ memberLevel: () => NEWEST_LEVEL, ...options });
     this.#watches = new Watches(options.clock, options.stateMachine, options.onInternal);
     if (options.isReplaying !== undefined) this.#watches.isReplaying = options.isReplaying;
     this.#stalls = new StallDetector({
@@ -99,7 +103,7 @@ export class KvService {
       isNeeded: () => this.#watches.waiting > 0,
       onChange: (isStalled) => this.#watches.stall(isStalled),
     });
-    this.#scans = new Scans(options.clock, this.rightOfWay);
+    this.#scans = new ScanScheduler(options.clock, this.bulkThrottle);
     const passwords = new Passwords();
     this.#guard = new AccessGuard(options.stateMachine, passwords);
     this.#tracer = options.tracer ?? null;
@@ -108,32 +112,32 @@ export class KvService {
       guard: this.#guard,
       passwords,
       audit: this.#audit,
-      whenUpToDate: (settle, run) => this.#whenUpToDate(settle, run),
+      whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
       follows: () => !this.#leads && this.#leader !== null,
       takesCertificates: options.takesCertificates ?? (() => true),
-      write: (entry, settle, sender) => {
+      write: (entry, respond, sender) => {
         const why = this.#whyClosed();
-        if (why === null) this.#write('open-session', entry, settle, true, 0, sender);
-        else this.#refuse(settle, why);
+        if (why === null) this.#write('open-session', entry, respond, true, 0, sender);
+        else this.#refuse(respond, why);
       },
     });
-    this.#submission = new Submission({
+    this.#proposer = new Proposer({
       clock: options.clock,
-      rightOfWay: this.rightOfWay,
+      bulkThrottle: this.bulkThrottle,
       done: this.writesDone,
       // Only leaders know the time. What is passed on has none, and the log's goes on by the leader's own.
       logTime: () => (this.#leads ? this.#logTime.stamp(options.stateMachine.logTime) : 0),
-      onReply: (settle, reply) => settle(this.#tally.replied(reply)),
-      onFailure: (settle, error) => this.#refuseFor(settle, error),
+      onReply: (respond, reply) => respond(this.#counters.replied(reply)),
+      onFailure: (respond, error) => this.#refuseFor(respond, error),
       onRead: (read, outcome) => {
         if (outcome.ok) this.#answer(read);
-        else this.#refuseFor(read.settle, outcome.error);
+        else this.#refuseFor(read.respond, outcome.error);
       },
     });
-    this.#order = new OrderKeeper(options.clock, options.stateMachine, (done) =>
+    this.#sortedIndex = new SortedIndexBuilder(options.clock, options.stateMachine, (done) =>
       this.#write('txn', encodeCommand({ op: 'txn', body: EMPTY_TRANSACTION }), done, true),
     );
-    this.#timeKeeper = new TimeKeeper({
+    this.#logTimeTicker = new LogTimeTicker({
       clock: options.clock,
       stateMachine: options.stateMachine,
       now: () => this.#logTime.stamp(options.stateMachine.logTime),
@@ -142,9 +146,14 @@ export class KvService {
     });
   }
 
+  /** @deprecated Use {@link KvService.bulkThrottle}. */
+  get rightOfWay(): BulkThrottle {
+    return this.bulkThrottle;
+  }
+
   /** Requests that wait for their answers. */
   get inFlight(): number {
-    return this.#submission.inFlight;
+    return this.#proposer.inFlight;
   }
 
   /** Watches that are open. */
@@ -154,12 +163,12 @@ export class KvService {
 
   /** Requests so far, by operation. */
   get requests(): ReadonlyMap<Operation, number> {
-    return this.#tally.requests;
+    return this.#counters.requests;
   }
 
   /** Refusals so far, by code. */
   get refusals(): ReadonlyMap<ErrorCode, number> {
-    return this.#tally.refusals;
+    return this.#counters.refusals;
   }
 
   /** Whether the data of this server is there, so that it can answer. */
@@ -194,7 +203,7 @@ export class KvService {
   /** Begins to serve, now that the node has recovered. */
   attach(node: KvNode): void {
     this.#node = node;
-    this.#submission.node = node;
+    this.#proposer.node = node;
     node.subscribe((event) => {
       if (event.type === 'role') this.#onRole(node, event.role, event.leader);
       else if (event.type === 'failed' || event.type === 'stopped') this.#stopTimers();
@@ -204,42 +213,48 @@ export class KvService {
   }
 
   /**
-   * Carries out one encoded command and calls `settle` once, possibly before returning. The bytes belong to the
-   * service from here on. Where another node leads, a write is refused, or with `passOn` passed on to it, once. Who has
-   * little under way, as `isModest` says, does not wait for those who have more. Queries, whose answers may be long, are carried out
-   * when `inTurn` says so. Without a `visitor` it is the program itself that asks, which may do everything.
+   * Carries out one encoded command and calls `respond` once, possibly before returning. The bytes belong to the
+   * service from here on. Where another node leads, a write is refused, or with `forwardWrites` passed on to it, once. Who has
+   * little under way, as `isLightClient` says, does not wait for those who have more. Queries, whose answers may be long, are carried out
+   * when `whenWritable` says so. Without a `caller` it is the program itself that asks, which may do everything.
    */
   handle(
     encoded: Uint8Array,
-    settle: Settle,
-    passOn = false,
-    isModest = true,
-    inTurn?: InTurn,
-    visitor?: Visitor,
+    respond: ReplyCallback,
+    forwardWrites = false,
+    isLightClient = true,
+    whenWritable?: WhenWritable,
+    caller?: Caller,
   ): void {
-    if (this.#audit !== null && visitor !== undefined) settle = this.#audit.follow(visitor, encoded, settle);
-    if (this.#tracer !== null) settle = this.#tracer.follow(visitor?.trace, encoded, settle);
+    if (this.#audit !== null && caller !== undefined) respond = this.#audit.follow(caller, encoded, respond);
+    if (this.#tracer !== null) respond = this.#tracer.follow(caller?.trace, encoded, respond);
     const closed = this.#whyClosed();
-    if (closed !== null) return this.#refuse(settle, closed);
-    const op = this.#admit(encoded, settle);
+    if (closed !== null) return this.#refuse(respond, closed);
+    const op = this.#admit(encoded, respond);
     if (op === null) return;
-    if (visitor?.usage !== undefined)
-      settle = this.rightOfWay.follow(visitor.usage, this.#request, encoded.length, isModest, settle);
+    if (caller?.credit !== undefined)
+      respond = this.bulkThrottle.follow(
+        caller.credit,
+        this.#request,
+        encoded.length,
+        isLightClient,
+        respond,
+      );
     switch (op) {
       case 'get': {
         const { key, isSerializable } = this.#request;
-        const read = { key, isQuery: false, settle, visitor, encoded };
+        const read = { key, isQuery: false, respond, caller, encoded };
         if (isSerializable) this.#answer(read);
-        else this.#submission.read(read);
+        else this.#proposer.read(read);
         return;
       }
       case 'txn':
       case 'query':
       case 'watch':
-        this.#handleBody(op, encoded, settle, passOn, isModest, inTurn, visitor);
+        this.#handleBody(op, encoded, respond, forwardWrites, isLightClient, whenWritable, caller);
         return;
       default:
-        this.#takeWrite(op, encoded, settle, passOn, isModest, visitor);
+        this.#takeWrite(op, encoded, respond, forwardWrites, isLightClient, caller);
     }
   }
 
@@ -247,17 +262,22 @@ export class KvService {
    * Begins a watch that may stay open: `onChanges` hears of each answer, in its turn, and whether more follow. Returns null if it is
    * over already.
    */
-  watch(encoded: Uint8Array, onChanges: OnChanges, inTurn: InTurn, visitor?: Visitor): OpenWatch | null {
+  watch(
+    encoded: Uint8Array,
+    onChanges: OnChanges,
+    whenWritable: WhenWritable,
+    caller?: Caller,
+  ): OpenWatch | null {
     const end = (reply: Reply): void => onChanges(reply, false);
-    const isAudited = this.#audit !== null && visitor !== undefined;
-    const refuse = isAudited ? this.#audit.follow(visitor, encoded, end) : end;
+    const isAudited = this.#audit !== null && caller !== undefined;
+    const refuse = isAudited ? this.#audit.follow(caller, encoded, end) : end;
     const closed = this.#whyClosed();
     if (closed !== null) this.#refuse(refuse, closed);
     else if (this.#admit(encoded, refuse) !== null) {
       const request = this.#readBody('watch', this.#request.body);
       if (request.op === 'watch') {
-        const heard = isAudited ? this.#audit.followWatch(visitor, encoded, onChanges) : onChanges;
-        return this.#watch(request.watch, encoded, heard, inTurn, visitor);
+        const audited = isAudited ? this.#audit.followWatch(caller, encoded, onChanges) : onChanges;
+        return this.#watch(request.watch, encoded, audited, whenWritable, caller);
       }
       if (request.op === 'refused') this.#refuse(refuse, request.refusal);
     }
@@ -268,14 +288,14 @@ export class KvService {
     request: WatchRequest,
     encoded: Uint8Array,
     onChanges: OnChanges,
-    inTurn: InTurn,
-    visitor: Visitor | undefined,
+    whenWritable: WhenWritable,
+    caller: Caller | undefined,
   ): OpenWatch {
     this.#stalls.start();
     return guardWatch(
-      (done) => this.#guard.judge(visitor, encoded, done),
-      (guarded) => this.#watches.watch(request, guarded, inTurn),
-      (reply, goesOn) => onChanges(this.#tally.replied(reply), goesOn),
+      (done) => this.#guard.judge(caller, encoded, done),
+      (guarded) => this.#watches.watch(request, guarded, whenWritable),
+      (reply, hasMore) => onChanges(this.#counters.replied(reply), hasMore),
     );
   }
 
@@ -283,32 +303,34 @@ export class KvService {
   #handleBody(
     op: 'txn' | 'query' | 'watch',
     encoded: Uint8Array,
-    settle: Settle,
-    passOn: boolean,
-    isModest: boolean,
-    inTurn: InTurn = atOnce,
-    visitor?: Visitor,
+    respond: ReplyCallback,
+    forwardWrites: boolean,
+    isLightClient: boolean,
+    whenWritable: WhenWritable = alwaysWritable,
+    caller?: Caller,
   ): void {
     const { body, isSerializable } = this.#request;
     const request = this.#readBody(op, body);
-    if (request.op === 'refused') return this.#refuse(settle, request.refusal);
+    if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') {
-      this.#watch({ ...request.watch, stays: false }, encoded, settle, atOnce, visitor);
+      this.#watch({ ...request.watch, stays: false }, encoded, respond, alwaysWritable, caller);
       return;
     }
     const { transaction, usesOrder } = request;
-    if (usesOrder) visitor?.usage?.scans();
+    if (usesOrder) caller?.credit?.countScan();
     if (op === 'txn') {
-      const write = (breadth = 0): void =>
-        this.#takeWrite(op, encoded, settle, passOn, isModest, visitor, breadth);
-      if (this.#whyNoWrites(passOn) !== null) return write();
-      const measured = (): void => write(breadthOf(transaction, this.#options.stateMachine));
-      return usesOrder ? this.#order.whenAllReady(measured) : measured();
+      const write = (scanCost = 0): void =>
+        this.#takeWrite(op, encoded, respond, forwardWrites, isLightClient, caller, scanCost);
+      if (this.#whyNoWrites(forwardWrites) !== null) return write();
+      const measured = (): void => write(scanCostOf(transaction, this.#options.stateMachine));
+      return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
     }
-    const inItsTurn: InTurn = usesOrder ? (run) => this.#scans.take(inTurn, run) : inTurn;
-    const read = { key: body, isQuery: true, settle, inTurn: inItsTurn, visitor, encoded };
-    const go = (): void => (isSerializable ? this.#answer(read) : this.#submission.read(read));
-    if (usesOrder) this.#order.whenReady(go);
+    const whenScheduled: WhenWritable = usesOrder
+      ? (run) => this.#scans.take(whenWritable, run)
+      : whenWritable;
+    const read = { key: body, isQuery: true, respond, whenWritable: whenScheduled, caller, encoded };
+    const go = (): void => (isSerializable ? this.#answer(read) : this.#proposer.read(read));
+    if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
   }
 
@@ -323,62 +345,64 @@ export class KvService {
   #takeWrite(
     op: Operation,
     encoded: Uint8Array,
-    settle: Settle,
-    passOn: boolean,
-    isModest: boolean,
-    visitor: Visitor | undefined,
-    breadth = 0,
+    respond: ReplyCallback,
+    forwardWrites: boolean,
+    isLightClient: boolean,
+    caller: Caller | undefined,
+    scanCost = 0,
   ): void {
     const why =
-      this.#whyNoWrites(passOn) ??
-      this.#whyTooLate(encoded.length, isModest, breadth) ??
-      whyTooLong(encoded, this.#agreement.isPending, this.#options);
-    if (why !== null) return this.#refuse(settle, why);
-    if (visitor === undefined || !(this.#guard.isOn || op === 'open-session'))
-      return this.#write(op, encoded, settle, isModest, breadth);
+      this.#whyNoWrites(forwardWrites) ??
+      this.#whyTooLate(encoded.length, isLightClient, scanCost) ??
+      whyTooLong(encoded, this.#featureLevel.isPending, this.#options);
+    if (why !== null) return this.#refuse(respond, why);
+    if (caller === undefined || !(this.#guard.isOn || op === 'open-session'))
+      return this.#write(op, encoded, respond, isLightClient, scanCost);
     const go = (denied: Refusal | null, sender?: Sender): void => {
-      if (denied !== null) return this.#refuse(settle, denied);
-      const told = sender === undefined || (op !== 'append' && op !== 'txn') ? settle : withoutLength(settle);
-      const write = (entry: Uint8Array): void => this.#write(op, entry, told, isModest, breadth, sender);
-      if (op === 'open-session') this.#guard.ownSession(visitor, encoded, write);
+      if (denied !== null) return this.#refuse(respond, denied);
+      const redacted =
+        sender === undefined || (op !== 'append' && op !== 'txn') ? respond : withoutLength(respond);
+      const write = (entry: Uint8Array): void =>
+        this.#write(op, entry, redacted, isLightClient, scanCost, sender);
+      if (op === 'open-session') this.#guard.ownSession(caller, encoded, write);
       else write(encoded);
     };
-    if (this.#guard.isOn) this.#whenUpToDate(settle, () => this.#guard.judge(visitor, encoded, go));
+    if (this.#guard.isOn) this.#whenUpToDate(respond, () => this.#guard.judge(caller, encoded, go));
     else go(null);
   }
 
   /** Calls `run` when everything is applied here that anybody was told of before: a user may have lost a right. */
-  #whenUpToDate(settle: Settle, run: () => void): void {
+  #whenUpToDate(respond: ReplyCallback, run: () => void): void {
     const why = this.#whyClosed();
-    if (why !== null) return this.#refuse(settle, why);
-    if (this.#leads && !this.#agreement.isPending) return run();
+    if (why !== null) return this.#refuse(respond, why);
+    if (this.#leads && !this.#featureLevel.isPending) return run();
     this.#node?.read((outcome) => {
       if (outcome.ok) run();
-      else this.#refuseFor(settle, outcome.error);
+      else this.#refuseFor(respond, outcome.error);
     });
   }
 
   /** Why a write would be refused now, whatever its value of about `bytes` is; that is not worth reading then. */
-  refuseUnread(keyBytes: number, bytes: number, passOn: boolean): Refusal | null {
+  refuseUnread(keyBytes: number, bytes: number, forwardWrites: boolean): Refusal | null {
     const why =
       this.#whyClosed() ??
-      this.#whyNoWrites(passOn) ??
+      this.#whyNoWrites(forwardWrites) ??
       whyNoKey(keyBytes, this.limits) ??
       this.#whyTooLate(bytes, true);
     return why === null ? null : this.refused(why);
   }
 
   /** Whether so many writes wait that one of so many bytes would be refused now. */
-  readonly isFull = (bytes: number): boolean => this.#submission.isFull(bytes, true);
+  readonly isFull = (bytes: number): boolean => this.#proposer.isFull(bytes, true);
 
   /** Counts a refusal that a door gave. */
   refused<Why extends Refusal>(refusal: Why): Why {
-    return this.#tally.refused(refusal);
+    return this.#counters.refused(refusal);
   }
 
   /** Calls `hand` to {@link handle} requests that came together: their writes share entries of the log, in their order. */
   together(hand: () => void): void {
-    this.#submission.together(hand);
+    this.#proposer.together(hand);
   }
 
   /** From now on, requests are refused; those in flight go on. */
@@ -389,14 +413,14 @@ export class KvService {
   }
 
   #stopTimers(): void {
-    this.#timeKeeper.stop();
+    this.#logTimeTicker.stop();
     this.#stalls.stop();
-    this.#agreement.stop();
+    this.#featureLevel.stop();
   }
 
   /** Resolves when no request is in flight. */
   async drained(): Promise<void> {
-    await this.#submission.drained();
+    await this.#proposer.drained();
   }
 
   #whyClosed(): Refusal | null {
@@ -407,41 +431,42 @@ export class KvService {
     return refusal('busy', `too many open requests: ${this.inFlight}`);
   }
 
-  #whyNoWrites(passOn: boolean): Refusal | null {
-    if (this.#leads || passOn || this.#options.passOn === true) return null;
+  #whyNoWrites(forwardWrites: boolean): Refusal | null {
+    if (this.#leads || forwardWrites || (this.#options.forwardWrites ?? this.#options.passOn) === true)
+      return null;
     return notLeading(this.#leader, this.#options.findUrl);
   }
 
-  #whyTooLate(bytes: number, isModest: boolean, breadth = 0): Refusal | null {
-    return this.#submission.isFull(bytes, isModest, breadth) ? TOO_MANY_WRITES : null;
+  #whyTooLate(bytes: number, isLightClient: boolean, scanCost = 0): Refusal | null {
+    return this.#proposer.isFull(bytes, isLightClient, scanCost) ? TOO_MANY_WRITES : null;
   }
 
-  #admit(encoded: Uint8Array, settle: Settle): Operation | null {
+  #admit(encoded: Uint8Array, respond: ReplyCallback): Operation | null {
     const { authorise } = this.#options;
     try {
       const { op, isChecked } = this.#request.read(encoded, this.limits);
       if (isChecked) throw new WireError('invalid_request', `${op} has flags that mean nothing`);
-      this.#tally.asked(op);
+      this.#counters.countRequest(op);
       const denied = authorise === undefined ? null : authorise(decodeCommand(encoded));
       if (denied === null) return op;
-      this.#refuse(settle, denied);
+      this.#refuse(respond, denied);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      this.#refuse(settle, refusal(error.code, error.message));
+      this.#refuse(respond, refusal(error.code, error.message));
     }
     return null;
   }
 
   #answer(read: Read): void {
-    answerRead(read, this.#options, this.#guard, this.#tally);
+    answerRead(read, this.#options, this.#guard, this.#counters);
   }
 
   #write(
     op: Operation,
     encoded: Uint8Array,
-    settle: Settle,
-    isModest: boolean,
-    breadth = 0,
+    respond: ReplyCallback,
+    isLightClient: boolean,
+    scanCost = 0,
     sender?: Sender,
   ): void {
     const { level } = this.#options.stateMachine;
@@ -450,26 +475,26 @@ export class KvService {
     const isAlone = op === 'open-session';
     const trace = !isAlone && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
     const named = level >= SENDER_LEVEL ? sender : undefined;
-    this.#submission.write(encoded, settle, isModest, isAlone, breadth, trace, named);
+    this.#proposer.write(encoded, respond, isLightClient, isAlone, scanCost, trace, named);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {
     this.#leads = role === 'leader';
     this.#leader = leader;
     this.#watches.follow(leader !== null);
-    this.#timeKeeper.stop();
-    this.#agreement.stop();
+    this.#logTimeTicker.stop();
+    this.#featureLevel.stop();
     if (!this.#leads) return;
     this.#logTime.begin(this.#options.stateMachine.logTime);
-    this.#timeKeeper.start();
-    this.#agreement.start(node);
+    this.#logTimeTicker.start();
+    this.#featureLevel.start(node);
   }
 
-  #refuseFor(settle: Settle, error: RaftError): void {
-    this.#refuse(settle, refusalOf(error, this.#options.findUrl));
+  #refuseFor(respond: ReplyCallback, error: RaftError): void {
+    this.#refuse(respond, refusalOf(error, this.#options.findUrl));
   }
 
-  #refuse(settle: Settle, why: Refusal): void {
-    settle(this.#tally.replied({ ok: false, refusal: why }));
+  #refuse(respond: ReplyCallback, why: Refusal): void {
+    respond(this.#counters.replied({ ok: false, refusal: why }));
   }
 }

@@ -1,30 +1,34 @@
 import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/core';
 import type { Reply, TraceContext } from '@seaworthy/client/wire';
 
-import type { RightOfWay } from '../admission/bulk-throttle.ts';
-import { Gate } from '../admission/byte-semaphore.ts';
-import { WaitingLine, type LineOptions, type Place } from '../admission/load-shedder.ts';
+import type { BulkThrottle } from '../admission/bulk-throttle.ts';
+import { ByteSemaphore } from '../admission/byte-semaphore.ts';
+import { LoadShedder, type LoadShedderOptions, type Ticket } from '../admission/load-shedder.ts';
 import type { Sender } from '../machine/access/sender.ts';
 import type { Replies } from '../machine/kv-state-machine.ts';
 import type { KvNode } from './kv-node.ts';
-import type { Settle } from './service-options.ts';
+import type { ReplyCallback } from './service-options.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 
 /** More than what keeps disk and peers busy only makes everybody wait. */
-const WRITES_LINE: LineOptions = { patienceMs: 500, atFirst: 16_384, atLeast: 1_024 };
+const WRITE_SHEDDING: LoadShedderOptions = { maxWaitMs: 500, initialLimit: 16_384, minLimit: 1_024 };
 /** Counts bytes. Whoever writes much waits longer, and clients give up after 5 s. */
-const LARGE_LINE: LineOptions = { patienceMs: 4_000, atFirst: Infinity, atLeast: 2 * 1_048_576 };
+const LARGE_WRITE_SHEDDING: LoadShedderOptions = {
+  maxWaitMs: 4_000,
+  initialLimit: Infinity,
+  minLimit: 2 * 1_048_576,
+};
 /** Bytes that are on their way into the log at a time behind each gate: each MiB keeps disk, peers and this process for a while. */
-const COST_UNDER_WAY = 2 * 1_048_576;
+const MAX_COST_IN_FLIGHT = 2 * 1_048_576;
 
 /** Transactions that go through more keys keep others waiting. */
-const MODEST_BREADTH = 512;
+const MAX_LIGHT_SCAN_COST = 512;
 
 /** The way that writes of a kind take into the log. */
 interface Lane {
-  readonly line: WaitingLine;
+  readonly shedder: LoadShedder;
   /** Null lets everything pass. */
-  readonly gate: Gate | null;
+  readonly semaphore: ByteSemaphore | null;
 }
 
 /** Writes that were done since the start. */
@@ -34,44 +38,44 @@ export interface WritesDone {
   waitedMs: number;
 }
 
-export interface SubmissionOptions<Read> {
+export interface ProposerOptions<Read> {
   readonly clock: Clock;
-  readonly rightOfWay: RightOfWay;
+  readonly bulkThrottle: BulkThrottle;
   /** Is kept up to date. */
   readonly done: WritesDone;
   /** The time for what goes into the log now; 0 where this node does not know it. */
   readonly logTime: () => number;
   /** A write has its reply. */
-  readonly onReply: (settle: Settle, reply: Reply) => void;
+  readonly onReply: (respond: ReplyCallback, reply: Reply) => void;
   /** A write came to nothing, or nobody knows. */
-  readonly onFailure: (settle: Settle, error: RaftError) => void;
+  readonly onFailure: (respond: ReplyCallback, error: RaftError) => void;
   /** Whether a read may be answered from here on, or why not. */
   readonly onRead: (read: Read, outcome: ReadOutcome) => void;
 }
 
 /** Hands writes and linearizable reads to the node: those that come together in few entries of the log, and fairly. */
-export class Submission<Read> {
-  readonly #options: SubmissionOptions<Read>;
+export class Proposer<Read> {
+  readonly #options: ProposerOptions<Read>;
   /** Of clients that have little under way: they wait for no gate, and so for nobody who has more. */
-  readonly #few: Lane = { line: new WaitingLine(WRITES_LINE), gate: null };
-  readonly #many: Lane = { line: new WaitingLine(WRITES_LINE), gate: this.#newGate() };
+  readonly #light: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: null };
+  readonly #bulk: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
   /** Transactions that go through many keys, on every node. */
-  readonly #wide: Lane = { line: new WaitingLine(WRITES_LINE), gate: this.#newGate() };
+  readonly #wide: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
   /** Large writes. Its line counts bytes, the others writes. */
-  readonly #large: Lane = { line: new WaitingLine(LARGE_LINE), gate: this.#newGate() };
+  readonly #large: Lane = { shedder: new LoadShedder(LARGE_WRITE_SHEDDING), semaphore: this.#newSemaphore() };
   #batch: WriteBatch | null = null;
   #reads: Read[] = [];
   #gathering = false;
   /** When what is being gathered came: to ask the clock for each write would cost more than to count it. */
   #gatheredAt = 0;
   /** Where a write waits that came together with what comes next, which is to follow it. */
-  #heldUpIn: Lane | null = null;
+  #blockedLane: Lane | null = null;
   #inFlight = 0;
   #whenDrained: (() => void)[] = [];
   /** Set once the node has recovered. */
   node: KvNode | null = null;
 
-  constructor(options: SubmissionOptions<Read>) {
+  constructor(options: ProposerOptions<Read>) {
     this.#options = options;
   }
 
@@ -81,13 +85,13 @@ export class Submission<Read> {
   }
 
   /** Whether a write of about so many bytes would wait for too long. */
-  isFull(bytes: number, isModest: boolean, breadth = 0): boolean {
+  isFull(bytes: number, isLightClient: boolean, scanCost = 0): boolean {
     // Many narrow ones together are wide, too.
-    const together = breadth === 0 ? 0 : breadth + (this.#batch?.breadth ?? 0);
-    const lane = this.#laneOf(bytes > LARGE_BYTES, isModest, together);
+    const together = scanCost === 0 ? 0 : scanCost + (this.#batch?.scanCost ?? 0);
+    const lane = this.#laneOf(bytes > LARGE_BYTES, isLightClient, together);
     const now = this.#gathering ? this.#gatheredAt : this.#options.clock.monotonicNow();
     // It would wait where what came with it waits.
-    return (breadth === 0 ? lane : (this.#heldUpIn ?? lane)).line.isFull(now);
+    return (scanCost === 0 ? lane : (this.#blockedLane ?? lane)).shedder.isFull(now);
   }
 
   /** Resolves when no request is in flight. */
@@ -113,32 +117,32 @@ export class Submission<Read> {
     if (!this.#gathering) this.#submit();
   }
 
-  /** `isAlone`: its entry of the log holds nothing else. `breadth`: the keys that its ranges go through. `sender`: whom the replicas are to judge. */
+  /** `isAlone`: its entry of the log holds nothing else. `scanCost`: the keys that its ranges go through. `sender`: whom the replicas are to judge. */
   write(
     command: Uint8Array,
-    settle: Settle,
-    isModest: boolean,
+    respond: ReplyCallback,
+    isLightClient: boolean,
     isAlone: boolean,
-    breadth: number,
+    scanCost: number,
     trace?: TraceContext,
     sender: Sender | null = null,
   ): void {
     this.#inFlight++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();
-    this.#batch.add(command, settle, isModest, breadth, sender);
+    this.#batch.add(command, respond, isLightClient, scanCost, sender);
     if (trace !== undefined) this.#batch.trace(trace);
     if (!this.#gathering) this.#submit();
     else if (isAlone || this.#batch.isFull) this.#submitWrites();
   }
 
-  #newGate(): Gate {
-    return new Gate(COST_UNDER_WAY, () => this.#options.rightOfWay.share);
+  #newSemaphore(): ByteSemaphore {
+    return new ByteSemaphore(MAX_COST_IN_FLIGHT, () => this.#options.bulkThrottle.share);
   }
 
-  #laneOf(isLarge: boolean, isModest: boolean, breadth: number): Lane {
-    if (breadth > MODEST_BREADTH) return this.#wide;
-    return isLarge ? this.#large : isModest ? this.#few : this.#many;
+  #laneOf(isLarge: boolean, isLightClient: boolean, scanCost: number): Lane {
+    if (scanCost > MAX_LIGHT_SCAN_COST) return this.#wide;
+    return isLarge ? this.#large : isLightClient ? this.#light : this.#bulk;
   }
 
   /** Hands over what was gathered; the reads last, for they are to see the writes that came with them. */
@@ -146,14 +150,14 @@ export class Submission<Read> {
     const reads = this.#reads;
     this.#reads = [];
     this.#submitWrites();
-    const gate = this.#heldUpIn?.gate ?? null;
-    this.#heldUpIn = null;
+    const semaphore = this.#blockedLane?.semaphore ?? null;
+    this.#blockedLane = null;
     if (reads.length === 0) return;
-    if (gate === null) this.#confirm(reads);
+    if (semaphore === null) this.#confirm(reads);
     else
-      gate.take(0, () => {
+      semaphore.take(0, () => {
         this.#confirm(reads);
-        gate.ended(0);
+        semaphore.ended(0);
       });
   }
 
@@ -171,21 +175,23 @@ export class Submission<Read> {
     const batch = this.#batch;
     this.#batch = null;
     if (batch === null) return;
-    const lane = this.#heldUpIn ?? this.#laneOf(batch.isLarge, batch.isModest, batch.breadth);
-    const { line, gate } = lane;
+    const lane = this.#blockedLane ?? this.#laneOf(batch.isLarge, batch.isLightClient, batch.scanCost);
+    const { shedder, semaphore } = lane;
     const amount = lane === this.#large ? batch.bytes : batch.weight;
-    const { clock, rightOfWay } = this.#options;
-    const place = line.enter(amount, clock.monotonicNow());
-    if (gate === null) return this.#propose(batch, line, place);
+    const { clock, bulkThrottle } = this.#options;
+    const ticket = shedder.enter(amount, clock.monotonicNow());
+    if (semaphore === null) return this.#propose(batch, shedder, ticket);
     const { cost } = batch;
     const begin = (): void => {
       const since = clock.monotonicNow();
-      this.#propose(batch, line, place, () => rightOfWay.afterWrite(since, () => gate.ended(cost)));
+      this.#propose(batch, shedder, ticket, () =>
+        bulkThrottle.afterWrite(since, () => semaphore.ended(cost)),
+      );
     };
-    if (!gate.take(cost, begin)) this.#heldUpIn = lane;
+    if (!semaphore.take(cost, begin)) this.#blockedLane = lane;
   }
 
-  #propose(batch: WriteBatch, line: WaitingLine, place: Place, onEnd?: () => void): void {
+  #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd?: () => void): void {
     const { clock, done, logTime, onReply, onFailure } = this.#options;
     const entry = batch.encode();
     // Now, as a `KvNode` of somebody else's need not call `finish`; and again when the node takes it. A leader that was paused may be
@@ -195,15 +201,15 @@ export class Submission<Read> {
     const onOutcome = (outcome: ProposalOutcome<Replies>): void => {
       if (outcome.ok) {
         const now = clock.monotonicNow();
-        line.done(place, now);
-        done.count += batch.settles.length;
-        done.waitedMs += batch.settles.length * (now - place.since);
-      } else line.giveUp(place);
+        shedder.done(ticket, now);
+        done.count += batch.responders.length;
+        done.waitedMs += batch.responders.length * (now - ticket.since);
+      } else shedder.giveUp(ticket);
       onEnd?.();
-      batch.settles.forEach((settle, position) => {
+      batch.responders.forEach((respond, position) => {
         this.#inFlight--;
-        if (outcome.ok) onReply(settle, outcome.result[position] as Reply);
-        else onFailure(settle, outcome.error);
+        if (outcome.ok) onReply(respond, outcome.result[position] as Reply);
+        else onFailure(respond, outcome.error);
       });
       this.#noticeDrained();
     };

@@ -61,11 +61,11 @@ export function refusalOf(error: RaftError, findUrl: FindUrl): Refusal {
 }
 
 /** Keeps from a user how long a value would have become: who may append to a key need not be allowed to read it. */
-export function withoutLength(settle: (reply: Reply) => void): (reply: Reply) => void {
+export function withoutLength(respond: (reply: Reply) => void): (reply: Reply) => void {
   return (reply) => {
-    if (reply.ok || reply.refusal.code !== 'value_too_large') return settle(reply);
+    if (reply.ok || reply.refusal.code !== 'value_too_large') return respond(reply);
     const message = reply.refusal.message.replace(/would have \d+ bytes/, 'would be too long');
-    settle({ ok: false, refusal: { ...reply.refusal, message } });
+    respond({ ok: false, refusal: { ...reply.refusal, message } });
   };
 }
 

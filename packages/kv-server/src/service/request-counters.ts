@@ -1,7 +1,7 @@
 import type { ErrorCode, Operation, Refusal, Reply } from '@seaworthy/client/wire';
 
 /** Counts requests by operation, and refusals by code. */
-export class Tally {
+export class RequestCounters {
   readonly #requests = new Map<Operation, number>();
   readonly #refusals = new Map<ErrorCode, number>();
 
@@ -13,7 +13,7 @@ export class Tally {
     return this.#refusals;
   }
 
-  asked(op: Operation): void {
+  countRequest(op: Operation): void {
     this.#requests.set(op, (this.#requests.get(op) ?? 0) + 1);
   }
 

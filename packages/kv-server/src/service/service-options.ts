@@ -14,7 +14,7 @@ export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
 /** Decides whether a request may be carried out; null means that it may. */
 export type Authorise = (command: Command) => Refusal | null;
 
-export type Settle = (reply: Reply) => void;
+export type ReplyCallback = (reply: Reply) => void;
 
 export interface KvServiceOptions {
   readonly stateMachine: KvStateMachine;
@@ -50,5 +50,7 @@ export interface KvServiceOptions {
   /** The feature level that all members know. Default: the newest, as if there were no others. */
   readonly memberLevel?: () => number;
   /** Whether all writes are passed on to the leader where another node leads. Default: those that ask for it. */
+  readonly forwardWrites?: boolean;
+  /** @deprecated Use {@link KvServiceOptions.forwardWrites}. */
   readonly passOn?: boolean;
 }

@@ -9,8 +9,8 @@ import {
 } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { Usage } from '../admission/client-credit.ts';
-import type { InTurn } from '../admission/when-writable.ts';
+import { ClientCredit } from '../admission/client-credit.ts';
+import type { WhenWritable } from '../admission/when-writable.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../testing/fake-node.ts';
@@ -120,10 +120,10 @@ describe('work on many keys', () => {
       ['greedy', 30],
       ['polite', 1],
     ] as const) {
-      const inTurn: InTurn = (run) => run(true);
+      const whenWritable: WhenWritable = (run) => run(true);
       const query = encodeCommand({ op: 'query', body: countAll, serializable: true });
       for (let at = 0; at < count; at++)
-        service.handle(query, () => answered.push(client), false, true, inTurn);
+        service.handle(query, () => answered.push(client), false, true, whenWritable);
     }
     expect(answered.length).toBeLessThan(5);
     clock.runDeferred();
@@ -168,15 +168,15 @@ describe('work on many keys', () => {
     const { clock, service } = setUp();
     let now = clock.monotonicNow();
     clock.monotonicNow = () => now;
-    const visitor = { door: 'websocket', from: '', usage: new Usage() } as const;
+    const caller = { door: 'websocket', from: '', credit: new ClientCredit() } as const;
     for (let page = 0; page < 20; page++) {
       now += 100;
       const query = encodeCommand({ op: 'query', body: countAll, serializable: false });
-      service.handle(query, () => undefined, false, true, undefined, visitor);
+      service.handle(query, () => undefined, false, true, undefined, caller);
       now += page < 10 ? 1 : 30;
       clock.runDeferred();
     }
-    expect([visitor.usage.isLight, service.rightOfWay.share]).toEqual([true, 1]);
+    expect([caller.credit.isLight, service.bulkThrottle.share]).toEqual([true, 1]);
   });
 
   it('is counted beforehand', () => {

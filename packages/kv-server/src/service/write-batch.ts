@@ -1,4 +1,4 @@
-import type { Settle } from './service-options.ts';
+import type { ReplyCallback } from './service-options.ts';
 import { encodeTrace, stampTime, type TraceContext } from '@seaworthy/client/wire';
 
 import { encodeSender, isSender, type Sender } from '../machine/access/sender.ts';
@@ -18,13 +18,13 @@ export class WriteBatch {
   /** With a record before them wherever the sender changes. */
   readonly #commands: Uint8Array[] = [];
   #sender: Sender | null = null;
-  readonly settles: Settle[] = [];
+  readonly responders: ReplyCallback[] = [];
   /** Whether one of them is large. */
   isLarge = false;
   /** Whether all of them are of clients that have little under way. */
-  isModest = true;
+  isLightClient = true;
   /** The keys that their ranges go through. */
-  breadth = 0;
+  scanCost = 0;
   #bytes = 0;
   readonly #traces: Uint8Array[] = [];
 
@@ -35,9 +35,9 @@ export class WriteBatch {
 
   add(
     command: Uint8Array,
-    settle: Settle,
-    isModest: boolean,
-    breadth: number,
+    respond: ReplyCallback,
+    isLightClient: boolean,
+    scanCost: number,
     sender: Sender | null = null,
   ): void {
     if (sender !== this.#sender) {
@@ -47,16 +47,16 @@ export class WriteBatch {
       this.#bytes += record.length;
     }
     this.#commands.push(command);
-    this.settles.push(settle);
+    this.responders.push(respond);
     this.#bytes += command.length;
     if (command.length > LARGE_BYTES) this.isLarge = true;
-    this.breadth += breadth;
-    if (!isModest) this.isModest = false;
+    this.scanCost += scanCost;
+    if (!isLightClient) this.isLightClient = false;
   }
 
   /** Plain writes that would take as long. */
   get weight(): number {
-    return this.settles.length + Math.floor(this.breadth / KEYS_PER_WRITE);
+    return this.responders.length + Math.floor(this.scanCost / KEYS_PER_WRITE);
   }
 
   /** Bytes that would take as long: many small writes take longer than one that is as large. */

@@ -9,9 +9,9 @@ import {
   type ClientListener,
   type ClientListenerOptions,
 } from '../api/listener/client-listener.ts';
-import { createHttpDoor } from '../api/listener/http-api.ts';
-import { NativeDoor } from '../api/native/native-api.ts';
-import { Watchers } from '../api/shared/watch-feed.ts';
+import { createHttpApi } from '../api/listener/http-api.ts';
+import { NativeApi } from '../api/native/native-api.ts';
+import { WatchLimiter } from '../api/shared/watch-feed.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { whyUnread } from '../server/open-apis.ts';
@@ -21,7 +21,7 @@ import { FakeNode } from './fake-node.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];
 
-export async function closeDoors(): Promise<void> {
+export async function closeApis(): Promise<void> {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
 }
 
@@ -30,9 +30,9 @@ export async function until(condition: () => boolean): Promise<void> {
 }
 
 /** Both doors on a port of this machine, in front of a node that stands alone. */
-export async function openDoors(
-  options: Partial<KvServiceOptions> & Partial<ClientListenerOptions> & { watchers?: Watchers } = {},
-): Promise<OpenDoors> {
+export async function openApis(
+  options: Partial<KvServiceOptions> & Partial<ClientListenerOptions> & { watchers?: WatchLimiter } = {},
+): Promise<OpenApis> {
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, systemClock);
   const service = new KvService({
@@ -45,7 +45,7 @@ export async function openDoors(
   });
   service.attach(node);
   const idle = new VirtualClock();
-  const native = new NativeDoor({
+  const native = new NativeApi({
     service,
     clock: systemClock,
     welcome: () => ({ node: 'n1', cluster: 'test', leader: null }),
@@ -57,9 +57,9 @@ export async function openDoors(
     metrics: () => Promise.resolve(''),
   };
   const internal: unknown[] = [];
-  const { clock: time = systemClock, watchers = new Watchers() } = options;
+  const { clock: time = systemClock, watchers = new WatchLimiter() } = options;
   const onInternal = (error: unknown): void => void internal.push(error);
-  const app = createHttpDoor({ service, operations, onInternal, watchers, clock: time });
+  const app = createHttpApi({ service, operations, onInternal, watchers, clock: time });
   const clock = { ...systemClock, monotonicNow: () => idle.monotonicNow() };
   const listener = await listenForClients({
     host: '127.0.0.1',
@@ -81,7 +81,7 @@ export async function openDoors(
   return { listener, service, node, machine, internal, follow, idle: (ms) => idle.advance(ms) };
 }
 
-export interface OpenDoors {
+export interface OpenApis {
   readonly listener: ClientListener;
   readonly service: KvService;
   readonly node: FakeNode;
@@ -101,7 +101,7 @@ export class Peer {
   hasEnded = false;
   #wake: () => void = () => undefined;
 
-  constructor({ listener }: OpenDoors) {
+  constructor({ listener }: OpenApis) {
     this.socket = connect(listener.address.port, '127.0.0.1');
     this.socket.on('data', (chunk) => {
       this.text += chunk.toString('latin1');

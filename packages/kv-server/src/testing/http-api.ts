@@ -2,7 +2,7 @@ import { systemClock } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
 
 import type { Check, Operations } from '../api/http/operations-routes.ts';
-import { createHttpDoor } from '../api/listener/http-api.ts';
+import { createHttpApi } from '../api/listener/http-api.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
@@ -19,7 +19,7 @@ export interface Answered {
 }
 
 export interface HttpFixture {
-  readonly app: ReturnType<typeof createHttpDoor>;
+  readonly app: ReturnType<typeof createHttpApi>;
   readonly call: (
     method: string,
     path: string,
@@ -58,7 +58,7 @@ export function setUp(
     readiness: () => checks.readiness,
     metrics: () => Promise.resolve('# nothing\n'),
   };
-  const app = createHttpDoor({ service, operations, onInternal: (error) => internal.push(error) });
+  const app = createHttpApi({ service, operations, onInternal: (error) => internal.push(error) });
   const call: HttpFixture['call'] = async (method, path, body, headers = {}) => {
     const raw = typeof body === 'string' || body instanceof Uint8Array;
     const response = await app.request(path, {

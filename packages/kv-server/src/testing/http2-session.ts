@@ -81,7 +81,7 @@ export function connect({
         onAbort: () => aborted++,
       };
     },
-    onRoom: () => undefined,
+    onWritable: () => undefined,
     onEnd: () => undefined,
     onInternal: (error) => heard.push(String(error)),
   });

@@ -11,9 +11,9 @@ import { Program } from './server-process.ts';
 
 /** Short, yet nothing that a busy machine could not keep. */
 const PACE = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];
-const LOOK_MS = 50;
+const CHECK_MS = 50;
 /** Of a machine that is very busy. */
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 const LOG_CHARACTERS = 5000;
 
 /** Where an operator works: machines, the program that they run, and the commands that start it. */
@@ -226,7 +226,7 @@ export async function until<Value>(
   look: () => Promise<Value | undefined | null | false>,
   ...machines: readonly Machine[]
 ): Promise<Value> {
-  const end = performance.now() + PATIENCE_MS;
+  const end = performance.now() + TIMEOUT_MS;
   for (;;) {
     const found = await look();
     if (found !== undefined && found !== null && found !== false) return found;
@@ -235,7 +235,7 @@ export async function until<Value>(
       const logs = machines.map(({ name, log }) => `${name}:\n${log.slice(-LOG_CHARACTERS)}`);
       throw new Error([`${isOver ? 'all' : 'time'} ended before this held: ${what}`, ...logs].join('\n'));
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
   }
 }
 

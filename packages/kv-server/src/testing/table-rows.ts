@@ -1,9 +1,9 @@
 import type { ServerStatus } from '../api/http/schemas.ts';
-import type { Sight } from '../commands/up/child-node.ts';
+import type { NodeState } from '../commands/up/child-node.ts';
 import type { Row } from '../commands/up/table.ts';
 
-export function row(id: string, sight: Sight): Row {
-  return { id, url: `http://127.0.0.1:${7399 + Number(id.slice(1))}`, sight };
+export function row(id: string, state: NodeState): Row {
+  return { id, url: `http://127.0.0.1:${7399 + Number(id.slice(1))}`, state };
 }
 
 /** A node of a cluster that n1 leads. */

@@ -37,7 +37,7 @@ async function open(use: 'clients' | 'peers', first: CertificateFiles): Promise<
     use,
     clock,
     read: () => files,
-    trial: use === 'clients' ? tryForClients : (credentials) => tryForPeers(credentials, '127.0.0.1'),
+    testHandshake: use === 'clients' ? tryForClients : (credentials) => tryForPeers(credentials, '127.0.0.1'),
     onWarning: (text) => warnings.push(text),
   });
   const change = (changed: Partial<CertificateFiles>): Promise<void> => {
@@ -94,7 +94,12 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     const next = issue('node', NODE, middle);
     let current = files;
     const clock = new VirtualClock();
-    const options = { use: 'clients', clock, trial: tryForClients, onWarning: () => undefined } as const;
+    const options = {
+      use: 'clients',
+      clock,
+      testHandshake: tryForClients,
+      onWarning: () => undefined,
+    } as const;
     const certificates = await Certificates.open({ ...options, read: () => current });
     const renewed = new Promise((resolve) => certificates.onRenewal(({ context }) => resolve(context.key)));
     current = { ...files, ...own(next) };

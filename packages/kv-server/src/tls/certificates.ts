@@ -32,7 +32,7 @@ export interface CertificatesOptions {
   readonly clock: Clock;
   readonly read: () => CertificateFiles;
   /** Why connections would fail with these credentials; null if they would not. `before`: those that they are to replace. */
-  readonly trial: (credentials: Credentials, before?: Credentials) => Promise<string | null>;
+  readonly testHandshake: (credentials: Credentials, before?: Credentials) => Promise<string | null>;
   readonly onWarning: (message: string) => void;
 }
 
@@ -59,7 +59,7 @@ export class Certificates {
   /** Rejects if the files cannot be loaded. Files that fail their trial are used with a warning, as a single node needs no peers. */
   static async open(options: CertificatesOptions): Promise<Certificates> {
     const first = await loadCredentials(options.read(), options.clock);
-    const defect = await options.trial(first);
+    const defect = await options.testHandshake(first);
     const certificates = new Certificates(options, first);
     certificates.#defect = defect;
     if (certificates.trouble !== null) options.onWarning(certificates.trouble);
@@ -117,11 +117,11 @@ export class Certificates {
   }
 
   async #renew(): Promise<void> {
-    const { read, trial, clock } = this.#options;
+    const { read, testHandshake, clock } = this.#options;
     const files = read();
     const before = this.#current.files;
     if (areSame(files, before)) {
-      if (this.#defect !== null && (await trial(this.#current)) === null) this.#defect = null;
+      if (this.#defect !== null && (await testHandshake(this.#current)) === null) this.#defect = null;
       return;
     }
     // Without authorities of its own, Node trusts the public ones.
@@ -129,7 +129,7 @@ export class Certificates {
     if (typeof files.crl === 'string' && isBlank(files.crl) && !isBlank(before.crl))
       throw new Error('ca.crl is empty. Put the list back, or remove the file');
     if (!areSame(files, this.#candidate.files)) this.#candidate = await loadCredentials(files, clock);
-    const failure = await trial(this.#candidate, this.#current);
+    const failure = await testHandshake(this.#candidate, this.#current);
     // Files with the defect that the server started with are no worse, and the old ones will expire.
     if (failure !== null && failure !== this.#defect) throw new Error(failure);
     this.#current = this.#candidate;

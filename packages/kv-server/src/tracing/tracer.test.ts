@@ -42,9 +42,9 @@ function setUp(ratio: number) {
   clock.runDeferred();
   const entries: Uint8Array[] = [];
   const propose = node.propose.bind(node);
-  node.propose = (command, settle) => {
+  node.propose = (command, respond) => {
     entries.push(command);
-    propose(command, settle);
+    propose(command, respond);
   };
   const ask = (trace = PARENT): Reply[] => {
     const replies: Reply[] = [];

@@ -42,21 +42,21 @@ export class Tracer {
     this.#cancel = every(clock, SEND_MS, () => void this.#send());
   }
 
-  /** Calls `settle` with what is settled, and records the request if somebody wants to know, or now and then. */
+  /** Calls `respond` with what is settled, and records the request if somebody wants to know, or now and then. */
   follow(
     parent: TraceContext | undefined,
     encoded: Uint8Array,
-    settle: (reply: Reply) => void,
+    respond: (reply: Reply) => void,
   ): (reply: Reply) => void {
     const context = this.#begin(parent);
-    if (context === null) return settle;
+    if (context === null) return respond;
     const name = `seaworthy ${peekOperation(encoded) ?? 'request'}`;
     const since = this.now;
     this.#contexts.set(encoded, context);
     return (reply) => {
       const refusal = reply.ok ? null : reply.refusal.code;
       this.#add({ ...context, parentSpanId: parent?.spanId ?? null, name, isServer: true, since, refusal });
-      settle(reply);
+      respond(reply);
     };
   }
 

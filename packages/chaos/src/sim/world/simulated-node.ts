@@ -4,7 +4,7 @@ import {
   startServer,
   type KvServer,
   type KvServerOptions,
-  type NativeDoor,
+  type NativeApi,
 } from '@seaworthy/kv-server';
 import { SeededRandom, StepModel } from '@seaworthy/core/testing';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
@@ -99,7 +99,7 @@ export class SimulatedNode {
   #transport: PausableTransport | null = null;
   #id: NodeId;
   #server: KvServer | null = null;
-  #native: NativeDoor | null = null;
+  #native: NativeApi | null = null;
   #state: NodeState = 'down';
   #incarnation = 0;
   /** How much slower than usual the disk is. */
@@ -193,7 +193,7 @@ export class SimulatedNode {
     return this.#state === 'up' || this.#state === 'stopping' ? this.#server : null;
   }
 
-  get native(): NativeDoor | null {
+  get native(): NativeApi | null {
     return this.server === null ? null : this.#native;
   }
 
@@ -283,7 +283,7 @@ export class SimulatedNode {
   }
 
   /** Messages in the place of connections. */
-  #inMemoryListeners(name: NodeId, loop: EventLoop): Pick<KvServerOptions, 'createTransport' | 'openDoors'> {
+  #inMemoryListeners(name: NodeId, loop: EventLoop): Pick<KvServerOptions, 'createTransport' | 'openApis'> {
     const { network, onMoment } = this.#options;
     const { host } = this;
     const launch = this.#launched;
@@ -302,7 +302,7 @@ export class SimulatedNode {
         this.#transport = transport;
         return this.isOldRelease ? transport.released : transport;
       },
-      openDoors: (native) => {
+      openApis: (native) => {
         this.#native = native;
         const address = { host, port: 1 };
         return Promise.resolve({ address, close: () => Promise.resolve(), closeNow: () => undefined });

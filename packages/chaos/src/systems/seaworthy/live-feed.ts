@@ -1,5 +1,5 @@
 import { systemClock } from '@seaworthy/core';
-import { LiveFeed, type Sight } from '@seaworthy/kv-server';
+import { LiveFeed, type NodeProbe } from '@seaworthy/kv-server';
 
 import type { Environment } from '../../environment/environment.ts';
 
@@ -8,7 +8,7 @@ const REPORT_TIMEOUT_MS = 1_000;
 /** Looks at all nodes of an environment directly, so that both sides of a cut stay visible. */
 export function createLiveFeed(environment: Environment, end: AbortSignal): LiveFeed {
   const { system } = environment;
-  const sights = (): readonly Sight[] =>
+  const probes = (): readonly NodeProbe[] =>
     environment.nodes.map(({ id, clientUrl }) => ({
       node: id,
       look: async (since) => {
@@ -16,5 +16,5 @@ export function createLiveFeed(environment: Environment, end: AbortSignal): Live
         return await system.look(clientUrl, since, AbortSignal.timeout(REPORT_TIMEOUT_MS));
       },
     }));
-  return new LiveFeed({ clock: systemClock, sights, isOver: () => end.aborted });
+  return new LiveFeed({ clock: systemClock, probes, isOver: () => end.aborted });
 }

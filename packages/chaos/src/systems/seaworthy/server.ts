@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
-import type { Look } from '@seaworthy/kv-server';
+import type { NodeReport } from '@seaworthy/kv-server';
 
 import type { NodeContext, SystemUnderTest } from '../../environment/system.ts';
 import { ChaosError } from '../../errors.ts';
@@ -14,7 +14,7 @@ import { fetchStatus } from './status.ts';
 declare module '../../environment/system.ts' {
   interface SystemUnderTest {
     /** What the live page shows of a node, with what happened after an event of that number. Missing where nodes tell no such thing. */
-    look?(clientUrl: string, since: number, signal: AbortSignal): Promise<Look>;
+    look?(clientUrl: string, since: number, signal: AbortSignal): Promise<NodeReport>;
   }
 }
 
@@ -75,7 +75,7 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
         }),
     status: (clientUrl, signal) => fetchStatus(reach, clientUrl, signal),
     look: async (clientUrl, since, signal) =>
-      (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as Look,
+      (await reach.getJson(new URL(`/v1/look?since=${since}`, clientUrl).href, signal)) as NodeReport,
     members: memberOperations(reach),
   };
 }

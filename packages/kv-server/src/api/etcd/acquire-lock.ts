@@ -1,4 +1,4 @@
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { deleteRange, range, txn } from './kv.ts';
@@ -14,7 +14,7 @@ const OWN_SECONDS = 60;
 const RENEWAL_MS = 20_000;
 
 /** A place in a line, which holds as long as its lease does. */
-export interface Turn {
+export interface LockHolder {
   readonly key: Uint8Array;
   /** At which the place was taken, as etcd counts. */
   readonly revision: number;
@@ -38,36 +38,36 @@ export function prefixOf(name: Uint8Array): Buffer {
  * Stands in the line of `name` as etcd's clients do by themselves: with a key for its lease, whose turn comes when all older ones are
  * gone. Resolves when it is the first, and fails if its lease ends before; `onGone` hears when nobody waits for that any more.
  */
-export async function takeTurn(
+export async function acquireLock(
   store: EtcdStore,
   {
     name,
     lease: wanted,
     value,
   }: { readonly name: Uint8Array; readonly lease: Int; readonly value: Uint8Array },
-  caller: Caller,
+  call: CallContext,
   onGone: (listener: () => void) => void,
-): Promise<Turn> {
+): Promise<LockHolder> {
   let isGone = false;
   let wake = (): void => undefined;
   onGone(() => {
     isGone = true;
     wake();
   });
-  const lease = wanted === 0 ? (await grant(store, 0, OWN_SECONDS, caller)).lease.lease : wanted;
+  const lease = wanted === 0 ? (await grant(store, 0, OWN_SECONDS, call)).lease.lease : wanted;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const { rangeRequest, txnRequest } = messages;
-  const asked = txnRequest.complete({
+  const converted = txnRequest.complete({
     compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 }],
     success: [{ request_put: { key, value, lease } }],
     failure: [{ request_range: { key } }],
   });
-  const taken = await txn(store, asked, caller);
+  const taken = await txn(store, converted, call);
   const existing = taken.responses?.[0]?.response_range?.kvs?.[0]?.create_revision;
   const revision = Number(existing ?? taken.header?.revision);
-  const turn = { key, revision, lease };
-  const waiter = pastDeadline(pastLogin(caller));
+  const holder = { key, revision, lease };
+  const waiter = pastDeadline(pastLogin(call));
   for (;;) {
     const older = rangeRequest.complete({
       key: prefix,
@@ -84,7 +84,7 @@ export async function takeTurn(
     const own = await range(store, rangeRequest.complete({ key, keys_only: true }), waiter);
     if (Number(own.kvs?.[0]?.create_revision) !== revision)
       throw new GrpcError('unknown', 'mutex: session is expired');
-    if (before === undefined) return turn;
+    if (before === undefined) return holder;
     const cancel = wanted === 0 ? store.clock.schedule(RENEWAL_MS, () => wake()) : null;
     await new Promise<void>((resolve) => {
       if (isGone) return resolve();
@@ -104,7 +104,7 @@ function whenDeleted(
   store: EtcdStore,
   key: Uint8Array,
   revision: number,
-  caller: Caller,
+  call: CallContext,
   resolve: () => void,
   onEnd: (end: () => void) => void,
 ): void {
@@ -123,7 +123,7 @@ function whenDeleted(
       end,
       fail: end,
     },
-    caller,
+    call,
     // A client that waits for a lock does so through an outage, for as long as its lease lasts.
     Infinity,
   );

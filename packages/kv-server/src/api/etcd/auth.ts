@@ -2,7 +2,7 @@ import { ROOT } from '../../machine/access/access.ts';
 import { isSameRange, type PermissionText, type RangeText } from '../../machine/access/changes.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Message } from '../grpc/message-type.ts';
-import { unary, type Caller, type Method } from '../grpc/method.ts';
+import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
@@ -24,55 +24,55 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     header: store.header(),
   });
   const change =
-    <Request>(run: (request: Request, caller: Caller) => Promise<void>) =>
-    async (request: Request, caller: Caller) => {
-      await asEtcd(store, caller, () => run(request, caller));
+    <Request>(run: (request: Request, call: CallContext) => Promise<void>) =>
+    async (request: Request, call: CallContext) => {
+      await asEtcd(store, call, () => run(request, call));
       return header(done);
     };
   return {
     AuthEnable: unary(
       nothing,
       onlyHeader,
-      change((_, caller) => auth.enable(caller)),
+      change((_, call) => auth.enable(call)),
     ),
     AuthDisable: unary(
       nothing,
       onlyHeader,
-      change((_, { visitor }) => accounts.enable(visitor, false)),
+      change((_, { caller }) => accounts.enable(caller, false)),
     ),
     AuthStatus: unary(nothing, messages.authStatusResponse, () => {
       const { isOn, revision } = store.machine.access;
       return Promise.resolve(header({ enabled: isOn, authRevision: revision + 1 }));
     }),
-    Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, caller) =>
+    Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, call) =>
       header({
         // The Go client logs in with the headers of the watch that it opens again, and gives that up if the login fails.
-        token: await asEtcd(store, { ...caller, needsLeader: false }, () =>
-          auth.login(request.name, request.password, caller),
+        token: await asEtcd(store, { ...call, needsLeader: false }, () =>
+          auth.login(request.name, request.password, call),
         ),
       }),
     ),
     UserAdd: unary(
       messages.userAddRequest,
       onlyHeader,
-      change((request, caller) => auth.addUser(request, caller)),
+      change((request, call) => auth.addUser(request, call)),
     ),
-    UserGet: unary(named, rolesResponse, async ({ name }, caller) =>
-      header({ roles: await asEtcd(store, caller, () => auth.rolesOf(name, caller)) }),
+    UserGet: unary(named, rolesResponse, async ({ name }, call) =>
+      header({ roles: await asEtcd(store, call, () => auth.rolesOf(name, call)) }),
     ),
-    UserList: unary(nothing, messages.usersResponse, async (_, caller) =>
-      header({ users: await asEtcd(store, caller, () => auth.users(caller)) }),
+    UserList: unary(nothing, messages.usersResponse, async (_, call) =>
+      header({ users: await asEtcd(store, call, () => auth.users(call)) }),
     ),
     UserDelete: unary(
       named,
       onlyHeader,
-      change(({ name }, { visitor }) => accounts.deleteUser(visitor, name)),
+      change(({ name }, { caller }) => accounts.deleteUser(caller, name)),
     ),
     UserChangePassword: unary(
       messages.credentials,
       onlyHeader,
-      change((request, { visitor }) =>
-        accounts.setUser(visitor, {
+      change((request, { caller }) =>
+        accounts.setUser(caller, {
           name: request.name,
           password: passwordIn(request),
           when: 'there',
@@ -83,38 +83,38 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     UserGrantRole: unary(
       messages.userGrantRequest,
       onlyHeader,
-      change(({ user, role }, caller) => auth.grantRole(user, role, caller)),
+      change(({ user, role }, call) => auth.grantRole(user, role, call)),
     ),
     UserRevokeRole: unary(
       messages.userRevokeRequest,
       onlyHeader,
-      change(({ name, role }, caller) => auth.revokeRole(name, role, caller)),
+      change(({ name, role }, call) => auth.revokeRole(name, role, call)),
     ),
     RoleAdd: unary(
       named,
       onlyHeader,
-      change(({ name }, caller) => auth.addRole(name, caller)),
+      change(({ name }, call) => auth.addRole(name, call)),
     ),
-    RoleGet: unary(messages.roleRequest, messages.roleGetResponse, async ({ role }, caller) =>
-      header({ perm: await asEtcd(store, caller, () => auth.permissionsOf(role, caller)) }),
+    RoleGet: unary(messages.roleRequest, messages.roleGetResponse, async ({ role }, call) =>
+      header({ perm: await asEtcd(store, call, () => auth.permissionsOf(role, call)) }),
     ),
-    RoleList: unary(nothing, rolesResponse, async (_, caller) =>
-      header({ roles: await asEtcd(store, caller, () => auth.roles(caller)) }),
+    RoleList: unary(nothing, rolesResponse, async (_, call) =>
+      header({ roles: await asEtcd(store, call, () => auth.roles(call)) }),
     ),
     RoleDelete: unary(
       messages.roleRequest,
       onlyHeader,
-      change(({ role }, caller) => auth.deleteRole(role, caller)),
+      change(({ role }, call) => auth.deleteRole(role, call)),
     ),
     RoleGrantPermission: unary(
       messages.roleGrantRequest,
       onlyHeader,
-      change(({ name, perm }, caller) => auth.grant(name, perm ?? {}, caller)),
+      change(({ name, perm }, call) => auth.grant(name, perm ?? {}, call)),
     ),
     RoleRevokePermission: unary(
       messages.roleRevokeRequest,
       onlyHeader,
-      change(({ role, key, range_end }, caller) => auth.revoke(role, key, range_end, caller)),
+      change(({ role, key, range_end }, call) => auth.revoke(role, key, range_end, call)),
     ),
   };
 }
@@ -129,7 +129,7 @@ class EtcdAuth {
     this.#accounts = accounts;
   }
 
-  async enable({ visitor }: Caller): Promise<void> {
+  async enable({ caller }: CallContext): Promise<void> {
     await this.#store.service.privileges.catchUp();
     const { access } = this.#store.machine;
     if (access.isOn) return;
@@ -137,24 +137,27 @@ class EtcdAuth {
     if (root === undefined) throw etcdError('failedPrecondition', 'root user does not exist');
     if (!root.roles.includes(ROOT))
       throw etcdError('failedPrecondition', 'root user does not have root role');
-    await this.#accounts.enable(visitor, true);
+    await this.#accounts.enable(caller, true);
   }
 
-  async login(name: string, password: string, { visitor }: Caller): Promise<string> {
+  async login(name: string, password: string, { caller }: CallContext): Promise<string> {
     await this.#store.service.privileges.catchUp();
     if (!this.#store.machine.access.isOn)
       throw etcdError('failedPrecondition', 'authentication is not enabled');
-    const token = await this.#accounts.login({ ...visitor, credentials: [name, password] }, TOKEN_MS);
+    const token = await this.#accounts.login({ ...caller, credentials: [name, password] }, TOKEN_MS);
     if (token !== null) return token;
     throw etcdError('invalidArgument', 'authentication failed, invalid user ID or password');
   }
 
-  async addUser(request: Message<typeof messages.userAddRequest.fields>, { visitor }: Caller): Promise<void> {
+  async addUser(
+    request: Message<typeof messages.userAddRequest.fields>,
+    { caller }: CallContext,
+  ): Promise<void> {
     const { name, options } = request;
     if (name === '') throw etcdError('invalidArgument', 'user name is empty');
     await this.#named(
       'user name already exists',
-      this.#accounts.setUser(visitor, {
+      this.#accounts.setUser(caller, {
         name,
         password: options?.no_password === true ? null : passwordIn(request),
         when: 'new',
@@ -164,67 +167,67 @@ class EtcdAuth {
   }
 
   /** Everybody may read what oneself is. */
-  async rolesOf(name: string, caller: Caller): Promise<readonly string[]> {
+  async rolesOf(name: string, call: CallContext): Promise<readonly string[]> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
-    if ((await privileges.userOf(caller.visitor)) !== name)
-      await privileges.requireRoot(caller.visitor, 'show-user');
+    if ((await privileges.userOf(call.caller)) !== name)
+      await privileges.requireRoot(call.caller, 'show-user');
     return this.#user(name).roles;
   }
 
-  async users({ visitor }: Caller): Promise<readonly string[]> {
+  async users({ caller }: CallContext): Promise<readonly string[]> {
     await this.#store.service.privileges.catchUp();
-    return (await this.#accounts.users(visitor)).map(({ name }) => name);
+    return (await this.#accounts.users(caller)).map(({ name }) => name);
   }
 
-  async grantRole(name: string, role: string, { visitor }: Caller): Promise<void> {
-    await this.#mayChange(visitor);
+  async grantRole(name: string, role: string, { caller }: CallContext): Promise<void> {
+    await this.#mayChange(caller);
     this.#user(name);
     if (role !== ROOT) this.#role(role);
-    await this.#accounts.setOne(visitor, { do: 'set-user-role', name, role, has: true });
+    await this.#accounts.setOne(caller, { do: 'set-user-role', name, role, has: true });
   }
 
-  async revokeRole(name: string, role: string, { visitor }: Caller): Promise<void> {
-    await this.#mayChange(visitor);
+  async revokeRole(name: string, role: string, { caller }: CallContext): Promise<void> {
+    await this.#mayChange(caller);
     const { roles } = this.#user(name);
     if (!roles.includes(role)) throw etcdError('failedPrecondition', 'role is not granted to the user');
-    await this.#accounts.setOne(visitor, { do: 'set-user-role', name, role, has: false });
+    await this.#accounts.setOne(caller, { do: 'set-user-role', name, role, has: false });
   }
 
-  async roles({ visitor }: Caller): Promise<readonly string[]> {
+  async roles({ caller }: CallContext): Promise<readonly string[]> {
     await this.#store.service.privileges.catchUp();
-    const names = (await this.#accounts.roles(visitor)).map(({ name }) => name);
+    const names = (await this.#accounts.roles(caller)).map(({ name }) => name);
     return this.#isRootSeen ? [...names, ROOT].sort() : names;
   }
 
-  async addRole(name: string, { visitor }: Caller): Promise<void> {
+  async addRole(name: string, { caller }: CallContext): Promise<void> {
     if (name === '') throw etcdError('invalidArgument', 'role name is empty');
-    await this.#mayChange(visitor);
-    if (name === ROOT && !this.#isRootSeen) return await this.#accounts.declareRoot(visitor, true);
+    await this.#mayChange(caller);
+    if (name === ROOT && !this.#isRootSeen) return await this.#accounts.declareRoot(caller, true);
     await this.#named(
       'role name already exists',
-      this.#accounts.setRole(visitor, { name, when: 'new', permissions: [] }),
+      this.#accounts.setRole(caller, { name, when: 'new', permissions: [] }),
     );
   }
 
-  async deleteRole(name: string, { visitor }: Caller): Promise<void> {
-    await this.#mayChange(visitor);
-    if (name !== ROOT) return await this.#accounts.deleteRole(visitor, name);
+  async deleteRole(name: string, { caller }: CallContext): Promise<void> {
+    await this.#mayChange(caller);
+    if (name !== ROOT) return await this.#accounts.deleteRole(caller, name);
     const { access } = this.#store.machine;
     if (access.isOn) throw etcdError('invalidArgument', 'invalid auth management');
     if (!this.#isRootSeen) throw etcdError('failedPrecondition', 'role name not found');
-    if (access.roles.has(ROOT)) return await this.#accounts.declareRoot(visitor, false);
+    if (access.roles.has(ROOT)) return await this.#accounts.declareRoot(caller, false);
     for (const [user, { roles }] of access.users)
       if (roles.includes(ROOT))
-        await this.#accounts.setOne(visitor, { do: 'set-user-role', name: user, role: ROOT, has: false });
+        await this.#accounts.setOne(caller, { do: 'set-user-role', name: user, role: ROOT, has: false });
   }
 
-  async permissionsOf(name: string, { visitor }: Caller): Promise<readonly messages.Permission[]> {
+  async permissionsOf(name: string, { caller }: CallContext): Promise<readonly messages.Permission[]> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
-    const user = await privileges.userOf(visitor);
+    const user = await privileges.userOf(caller);
     const isOwn = user !== null && this.#store.machine.access.users.get(user)?.roles.includes(name) === true;
-    if (!isOwn) await privileges.requireRoot(visitor, 'show-role');
+    if (!isOwn) await privileges.requireRoot(caller, 'show-role');
     return this.#role(name)
       .map(permissionOf)
       .sort((a, b) => Buffer.compare(a.key ?? NOTHING, b.key ?? NOTHING));
@@ -233,29 +236,29 @@ class EtcdAuth {
   async grant(
     name: string,
     { permType, key, range_end }: messages.Permission,
-    { visitor }: Caller,
+    { caller }: CallContext,
   ): Promise<void> {
-    await this.#mayChange(visitor);
+    await this.#mayChange(caller);
     const range = textOf(key ?? NOTHING, range_end ?? NOTHING);
     this.#role(name);
     const permission = { ...range, read: permType !== PERMISSION.write, write: permType !== PERMISSION.read };
-    await this.#accounts.setOne(visitor, { do: 'set-permission', name, permission });
+    await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }
 
-  async revoke(name: string, key: Uint8Array, end: Uint8Array, { visitor }: Caller): Promise<void> {
-    await this.#mayChange(visitor);
+  async revoke(name: string, key: Uint8Array, end: Uint8Array, { caller }: CallContext): Promise<void> {
+    await this.#mayChange(caller);
     const range = textOf(key, end);
     if (!this.#role(name).some((each) => isSameRange(each, range)))
       throw etcdError('failedPrecondition', 'permission is not granted to the role');
     const permission = { ...range, read: false, write: false };
-    await this.#accounts.setOne(visitor, { do: 'set-permission', name, permission });
+    await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }
 
   /** What is read before a change must be told to nobody else, and be new. */
-  async #mayChange(visitor: Caller['visitor']): Promise<void> {
+  async #mayChange(caller: CallContext['caller']): Promise<void> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
-    await privileges.requireRoot(visitor, 'change-access');
+    await privileges.requireRoot(caller, 'change-access');
   }
 
   get #isRootSeen(): boolean {

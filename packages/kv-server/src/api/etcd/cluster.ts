@@ -4,14 +4,14 @@ import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
 import type { MemberList, MemberStatus } from '../../members/member-list.ts';
 import type { Change } from '../../members/peer-requests.ts';
 import { isRefusal } from '../../service/refusals.ts';
-import { unary, type Caller, type Method } from '../grpc/method.ts';
+import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
-import { isPassing, type EtcdStore } from './store.ts';
+import { isTransient, type EtcdStore } from './store.ts';
 
 /** The members of the cluster, as etcd's clients know them. */
 export class EtcdMembers {
@@ -24,7 +24,7 @@ export class EtcdMembers {
   }
 
   async list(): Promise<readonly MemberStatus[]> {
-    return ((await this.#ask({ type: 'list' })) as MemberList).members;
+    return ((await this.#execute({ type: 'list' })) as MemberList).members;
   }
 
   /** The name of a member here. Rejects where there is none. */
@@ -35,24 +35,24 @@ export class EtcdMembers {
   }
 
   /** Rejects if the caller may not do everything, such as `what`: before anything is found out that others are not to know. */
-  async requireRoot(caller: Caller, what: string): Promise<void> {
+  async requireRoot(call: CallContext, what: string): Promise<void> {
     const { privileges } = this.#store.service;
-    await asEtcd(this.#store, caller, () => privileges.requireRoot(caller.visitor, what));
+    await asEtcd(this.#store, call, () => privileges.requireRoot(call.caller, what));
   }
 
   /** Makes a change that not everybody may ask for. */
-  async change(change: Change, caller: Caller): Promise<unknown> {
+  async change(change: Change, call: CallContext): Promise<unknown> {
     const what = `member-${change.type}`;
-    await this.requireRoot(caller, what);
-    const done = await this.#store.onceLed(
-      unlessGivenUp(caller, () => this.#ask(change)),
-      (error) => error instanceof GrpcError && error.reason === 'not_leader' && !caller.needsLeader,
+    await this.requireRoot(call, what);
+    const done = await this.#store.retryWithoutLeader(
+      unlessCancelled(call, () => this.#execute(change)),
+      (error) => error instanceof GrpcError && error.reason === 'not_leader' && !call.needsLeader,
     );
-    this.#store.service.privileges.noteDone(caller.visitor, what, 'id' in change ? change.id : '');
+    this.#store.service.privileges.noteDone(call.caller, what, 'id' in change ? change.id : '');
     return done;
   }
 
-  async #ask(change: Change): Promise<unknown> {
+  async #execute(change: Change): Promise<unknown> {
     try {
       return await this.#change(change);
     } catch (error) {
@@ -65,22 +65,25 @@ export class EtcdMembers {
 /** Asks the service for something that is no command. Refusals become etcd's. */
 export async function asEtcd<Result>(
   store: EtcdStore,
-  caller: Caller,
+  call: CallContext,
   run: () => Promise<Result>,
 ): Promise<Result> {
   try {
-    return await store.onceLed(
-      unlessGivenUp(caller, run),
-      (error) => isRefusal(error) && isPassing(error.code, caller),
+    return await store.retryWithoutLeader(
+      unlessCancelled(call, run),
+      (error) => isRefusal(error) && isTransient(error.code, call),
     );
   } catch (error) {
-    throw isRefusal(error) ? errorOf(error, caller.visitor.authorization !== undefined) : error;
+    throw isRefusal(error) ? errorOf(error, call.caller.authorization !== undefined) : error;
   }
 }
 
 /** An attempt that waits for a leader must not be made after the client's deadline. */
-function unlessGivenUp<Result>({ hasGivenUp }: Caller, run: () => Promise<Result>): () => Promise<Result> {
-  return () => (hasGivenUp?.() === true ? Promise.reject(deadlineExceeded()) : run());
+function unlessCancelled<Result>(
+  { isCancelled }: CallContext,
+  run: () => Promise<Result>,
+): () => Promise<Result> {
+  return () => (isCancelled?.() === true ? Promise.reject(deadlineExceeded()) : run());
 }
 
 function memberError({ code, message }: MembershipError): GrpcError {
@@ -113,43 +116,39 @@ export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly
     MemberAdd: unary(
       messages.memberAddRequest,
       messages.memberAddResponse,
-      async ({ peerURLs, isLearner }, caller) => {
-        await members.requireRoot(caller, 'member-add');
+      async ({ peerURLs, isLearner }, call) => {
+        await members.requireRoot(call, 'member-add');
         const role = isLearner ? 'learner' : 'voter';
         const address = addressIn(peerURLs);
         const change = { type: 'add', address, role, replaces: null, unstarted: true } as const;
-        const added = await members.change(change, caller).catch(async (error: unknown) => {
+        const added = await members.change(change, call).catch(async (error: unknown) => {
           const isTaken = (await members.list()).some(({ peerAddress }) => peerAddress === address);
           throw isTaken ? etcdError('failedPrecondition', 'Peer URLs already exists') : error;
         });
         return { ...(await listed()), member: memberOf((added as { readonly member: MemberStatus }).member) };
       },
     ),
-    MemberRemove: unary(memberRequest, memberListResponse, async ({ ID }, caller) => {
-      await members.requireRoot(caller, 'member-remove');
-      await members.change({ type: 'remove', id: await members.find(ID) }, caller);
+    MemberRemove: unary(memberRequest, memberListResponse, async ({ ID }, call) => {
+      await members.requireRoot(call, 'member-remove');
+      await members.change({ type: 'remove', id: await members.find(ID) }, call);
       return await listed();
     }),
-    MemberPromote: unary(memberRequest, memberListResponse, async ({ ID }, caller) => {
-      await members.requireRoot(caller, 'member-promote');
+    MemberPromote: unary(memberRequest, memberListResponse, async ({ ID }, call) => {
+      await members.requireRoot(call, 'member-promote');
       const id = await members.find(ID);
       const isLearner = (await members.list()).some(
         (member) => member.id === id && member.role === 'learner',
       );
       if (!isLearner) throw etcdError('failedPrecondition', 'can only promote a learner member');
-      await members.change({ type: 'promote', id, replaces: null }, caller);
+      await members.change({ type: 'promote', id, replaces: null }, call);
       return await listed();
     }),
-    MemberUpdate: unary(
-      messages.memberUpdateRequest,
-      memberListResponse,
-      async ({ ID, peerURLs }, caller) => {
-        await members.requireRoot(caller, 'member-move');
-        const address = addressIn(peerURLs);
-        await members.change({ type: 'move', id: await members.find(ID), address }, caller);
-        return await listed();
-      },
-    ),
+    MemberUpdate: unary(messages.memberUpdateRequest, memberListResponse, async ({ ID, peerURLs }, call) => {
+      await members.requireRoot(call, 'member-move');
+      const address = addressIn(peerURLs);
+      await members.change({ type: 'move', id: await members.find(ID), address }, call);
+      return await listed();
+    }),
   };
 }
 

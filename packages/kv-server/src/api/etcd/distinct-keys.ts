@@ -41,11 +41,11 @@ function ranksOf(keys: Uint8Array[]): Ranks {
 function touchedBy(operations: readonly RequestOp[], ranks: Ranks): Touched {
   const rankOf = (key: Uint8Array): number => ranks.get(key) as number;
   const puts = new Set<number>();
-  const deletes = operations.flatMap(({ request_delete_range: asked }) => {
-    if (asked === undefined) return [];
-    const from = rankOf(asked.key);
+  const deletes = operations.flatMap(({ request_delete_range: converted }) => {
+    if (converted === undefined) return [];
+    const from = rankOf(converted.key);
     // Here, etcd does not take a range without end for one.
-    return [{ from, to: asked.range_end.length === 0 ? from + 1 : rankOf(asked.range_end) }];
+    return [{ from, to: converted.range_end.length === 0 ? from + 1 : rankOf(converted.range_end) }];
   });
   const put = (key: number): void => {
     if (puts.has(key) || deletes.some(({ from, to }) => key >= from && key < to))
@@ -59,6 +59,7 @@ function touchedBy(operations: readonly RequestOp[], ranks: Ranks): Touched {
     for (const key of new Set([...then.puts, ...otherwise.puts])) put(key);
     deletes.push(...then.deletes, ...otherwise.deletes);
   }
-  for (const { request_put: asked } of operations) if (asked !== undefined) put(rankOf(asked.key));
+  for (const { request_put: converted } of operations)
+    if (converted !== undefined) put(rankOf(converted.key));
   return { puts, deletes };
 }

@@ -16,14 +16,14 @@ import { leaseMethods } from './lease.ts';
 import { electionMethods, lockMethods } from './lock.ts';
 import { maintenanceMethods } from './maintenance.ts';
 import * as messages from './messages.ts';
-import { EtcdStore, type Whereabouts } from './store.ts';
+import { EtcdStore, type NodeLocation } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 export interface EtcdOptions {
   readonly service: KvService;
   readonly machine: KvStateMachine;
   readonly clock: Clock;
-  readonly whereabouts: () => Whereabouts;
+  readonly location: () => NodeLocation;
   readonly status: () => ServerStatus | null;
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
@@ -47,7 +47,7 @@ export function etcdMethods(options: EtcdOptions): ReadonlyMap<string, Method> {
     Watch: stream(
       messages.watchRequest,
       messages.watchResponse,
-      (outgoing, caller) => new WatchStream(store, outgoing, caller),
+      (outgoing, call) => new WatchStream(store, outgoing, call),
     ),
   });
   add('etcdserverpb.Lease', leaseMethods(store));

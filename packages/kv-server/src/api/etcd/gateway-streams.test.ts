@@ -34,8 +34,8 @@ it.each([
 ])('tells a method by the headers %j whether its client requires a leader', async (headers, needsLeader) => {
   const server = await startAlone();
   const wishes: boolean[] = [];
-  const method = stream(leaseRequest, leaseKeepAliveResponse, (outgoing, caller) => {
-    wishes.push(caller.needsLeader);
+  const method = stream(leaseRequest, leaseKeepAliveResponse, (outgoing, call) => {
+    wishes.push(call.needsLeader);
     return { onMessage: vi.fn(), onEnd: () => outgoing.end(), onGone: vi.fn() };
   });
   const app = new Hono();

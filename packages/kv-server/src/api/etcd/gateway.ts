@@ -1,15 +1,15 @@
 import type { Context, Hono } from 'hono';
 
-import { QueryTurns } from '../../admission/reply-backpressure.ts';
-import { atOnce } from '../../admission/when-writable.ts';
-import { withScheme, type Visitor } from '../../service/auth/caller.ts';
+import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import { alwaysWritable } from '../../admission/when-writable.ts';
+import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
-import type { Caller, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
+import type { CallContext, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
-import { turnsOf, visitorIn } from '../http/dispatch.ts';
+import { throttleOf, callerIn } from '../http/dispatch.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';
 import { readExactJson } from '../shared/json-document.ts';
@@ -127,18 +127,18 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
     const { signal } = context.req.raw;
     // etcd's gateway passes headers with this prefix on as metadata.
     const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
-    const caller = {
-      visitor: whoAsks(context),
+    const call = {
+      caller: etcdCallerIn(context),
       needsLeader,
-      inTurn: atOnce,
-      hasGivenUp: () => signal.aborted,
+      whenWritable: alwaysWritable,
+      isCancelled: () => signal.aborted,
     };
-    if (method.kind === 'stream') return answerInLines(method, request, caller, options.onInternal);
+    if (method.kind === 'stream') return answerInLines(method, request, call, options.onInternal);
     const onGone = (listener: () => void): void =>
       signal.aborted ? listener() : signal.addEventListener('abort', listener);
-    const response = await method.answer(request, caller, onGone);
+    const response = await method.answer(request, call, onGone);
     if (isLong(response))
-      return answerInTurns(longJson(method.response, response as Record<string, unknown>), options);
+      return answerInSteps(longJson(method.response, response as Record<string, unknown>), options);
     return Response.json(toJson(method.response, response as object));
   } catch (error) {
     if (error instanceof HttpError) throw error;
@@ -148,7 +148,7 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
   }
 }
 
-function answerInTurns(pieces: Iterator<string, void>, { service, onInternal }: GatewayOptions): Response {
+function answerInSteps(pieces: Iterator<string, void>, { service, onInternal }: GatewayOptions): Response {
   const body = new ReadableStream<Uint8Array>({
     pull: async (controller) => {
       let step: IteratorResult<string, void>;
@@ -160,7 +160,7 @@ function answerInTurns(pieces: Iterator<string, void>, { service, onInternal }: 
       }
       if (step.done === true) return controller.close();
       controller.enqueue(Buffer.from(step.value));
-      await service.memory.turnFor(step.value.length);
+      await service.memory.throttle(step.value.length);
     },
   });
   return new Response(body, { headers: { 'content-type': 'application/json' } });
@@ -171,15 +171,15 @@ function errorResponse({ code, message }: GrpcError): Response {
 }
 
 /** Clients of etcd send a token as it is, without saying that it is one. */
-function whoAsks(context: Context): Visitor {
-  const visitor = visitorIn(context);
-  const { authorization } = visitor;
-  return authorization === undefined ? visitor : { ...visitor, authorization: withScheme(authorization) };
+function etcdCallerIn(context: Context): Caller {
+  const caller = callerIn(context);
+  const { authorization } = caller;
+  return authorization === undefined ? caller : { ...caller, authorization: withScheme(authorization) };
 }
 
 async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
   try {
-    return bytes.length === 0 ? {} : await readExactJson(bytes, turnsOf(service));
+    return bytes.length === 0 ? {} : await readExactJson(bytes, throttleOf(service));
   } catch (error) {
     throw error instanceof HttpError ? new GrpcError('invalidArgument', error.message) : error;
   }
@@ -189,23 +189,23 @@ async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
 function answerInLines(
   method: StreamMethod,
   request: unknown,
-  asked: Caller,
+  converted: CallContext,
   onInternal: GatewayOptions['onInternal'],
 ): Response {
   const encoder = new TextEncoder();
   let incoming: Incoming | null = null;
   let isOver = false;
-  let room = (): boolean => true;
-  const turns = new QueryTurns(() => room());
+  let hasCapacity = (): boolean => true;
+  const backpressure = new ReplyBackpressure(() => hasCapacity());
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => {
-      room = () => (controller.desiredSize ?? 0) > 0;
+      hasCapacity = () => (controller.desiredSize ?? 0) > 0;
       const write = (line: unknown): void => controller.enqueue(encoder.encode(`${JSON.stringify(line)}\n`));
       const end = (): void => {
         if (isOver) return;
         isOver = true;
         controller.close();
-        turns.close();
+        backpressure.close();
       };
       const outgoing: Outgoing = {
         send: (response) => {
@@ -225,16 +225,16 @@ function answerInLines(
           incoming?.onGone();
         },
       };
-      incoming = method.open(outgoing, { ...asked, inTurn: turns.take });
+      incoming = method.open(outgoing, { ...converted, whenWritable: backpressure.take });
       incoming.onMessage(request);
       incoming.onEnd();
     },
-    pull: () => turns.goOn(),
+    pull: () => backpressure.resume(),
     cancel: () => {
       // An answer may be on its way, and a stream that was cancelled throws at it.
       isOver = true;
       incoming?.onGone();
-      turns.close();
+      backpressure.close();
     },
   });
   return new Response(body, { headers: { 'content-type': 'application/json', 'cache-control': 'no-store' } });

@@ -6,10 +6,10 @@ import { readRange } from '../../machine/transactions/ranges.ts';
 const PAGE = { keys: 2_000, bytes: 1_048_576, versions: 100_000 } as const;
 
 /** A range of etcd is one answer, and many pages here. This keeps their revision in memory if it is compacted in between. */
-export class HeldHistory {
+export class HistoryPins {
   readonly #machine: KvStateMachine;
   /** The oldest first. */
-  readonly #holds = new Set<{ readonly since: number }>();
+  readonly #pins = new Set<{ readonly since: number }>();
 
   constructor(machine: KvStateMachine) {
     this.#machine = machine;
@@ -17,14 +17,14 @@ export class HeldHistory {
 
   /** `run` must not wait for a client: all that is overwritten meanwhile takes memory. */
   async during<Result>(run: () => Promise<Result>): Promise<Result> {
-    const hold = { since: this.#machine.store.since };
-    this.#holds.add(hold);
-    this.#tell();
+    const pin = { since: this.#machine.store.since };
+    this.#pins.add(pin);
+    this.#updateStore();
     try {
       return await run();
     } finally {
-      this.#holds.delete(hold);
-      this.#tell();
+      this.#pins.delete(pin);
+      this.#updateStore();
     }
   }
 
@@ -35,8 +35,8 @@ export class HeldHistory {
     return decodeOutcomes(encodeOutcomes([readRange(store, page, { ...PAGE })]))[0] ?? null;
   }
 
-  #tell(): void {
-    const [oldest] = this.#holds;
+  #updateStore(): void {
+    const [oldest] = this.#pins;
     this.#machine.store.heldFrom = oldest?.since ?? Infinity;
   }
 }

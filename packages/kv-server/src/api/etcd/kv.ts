@@ -1,6 +1,6 @@
 import type { Outcome } from '@seaworthy/client/wire';
 
-import { unary, type Caller, type Method } from '../grpc/method.ts';
+import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
@@ -27,16 +27,16 @@ const PIECE_KEYS = 2_000;
 /** The methods of `etcdserverpb.KV`. */
 export function kvMethods(store: EtcdStore): Readonly<Record<string, Method>> {
   return {
-    Range: unary(messages.rangeRequest, messages.rangeResponse, (request, caller) =>
-      range(store, request, caller),
+    Range: unary(messages.rangeRequest, messages.rangeResponse, (request, call) =>
+      range(store, request, call),
     ),
-    Put: unary(messages.putRequest, messages.putResponse, (request, caller) => put(store, request, caller)),
-    DeleteRange: unary(messages.deleteRequest, messages.deleteResponse, (request, caller) =>
-      deleteRange(store, request, caller),
+    Put: unary(messages.putRequest, messages.putResponse, (request, call) => put(store, request, call)),
+    DeleteRange: unary(messages.deleteRequest, messages.deleteResponse, (request, call) =>
+      deleteRange(store, request, call),
     ),
-    Txn: unary(messages.txnRequest, messages.txnResponse, (request, caller) => txn(store, request, caller)),
-    Compact: unary(messages.compactionRequest, messages.onlyHeader, async ({ revision }, caller) => {
-      await compact(store, revision, caller);
+    Txn: unary(messages.txnRequest, messages.txnResponse, (request, call) => txn(store, request, call)),
+    Compact: unary(messages.compactionRequest, messages.onlyHeader, async ({ revision }, call) => {
+      await compact(store, revision, call);
       return { header: store.header() };
     }),
   };
@@ -45,32 +45,32 @@ export function kvMethods(store: EtcdStore): Readonly<Record<string, Method>> {
 export async function range(
   store: EtcdStore,
   request: messages.RangeRequest,
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.RangeResponse> {
   checkRange(request);
   const plan = new RangePlan(store, request);
-  if (request.range_end.length > 0 && caller.hold !== undefined)
-    return await wholly(caller, caller.hold, (inTurn) => read(store, plan, request, inTurn));
-  return await read(store, plan, request, caller);
+  if (request.range_end.length > 0 && call.hold !== undefined)
+    return await exclusively(call, call.hold, (whenWritable) => read(store, plan, request, whenWritable));
+  return await read(store, plan, request, call);
 }
 
 /** Answers of one client that take many turns follow each other: side by side, none would be done before all are. */
-async function wholly<Result>(
-  caller: Caller,
-  hold: NonNullable<Caller['hold']>,
-  run: (caller: Caller) => Promise<Result>,
+async function exclusively<Result>(
+  call: CallContext,
+  hold: NonNullable<CallContext['hold']>,
+  run: (call: CallContext) => Promise<Result>,
 ): Promise<Result> {
   let release: (() => void) | undefined;
-  const inTurn: Caller['inTurn'] = (begin) => {
+  const whenWritable: CallContext['whenWritable'] = (begin) => {
     // It has its turn already.
     if (release !== undefined) return begin(true);
-    caller.inTurn((isWanted) => {
+    call.whenWritable((isWanted) => {
       release = hold();
       begin(isWanted);
     });
   };
   try {
-    return await run({ ...caller, inTurn });
+    return await run({ ...call, whenWritable });
   } finally {
     release?.();
   }
@@ -80,45 +80,45 @@ async function read(
   store: EtcdStore,
   plan: RangePlan,
   request: messages.RangeRequest,
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.RangeResponse> {
-  const { outcomes, revision } = await store.query(only(plan.action), request.serializable, caller);
+  const { outcomes, revision } = await store.query(only(plan.action), request.serializable, call);
   return {
     header: store.header(revision),
-    ...(await plan.finish(store, caller, outcomes[0] as Outcome, revision)),
+    ...(await plan.finish(store, call, outcomes[0] as Outcome, revision)),
   };
 }
 
 export async function put(
   store: EtcdStore,
   request: messages.PutRequest,
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.PutResponse> {
   checkPut(request);
   const { key, value, lease, prev_kv, ignore_value, ignore_lease } = request;
   if (lease === 0 && !prev_kv && !ignore_value && !ignore_lease) {
-    const { revision } = await store.ask({ op: 'put', key, value }, caller);
+    const { revision } = await store.execute({ op: 'put', key, value }, call);
     return { header: store.header(revision) };
   }
-  const { outcomes, revision } = await store.transact(only(putAction(request)), caller);
+  const { outcomes, revision } = await store.transact(only(putAction(request)), call);
   return { header: store.header(revision), ...putResponse(store, outcomes[0]) };
 }
 
 export async function deleteRange(
   store: EtcdStore,
   request: messages.DeleteRequest,
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.DeleteResponse> {
   checkDelete(request);
   const action = deleteAction(request);
   if (isReversed(action.range)) return { header: store.header() };
   try {
-    const { outcomes, revision } = await store.transact(only(action), caller);
+    const { outcomes, revision } = await store.transact(only(action), call);
     return { header: store.header(revision), ...deleteResponse(store, outcomes[0]) };
   } catch (error) {
     const isTooLarge = error instanceof GrpcError && error.reason === 'transaction_too_large';
     if (!isTooLarge || request.prev_kv) throw error;
-    return await deleteInPieces(store, action.range, caller);
+    return await deleteInPieces(store, action.range, call);
   }
 }
 
@@ -126,24 +126,24 @@ export async function deleteRange(
 async function deleteInPieces(
   store: EtcdStore,
   all: ReturnType<typeof deleteAction>['range'],
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.DeleteResponse> {
   let deleted = 0;
-  let asking = caller;
+  let attemptCall = call;
   for (let { key } = all; ;) {
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'count' } as const;
-    const found = await store.query(only({ ...page, range: { key, end: all.end } }), false, asking);
+    const found = await store.query(only({ ...page, range: { key, end: all.end } }), false, attemptCall);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };
     const { outcomes, revision } = await store.transact(
       only({ do: 'delete', range: piece, previous: false }),
-      asking,
+      attemptCall,
     );
     // The client must not be left with half of a range.
-    asking = pastDeadline(caller);
+    attemptCall = pastDeadline(call);
     deleted += (outcomes[0] as Extract<Outcome, { did: 'delete' }>).deleted;
     if (next === null) return { header: store.header(revision), deleted };
-    caller.onProgress?.();
+    call.onProgress?.();
     key = next;
   }
 }
@@ -151,22 +151,20 @@ async function deleteInPieces(
 export async function txn(
   store: EtcdStore,
   request: messages.TxnRequest,
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.TxnResponse> {
   checkTxn(request);
   const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request, mayChange);
   const finish = async ({ succeeded, outcomes, revision }: Done): Promise<messages.TxnResponse> => {
     const written = outcomes.some(isChange) ? [] : null;
-    const at = { written, store, caller, revision, isChanged: written === null, answered: { bytes: 0 } };
+    const at = { written, store, call, revision, isChanged: written === null, answered: { bytes: 0 } };
     return { header: store.header(revision), ...(await plan.finish(succeeded, outcomes, at)) };
   };
   if (mayChange)
     // It may delete more than the history holds, and still has to tell what it read before.
-    return await store.history.during(
-      async () => await finish(await store.transact(plan.transaction, caller)),
-    );
-  const done = await store.query(plan.transaction, isSerializable(request), caller);
+    return await store.history.during(async () => await finish(await store.transact(plan.transaction, call)));
+  const done = await store.query(plan.transaction, isSerializable(request), call);
   return await store.history.during(() => finish(done));
 }
 
@@ -178,8 +176,8 @@ function isSerializable({ success, failure }: messages.TxnRequest): boolean {
   );
 }
 
-async function compact(store: EtcdStore, revision: Int, caller: Caller): Promise<void> {
+async function compact(store: EtcdStore, revision: Int, call: CallContext): Promise<void> {
   const wanted = nearestWhole(revision) - 1;
   if (wanted < 1) throw etcdError('outOfRange', 'mvcc: required revision has been compacted');
-  await store.transact(only({ do: 'compact', revision: wanted }), caller);
+  await store.transact(only({ do: 'compact', revision: wanted }), call);
 }

@@ -1,6 +1,13 @@
 import type { Outcome } from '@seaworthy/client/wire';
 
-import { stream, unary, type Caller, type Incoming, type Method, type Outgoing } from '../grpc/method.ts';
+import {
+  stream,
+  unary,
+  type CallContext,
+  type Incoming,
+  type Method,
+  type Outgoing,
+} from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { etcdError } from './errors.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
@@ -16,36 +23,32 @@ type Lease = Extract<Outcome, { did: 'lease' }>;
 /** The methods of `etcdserverpb.Lease`. */
 export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>> {
   return {
-    LeaseGrant: unary(
-      messages.leaseGrantRequest,
-      messages.leaseGrantResponse,
-      async ({ TTL, ID }, caller) => {
-        const { revision, lease } = await grant(store, ID, TTL, caller);
-        return {
-          header: store.header(revision),
-          ID: ID === 0 ? lease.lease : ID,
-          TTL: secondsOf(lease.ttlMs),
-        };
-      },
-    ),
-    LeaseRevoke: unary(messages.leaseRequest, messages.onlyHeader, async ({ ID }, caller) => {
-      const { revision } = await store.transact(only({ do: 'revoke', lease: leaseOf(ID) }), caller);
+    LeaseGrant: unary(messages.leaseGrantRequest, messages.leaseGrantResponse, async ({ TTL, ID }, call) => {
+      const { revision, lease } = await grant(store, ID, TTL, call);
+      return {
+        header: store.header(revision),
+        ID: ID === 0 ? lease.lease : ID,
+        TTL: secondsOf(lease.ttlMs),
+      };
+    }),
+    LeaseRevoke: unary(messages.leaseRequest, messages.onlyHeader, async ({ ID }, call) => {
+      const { revision } = await store.transact(only({ do: 'revoke', lease: leaseOf(ID) }), call);
       return { header: store.header(revision) };
     }),
     LeaseKeepAlive: stream(
       messages.leaseRequest,
       messages.leaseKeepAliveResponse,
-      (outgoing, caller) => new KeepAlive(store, outgoing, caller),
+      (outgoing, call) => new KeepAlive(store, outgoing, call),
     ),
     LeaseTimeToLive: unary(
       messages.leaseTimeToLiveRequest,
       messages.leaseTimeToLiveResponse,
-      async ({ ID, keys }, caller) => {
-        store.checkLeader(caller);
+      async ({ ID, keys }, call) => {
+        store.checkLeader(call);
         const { outcomes, revision } = await store.query(
           only({ do: 'lease', lease: knownOrNone(ID), keys }),
           false,
-          caller,
+          call,
         );
         const lease = outcomes[0] as Lease;
         const header = store.header(revision);
@@ -54,8 +57,8 @@ export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>>
         return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: lease.keys };
       },
     ),
-    LeaseLeases: unary(messages.nothing, messages.leasesResponse, async (_, caller) => {
-      const { outcomes, revision } = await store.query(only({ do: 'leases' }), true, caller);
+    LeaseLeases: unary(messages.nothing, messages.leasesResponse, async (_, call) => {
+      const { outcomes, revision } = await store.query(only({ do: 'leases' }), true, call);
       const { leases } = outcomes[0] as Extract<Outcome, { did: 'leases' }>;
       return {
         header: store.header(revision),
@@ -70,20 +73,20 @@ export async function grant(
   store: EtcdStore,
   id: Int,
   seconds: Int,
-  caller: Caller,
+  call: CallContext,
 ): Promise<{ readonly revision: number; readonly lease: Lease }> {
   if (seconds > MAX_SECONDS) throw etcdError('outOfRange', 'too large lease TTL');
   if (id !== 0 && !isLeaseId(id)) throw etcdError('invalidArgument', 'lease IDs are not negative');
   const ttlMs = 1_000 * Math.max(MIN_SECONDS, Number(seconds));
   const alias = typeof id === 'bigint' ? { alias: encodeLeaseId(id) } : {};
   const action = { do: 'grant', lease: numberOfLease(id), ttlMs, ...alias } as const;
-  const { outcomes, revision } = await store.transact(only(action), caller);
+  const { outcomes, revision } = await store.transact(only(action), call);
   return { revision, lease: outcomes[0] as Lease };
 }
 
 /** Null where it does not exist, or has ended. */
-export async function renew(store: EtcdStore, id: Int, caller: Caller): Promise<Lease | null> {
-  const { outcomes } = await store.transact(only({ do: 'renew', lease: knownOrNone(id) }), caller);
+export async function renew(store: EtcdStore, id: Int, call: CallContext): Promise<Lease | null> {
+  const { outcomes } = await store.transact(only({ do: 'renew', lease: knownOrNone(id) }), call);
   const lease = outcomes[0] as Lease;
   return lease.ttlMs === 0 ? null : lease;
 }
@@ -101,18 +104,18 @@ function secondsOf(ms: number): number {
 class KeepAlive implements Incoming<{ readonly ID: Int }> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<object>;
-  readonly #caller: Caller;
+  readonly #call: CallContext;
   #answered: Promise<void> = Promise.resolve();
 
-  constructor(store: EtcdStore, outgoing: Outgoing<object>, caller: Caller) {
+  constructor(store: EtcdStore, outgoing: Outgoing<object>, call: CallContext) {
     this.#store = store;
     this.#outgoing = outgoing;
-    this.#caller = { ...pastLogin(caller), needsLeader: true };
-    store.checkLeader(caller);
+    this.#call = { ...pastLogin(call), needsLeader: true };
+    store.checkLeader(call);
   }
 
   onMessage({ ID }: { readonly ID: Int }): void {
-    const renewed = renew(this.#store, ID, this.#caller);
+    const renewed = renew(this.#store, ID, this.#call);
     const before = this.#answered;
     this.#answered = renewed.then(
       async (lease) => {

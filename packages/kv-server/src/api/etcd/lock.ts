@@ -1,7 +1,7 @@
 import { stream, unary, type Method } from '../grpc/method.ts';
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
-import { prefixEnd, prefixOf, takeTurn } from './acquire-lock.ts';
+import { prefixEnd, prefixOf, acquireLock } from './acquire-lock.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import * as messages from './messages.ts';
 import { pastLogin, type EtcdStore } from './store.ts';
@@ -16,14 +16,14 @@ export function lockMethods(store: EtcdStore): Readonly<Record<string, Method>> 
     Lock: unary(
       messages.lockRequest,
       messages.lockResponse,
-      async ({ name, lease }, caller, onGone) => {
-        const { key } = await takeTurn(store, { name, lease, value: NOTHING }, caller, onGone);
+      async ({ name, lease }, call, onGone) => {
+        const { key } = await acquireLock(store, { name, lease, value: NOTHING }, call, onGone);
         return { header: store.header(), key };
       },
       true,
     ),
-    Unlock: unary(messages.unlockRequest, messages.onlyHeader, async ({ key }, caller) => {
-      const { header } = await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, caller);
+    Unlock: unary(messages.unlockRequest, messages.onlyHeader, async ({ key }, call) => {
+      const { header } = await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, call);
       return { header };
     }),
   };
@@ -35,34 +35,34 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
     Campaign: unary(
       messages.campaignRequest,
       messages.campaignResponse,
-      async ({ name, lease: wanted, value }, caller, onGone) => {
-        const { key, revision, lease } = await takeTurn(
+      async ({ name, lease: wanted, value }, call, onGone) => {
+        const { key, revision, lease } = await acquireLock(
           store,
           { name, lease: wanted, value },
-          caller,
+          call,
           onGone,
         );
         return { header: store.header(), leader: { name, key, rev: revision, lease } };
       },
       true,
     ),
-    Proclaim: unary(messages.proclaimRequest, messages.onlyHeader, async ({ leader, value }, caller) => {
-      const isLeader = await asLeader(store, leader, value, caller);
+    Proclaim: unary(messages.proclaimRequest, messages.onlyHeader, async ({ leader, value }, call) => {
+      const isLeader = await asLeader(store, leader, value, call);
       if (!isLeader) throw new GrpcError('unknown', 'election: not leader');
       return { header: store.header() };
     }),
-    Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }, caller) => {
-      const kv = await leaderOf(store, name, caller);
+    Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }, call) => {
+      const kv = await leaderOf(store, name, call);
       if (kv === undefined) throw new GrpcError('unknown', 'election: no leader');
       return { header: store.header(), kv };
     }),
-    Observe: stream(messages.leaderRequest, messages.leaderResponse, (outgoing, caller) => {
+    Observe: stream(messages.leaderRequest, messages.leaderResponse, (outgoing, call) => {
       let changes: WatchStream | null = null;
       let last = 0;
-      let observer = caller;
-      const tell = async (name: Uint8Array): Promise<void> => {
+      let observer = call;
+      const sendLeader = async (name: Uint8Array): Promise<void> => {
         const kv = await leaderOf(store, name, observer);
-        if (observer === caller) observer = pastLogin(caller);
+        if (observer === call) observer = pastLogin(call);
         if (kv === undefined || kv.mod_revision === last) return;
         last = Number(kv.mod_revision);
         outgoing.send({ header: store.header(), kv });
@@ -72,22 +72,22 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
           if (changes !== null) throw new GrpcError('invalidArgument', 'Observe takes one request');
           // A view would keep the whole message in memory for as long as the stream lasts.
           const name = new Uint8Array(request.name);
-          const look = (): void => void tell(name).catch((error: unknown) => outgoing.fail(error));
+          const refresh = (): void => void sendLeader(name).catch((error: unknown) => outgoing.fail(error));
           // Any change in the line may be one of its first.
           const onChange = {
             // Its client would wait for ever on a watch that is over.
             send: ({ canceled }: messages.WatchResponse) =>
               canceled === true
-                ? void tell(name).then(
+                ? void sendLeader(name).then(
                     () => outgoing.fail(LOST),
                     (error: unknown) => outgoing.fail(error),
                   )
-                : look(),
-            sendShared: look,
+                : refresh(),
+            sendShared: refresh,
             end: () => outgoing.end(),
             fail: outgoing.fail.bind(outgoing),
           };
-          changes = new WatchStream(store, onChange, caller);
+          changes = new WatchStream(store, onChange, call);
           const prefix = prefixOf(name);
           const { watchRequest } = messages;
           const create_request = { key: prefix, range_end: prefixEnd(prefix) };
@@ -97,8 +97,8 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
         onGone: () => changes?.onGone(),
       };
     }),
-    Resign: unary(messages.resignRequest, messages.onlyHeader, async ({ leader }, caller) => {
-      await asLeader(store, leader, null, caller);
+    Resign: unary(messages.resignRequest, messages.onlyHeader, async ({ leader }, call) => {
+      await asLeader(store, leader, null, call);
       return { header: store.header() };
     }),
   };
@@ -107,17 +107,17 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
 async function leaderOf(
   store: EtcdStore,
   name: Uint8Array,
-  caller: Caller,
+  call: CallContext,
 ): Promise<messages.KeyValue | undefined> {
   const prefix = prefixOf(name);
-  const asked = messages.rangeRequest.complete({
+  const converted = messages.rangeRequest.complete({
     key: prefix,
     range_end: prefixEnd(prefix),
     limit: 1,
     sort_order: messages.SORT.ascend,
     sort_target: messages.TARGETS.indexOf('CREATE'),
   });
-  const { kvs } = await range(store, asked, caller);
+  const { kvs } = await range(store, converted, call);
   return kvs?.[0];
 }
 
@@ -126,15 +126,15 @@ async function asLeader(
   store: EtcdStore,
   leader: messages.LeaderKey | undefined,
   value: Uint8Array | null,
-  caller: Caller,
+  call: CallContext,
 ): Promise<boolean> {
   if (leader === undefined) throw new GrpcError('unknown', '"leader" field must be provided');
   const { key, rev, lease } = leader;
   const change = value === null ? { request_delete_range: { key } } : { request_put: { key, value, lease } };
-  const asked = messages.txnRequest.complete({
+  const converted = messages.txnRequest.complete({
     compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: rev }],
     success: [change],
   });
-  const { succeeded } = await txn(store, asked, caller);
+  const { succeeded } = await txn(store, converted, call);
   return succeeded === true;
 }

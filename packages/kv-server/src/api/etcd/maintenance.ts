@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import type { Outcome } from '@seaworthy/client/wire';
 
 import type { Backups } from '../../service/backups.ts';
-import { stream, unary, type Caller, type Method } from '../grpc/method.ts';
+import { stream, unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import type { ServerStatus } from '../http/schemas.ts';
 import type { EtcdMembers } from './cluster.ts';
@@ -53,34 +53,34 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
         isLearner: !status.voters.includes(status.node),
       });
     }),
-    Alarm: unary(messages.alarmRequest, messages.alarmResponse, async ({ action }, caller) => {
-      if (action !== GET) await members.requireRoot(caller, 'alarm');
+    Alarm: unary(messages.alarmRequest, messages.alarmResponse, async ({ action }, call) => {
+      if (action !== GET) await members.requireRoot(call, 'alarm');
       if (action === ACTIVATE)
         throw new GrpcError('unimplemented', 'alarms tell what is so, and are not set by hand');
       const alarm = { memberID: store.memberId, alarm: messages.ALARM.noSpace };
       return { header: store.header(), alarms: machine.store.isFull ? [alarm] : [] };
     }),
     // Memory and files are tidied all the time.
-    Defragment: unary(messages.nothing, messages.onlyHeader, async (_, caller) => {
-      await members.requireRoot(caller, 'defragment');
+    Defragment: unary(messages.nothing, messages.onlyHeader, async (_, call) => {
+      await members.requireRoot(call, 'defragment');
       return {};
     }),
-    Hash: unary(messages.nothing, messages.hashResponse, async (_, caller) => {
-      await members.requireRoot(caller, 'hash');
-      return { header: store.header(), hash: await hashAt(store, machine.revision, caller) };
+    Hash: unary(messages.nothing, messages.hashResponse, async (_, call) => {
+      await members.requireRoot(call, 'hash');
+      return { header: store.header(), hash: await hashAt(store, machine.revision, call) };
     }),
-    HashKV: unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }, caller) => {
-      await members.requireRoot(caller, 'hash');
+    HashKV: unary(messages.hashKvRequest, messages.hashKvResponse, async ({ revision }, call) => {
+      await members.requireRoot(call, 'hash');
       const wanted = revision <= 0 ? machine.revision : nearestWhole(revision) - 1;
-      const hash = await hashAt(store, wanted, caller);
+      const hash = await hashAt(store, wanted, call);
       return { header: store.header(), hash, compact_revision: machine.store.since + 1 };
     }),
-    Snapshot: stream(messages.nothing, messages.snapshotResponse, (outgoing, caller) => {
+    Snapshot: stream(messages.nothing, messages.snapshotResponse, (outgoing, call) => {
       let isWanted = true;
       const send = async (): Promise<void> => {
         const { cluster } = options.status() ?? { cluster: '' };
         for await (const blob of snapshotOf(
-          beginSnapshot(store, backups, caller),
+          beginSnapshot(store, backups, call),
           backups,
           cluster,
           store.clock,
@@ -88,31 +88,31 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
           if (!isWanted) return;
           outgoing.send({ header: store.header(), blob });
           // One after the other, as the client takes them.
-          await new Promise<void>((resolve) => caller.inTurn(() => resolve()));
+          await new Promise<void>((resolve) => call.whenWritable(() => resolve()));
         }
         outgoing.end();
       };
       send().catch((error: unknown) => outgoing.fail(error));
       return { onMessage: () => undefined, onEnd: () => undefined, onGone: () => (isWanted = false) };
     }),
-    MoveLeader: unary(messages.moveLeaderRequest, messages.onlyHeader, async ({ targetID }, caller) => {
-      await members.requireRoot(caller, 'member-lead');
+    MoveLeader: unary(messages.moveLeaderRequest, messages.onlyHeader, async ({ targetID }, call) => {
+      await members.requireRoot(call, 'member-lead');
       if (!service.leads) throw etcdError('failedPrecondition', 'not leader');
-      const heir = await members.find(targetID).catch(() => null);
-      if (heir === null) throw etcdError('failedPrecondition', 'bad leader transferee');
-      await members.change({ type: 'lead', to: heir }, caller);
+      const transferee = await members.find(targetID).catch(() => null);
+      if (transferee === null) throw etcdError('failedPrecondition', 'bad leader transferee');
+      await members.change({ type: 'lead', to: transferee }, call);
       return { header: store.header() };
     }),
   };
 }
 
 /** A checksum of all keys at a revision, which all members that have it agree on. */
-async function hashAt(store: EtcdStore, revision: number, caller: Caller): Promise<number> {
+async function hashAt(store: EtcdStore, revision: number, call: CallContext): Promise<number> {
   const all = { do: 'get', limit: 0, revision, reverse: false, want: 'values' } as const;
   const end = new Uint8Array(0);
   let hash = 0;
   for (let key: Uint8Array | null = Buffer.alloc(1); key !== null;) {
-    const { outcomes } = await store.query(only({ ...all, range: { key, end } }), true, caller);
+    const { outcomes } = await store.query(only({ ...all, range: { key, end } }), true, call);
     const page = outcomes[0] as Extract<Outcome, { did: 'get' }>;
     for (const item of page.items) {
       const numbers = [item.key.length, item.createRevision, item.modRevision, item.version, item.lease];

@@ -57,7 +57,7 @@ it('answers odd messages to every method without an internal error, and keeps no
       const message = (): Buffer => method.request.encodeFramed(draw(method.request));
       if (below(2) === 0) call.write(message());
       call.end(message());
-      if (method.kind === 'unary' && !method.isPatient)
+      if (method.kind === 'unary' && !method.isLongRunning)
         await new Promise((resolve) => call.once('close', resolve));
     }
   expect(internal).toEqual([]);

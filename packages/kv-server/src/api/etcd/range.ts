@@ -1,8 +1,8 @@
 import type { Action, KeyItem, KeyRange, Outcome } from '@seaworthy/client/wire';
 
-import { atOnce } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/when-writable.ts';
 import { sortInPieces } from '../../machine/keys/sort-in-pieces.ts';
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
 import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
@@ -18,9 +18,9 @@ const MAX_ANSWER_BYTES = 512 * 1_048_576;
 const ENCODING_FACTOR = 3;
 const ENCODING_BYTES_EACH = 400;
 /** An answer of several pages reserves this much before it begins. It is not refused within that, so that a full node serves reads. */
-const MODEST_BYTES = 16 * 1_048_576;
+const BASE_RESERVATION_BYTES = 16 * 1_048_576;
 const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer';
-const KEYS_PER_TURN = 4_096;
+const KEYS_PER_TICK = 4_096;
 const NOTHING = new Uint8Array(0);
 
 export function checkRange({ key }: RangeRequest): void {
@@ -50,11 +50,11 @@ export class RangePlan {
     this.#isSorted = sort_target !== 0 && sort_target < TARGETS.length;
     this.#isWhole = mayChange || isFiltered(request) || (this.#isSorted && sort_order !== SORT.none);
     this.#limit = count_only ? 0 : nearestWhole(request.limit);
-    const asked = rangeOf(key, range_end);
+    const converted = rangeOf(key, range_end);
     const revision = nearestWhole(request.revision);
     // At its first revision, an etcd is empty.
     const isFirst = revision === 1;
-    const range = isReversed(asked) || isFirst ? { key, end: key } : asked;
+    const range = isReversed(converted) || isFirst ? { key, end: key } : converted;
     this.action = {
       do: 'get',
       range,
@@ -72,7 +72,7 @@ export class RangePlan {
    */
   async finish(
     store: EtcdStore,
-    caller: Caller,
+    call: CallContext,
     first: Outcome,
     revision: number,
     written: readonly KeyRange[] | null = null,
@@ -82,13 +82,15 @@ export class RangePlan {
     this.#hasChanged = written !== null;
     const readRest = async (reserve: (bytes: number) => void): Promise<RangeResponse> => {
       this.#reserve = reserve;
-      return await this.#answer(store, await this.#complete(store, caller, read, revision, written));
+      return await this.#answer(store, await this.#complete(store, call, read, revision, written));
     };
     const { want, limit } = this.action;
     // The remaining keys are only counted, which takes no memory.
     const isCounting = written === null && (want === 'count' || (limit > 0 && read.items.length >= limit));
     if (isCounting) return await store.history.during(() => readRest(() => undefined));
-    const answer = await store.history.during(() => store.headroom.inTurn(MODEST_BYTES, readRest));
+    const answer = await store.history.during(() =>
+      store.headroom.withReservation(BASE_RESERVATION_BYTES, readRest),
+    );
     if (answer === null) throw this.#refusal(TOO_LITTLE_MEMORY);
     return answer;
   }
@@ -112,7 +114,7 @@ export class RangePlan {
     const items = this.#limit > 0 ? all.slice(0, this.#limit) : all;
     const kvs: KeyValue[] = [];
     for (const item of items)
-      if (kvs.push(store.keyValue(keys_only ? { ...item, value: NOTHING } : item)) % KEYS_PER_TURN === 0)
+      if (kvs.push(store.keyValue(keys_only ? { ...item, value: NOTHING } : item)) % KEYS_PER_TICK === 0)
         await store.pause();
     return {
       kvs,
@@ -124,18 +126,18 @@ export class RangePlan {
   /** A transaction changes each key once: in its middle, each is either as before it or as after it. */
   async #complete(
     store: EtcdStore,
-    caller: Caller,
+    call: CallContext,
     first: Got,
     revision: number,
     written: readonly KeyRange[] | null,
   ): Promise<Pick<Got, 'items' | 'count'>> {
-    const { revision: asked, want } = this.action;
-    if (asked !== 0 || written === null)
-      return await this.#readOn(store, caller, first, asked || revision, want);
+    const { revision: converted, want } = this.action;
+    if (converted !== 0 || written === null)
+      return await this.#readOn(store, call, first, converted || revision, want);
     const restAt = async (at: number, isWritten: boolean): Promise<readonly KeyItem[]> => {
       const { items } = await this.#readOn(
         store,
-        caller,
+        call,
         { ...first, items: [] },
         at,
         want === 'count' ? 'keys' : want,
@@ -155,7 +157,7 @@ export class RangePlan {
   /** Behind the limit, keys are only counted. */
   async #readOn(
     store: EtcdStore,
-    caller: Caller,
+    call: CallContext,
     first: Got,
     revision: number,
     want: Get['want'],
@@ -165,7 +167,7 @@ export class RangePlan {
     const items = [...first.items];
     let { count } = first;
     let next: Uint8Array | null = first.next;
-    let [bytes, reserved] = [0, MODEST_BYTES];
+    let [bytes, reserved] = [0, BASE_RESERVATION_BYTES];
     while (next !== null) {
       const range = reverse ? { key, end: next } : { key: next, end };
       const left = limit - items.length;
@@ -173,7 +175,7 @@ export class RangePlan {
       const page = isCounting
         ? ({ ...this.action, range, limit: 0, revision, want: 'count' } as const)
         : { ...this.action, range, limit: limit === 0 ? 0 : left, revision, want };
-      const got = await readPage(store, page, caller).catch((error: unknown) => {
+      const got = await readPage(store, page, call).catch((error: unknown) => {
         // A bare "too many requests" would hide that a transaction has changed keys.
         const isBusy = error instanceof GrpcError && error.reason === 'busy';
         throw isBusy
@@ -189,26 +191,30 @@ export class RangePlan {
         items.push(item);
       }
       if (bytes > MAX_ANSWER_BYTES) throw this.#refusal(`the answer has more than ${MAX_ANSWER_BYTES} bytes`);
-      const needed = Math.max(MODEST_BYTES, bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH);
+      const needed = Math.max(
+        BASE_RESERVATION_BYTES,
+        bytes * ENCODING_FACTOR + items.length * ENCODING_BYTES_EACH,
+      );
       this.#reserve(needed - reserved);
       reserved = needed;
-      if (needed > MODEST_BYTES && store.headroom.isExhausted) throw this.#refusal(TOO_LITTLE_MEMORY);
+      if (needed > BASE_RESERVATION_BYTES && store.headroom.isExhausted)
+        throw this.#refusal(TOO_LITTLE_MEMORY);
       count += got.count;
       next = got.next;
-      caller.onProgress?.();
+      call.onProgress?.();
       await store.pause();
     }
     return { items, count };
   }
 }
 
-async function readPage(store: EtcdStore, page: Get, caller: Caller): Promise<Got> {
+async function readPage(store: EtcdStore, page: Get, call: CallContext): Promise<Got> {
   try {
     // This node has that revision, and it is this client's turn.
     const { outcomes } = await store.query(only(page), true, {
-      ...caller,
+      ...call,
       needsLeader: false,
-      inTurn: atOnce,
+      whenWritable: alwaysWritable,
     });
     return outcomes[0] as Got;
   } catch (error) {
@@ -271,13 +277,13 @@ async function sorted(
 ): Promise<readonly KeyItem[]> {
   const compare = ORDERS[TARGETS[sort_target] ?? 'KEY'];
   const sign = sort_order === SORT.descend ? -1 : 1;
-  if (items.length < KEYS_PER_TURN) return [...items].sort((a, b) => sign * compare(a, b));
-  const at = (place: number): KeyItem => items[place] as KeyItem;
-  const places = new Float64Array(items.length).map((_, place) => place);
-  const work = sortInPieces(places, (a, b) => sign * compare(at(a), at(b)) || a - b);
+  if (items.length < KEYS_PER_TICK) return [...items].sort((a, b) => sign * compare(a, b));
+  const at = (index: number): KeyItem => items[index] as KeyItem;
+  const indexes = new Float64Array(items.length).map((_, index) => index);
+  const work = sortInPieces(indexes, (a, b) => sign * compare(at(a), at(b)) || a - b);
   for (;;) {
     const step = work.next();
-    if (step.done === true) return items.map((_, place) => at(step.value[place] as number));
+    if (step.done === true) return items.map((_, index) => at(step.value[index] as number));
     await store.pause();
   }
 }

@@ -6,7 +6,7 @@ import type { Clock } from '@seaworthy/core';
 import type { Backups, BegunBackup } from '../../service/backups.ts';
 import { isRefusal } from '../../service/refusals.ts';
 import { VERSION } from '../../version.ts';
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import type { EtcdStore } from './store.ts';
@@ -20,17 +20,17 @@ const PIECE_BYTES = 32_768;
 export async function beginSnapshot(
   store: EtcdStore,
   backups: Backups,
-  caller: Caller,
+  call: CallContext,
 ): Promise<BegunBackup | null> {
-  const { visitor, needsLeader } = caller;
+  const { caller, needsLeader } = call;
   const lacksLeader = (error: unknown): boolean =>
     !needsLeader && isRefusal(error) && error.code === 'not_leader';
-  return await asEtcd(store, caller, async () => {
+  return await asEtcd(store, call, async () => {
     try {
-      return await store.onceLed(() => backups.begin(visitor, false), lacksLeader);
+      return await store.retryWithoutLeader(() => backups.begin(caller, false), lacksLeader);
     } catch (error) {
       if (!lacksLeader(error)) throw error;
-      return await backups.begin(visitor, true);
+      return await backups.begin(caller, true);
     }
   });
 }

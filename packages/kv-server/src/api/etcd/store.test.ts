@@ -2,17 +2,21 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { peekOperation, type Reply } from '@seaworthy/client/wire';
 import { expect, it, vi } from 'vitest';
 
-import { atOnce } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/when-writable.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, TOO_MANY_WRITES } from '../../service/refusals.ts';
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import { asEtcd } from './cluster.ts';
 import { EtcdStore } from './store.ts';
 
 const ANSWER: Reply = { ok: true, answer: { succeeded: true, revision: 5, current: null, session: 0 } };
 const BUSY: Reply = { ok: false, refusal: refusal('busy', 'access control was turned on a moment ago') };
-const caller: Caller = { visitor: { door: 'grpc', from: '' }, needsLeader: false, inTurn: atOnce };
+const call: CallContext = {
+  caller: { door: 'grpc', from: '' },
+  needsLeader: false,
+  whenWritable: alwaysWritable,
+};
 
 /** A store whose service gives these replies, one after the other, and opens no session. */
 function setUp(...replies: readonly Reply[]) {
@@ -21,12 +25,12 @@ function setUp(...replies: readonly Reply[]) {
   const service = {
     leader: 'n1',
     isFull: () => false,
-    handle: (command: Uint8Array, settle: (reply: Reply) => void) =>
-      settle(peekOperation(command) === 'open-session' ? BUSY : (left.shift() ?? ANSWER)),
+    handle: (command: Uint8Array, respond: (reply: Reply) => void) =>
+      respond(peekOperation(command) === 'open-session' ? BUSY : (left.shift() ?? ANSWER)),
   } as unknown as KvService;
-  const whereabouts = () => ({ node: 'n1', cluster: 'c', term: 1 });
+  const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
   const machine = { access: { isOn: false } } as KvStateMachine;
-  const store = new EtcdStore({ service, machine, clock, whereabouts });
+  const store = new EtcdStore({ service, machine, clock, location });
   const until = async (promise: Promise<unknown>): Promise<unknown> => {
     let settled: { readonly value: unknown } | null = null;
     promise.then(
@@ -46,25 +50,27 @@ const put = { op: 'put', key: Buffer.from('a'), value: Buffer.from('1') } as con
 
 it('tries again where a server is busy for a moment only', async () => {
   const { store, until } = setUp(BUSY, BUSY);
-  expect(await until(store.ask(put, caller))).toMatchObject({ revision: 5 });
+  expect(await until(store.execute(put, call))).toMatchObject({ revision: 5 });
   const longer = setUp(BUSY, BUSY, BUSY);
-  expect(await longer.until(longer.store.ask(put, caller))).toMatchObject({ code: 'resourceExhausted' });
+  expect(await longer.until(longer.store.execute(put, call))).toMatchObject({ code: 'resourceExhausted' });
 });
 
 it('does not try again when the client has given up', async () => {
   const { clock, store, until } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );
-  const hasGivenUp = (): boolean => clock.monotonicNow() > 100;
-  expect(await until(store.ask(put, { ...caller, hasGivenUp }))).toMatchObject({ code: 'deadlineExceeded' });
+  const isCancelled = (): boolean => clock.monotonicNow() > 100;
+  expect(await until(store.execute(put, { ...call, isCancelled }))).toMatchObject({
+    code: 'deadlineExceeded',
+  });
 });
 
 it('does not change users or members when a leader is found after the deadline', async () => {
   const { clock, store, until } = setUp();
-  const hasGivenUp = (): boolean => clock.monotonicNow() > 100;
+  const isCancelled = (): boolean => clock.monotonicNow() > 100;
   const change = vi.fn<() => Promise<string>>(() => Promise.resolve('done'));
   for (let count = 0; count < 10; count++) change.mockRejectedValueOnce(refusal('not_leader', 'no leader'));
-  expect(await until(asEtcd(store, { ...caller, hasGivenUp }, change))).toMatchObject({
+  expect(await until(asEtcd(store, { ...call, isCancelled }, change))).toMatchObject({
     code: 'deadlineExceeded',
   });
 });
@@ -73,7 +79,7 @@ it('waits where wide transactions have no room', async () => {
   const { store, until } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );
-  expect(await until(store.ask(put, caller))).toMatchObject({ revision: 5 });
+  expect(await until(store.execute(put, call))).toMatchObject({ revision: 5 });
 });
 
 it('waits for a leader as long as an election takes, and no longer', async () => {
@@ -82,11 +88,11 @@ it('waits for a leader as long as an election takes, and no longer', async () =>
   const none = new Error('no leader');
   const lacksLeader = (error: unknown): boolean => error === none;
   const later = (): Promise<string> => (++attempts < 5 ? Promise.reject(none) : Promise.resolve('done'));
-  expect(await until(store.onceLed(later, lacksLeader))).toBe('done');
+  expect(await until(store.retryWithoutLeader(later, lacksLeader))).toBe('done');
   const begun = clock.monotonicNow();
-  expect(await until(store.onceLed(() => Promise.reject(none), lacksLeader))).toBe(none);
+  expect(await until(store.retryWithoutLeader(() => Promise.reject(none), lacksLeader))).toBe(none);
   expect(clock.monotonicNow() - begun).toBeGreaterThanOrEqual(7_000);
   // Another failure is final.
   attempts = 0;
-  expect([await until(store.onceLed(later, () => false)), attempts]).toEqual([none, 1]);
+  expect([await until(store.retryWithoutLeader(later, () => false)), attempts]).toEqual([none, 1]);
 });

@@ -19,30 +19,30 @@ import {
 } from '@seaworthy/client/wire';
 
 import { Headroom } from '../../admission/headroom.ts';
-import { WriteLine } from '../../admission/write-retry-queue.ts';
+import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { TOO_MANY_WRITES } from '../../service/refusals.ts';
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
 import { errorOf, etcdError } from './errors.ts';
-import { HeldHistory } from './history-pins.ts';
+import { HistoryPins } from './history-pins.ts';
 import { idOf, memberIdOf } from './ids.ts';
 import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 import type { Header, KeyValue } from './messages.ts';
-import { WriteMarks, type MarkedWrite } from './write-deduplicator.ts';
+import { WriteDeduplicator, type IdempotentWrite } from './write-deduplicator.ts';
 
 export interface EtcdStoreOptions {
   readonly service: KvService;
   readonly machine: KvStateMachine;
   readonly clock: Clock;
-  readonly whereabouts: () => Whereabouts;
+  readonly location: () => NodeLocation;
   readonly headroom?: Headroom;
 }
 
 /** Which server answers, as every answer says. */
-export interface Whereabouts {
+export interface NodeLocation {
   readonly node: string;
   readonly cluster: string;
   readonly term: number;
@@ -57,12 +57,12 @@ export interface Done {
 }
 
 /** As long as an election takes, writes wait for the new leader. */
-const PATIENCE_MS = 7_000;
+const TIMEOUT_MS = 7_000;
 const RETRY_MS = 25;
 /** Some reasons to be busy are over at once: a server that has just started learns that it must ask who writes. */
 const ATTEMPTS = 3;
 /** Refusals of a repeated write that do not tell what became of the first attempt. */
-const TELLS_NOTHING: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const INCONCLUSIVE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...(['outcome_unknown', 'busy', 'not_leader', 'upgrade_incomplete', 'shutting_down'] as const),
   ...(['session_expired', 'permission_denied', 'unauthenticated'] as const),
 ]);
@@ -72,32 +72,32 @@ export class EtcdStore {
   readonly service: KvService;
   readonly machine: KvStateMachine;
   readonly clock: Clock;
-  readonly history: HeldHistory;
+  readonly history: HistoryPins;
   readonly headroom: Headroom;
-  readonly #whereabouts: () => Whereabouts;
-  readonly #line: WriteLine;
-  readonly #marks = new WriteMarks();
+  readonly #location: () => NodeLocation;
+  readonly #retryQueue: WriteRetryQueue;
+  readonly #deduplicator = new WriteDeduplicator();
   readonly #startedAt: number;
   #firstLeader: Promise<void> | null = null;
 
-  constructor({ service, machine, clock, whereabouts, headroom = new Headroom() }: EtcdStoreOptions) {
+  constructor({ service, machine, clock, location, headroom = new Headroom() }: EtcdStoreOptions) {
     this.headroom = headroom;
     this.service = service;
     this.machine = machine;
     this.clock = clock;
     this.#startedAt = clock.monotonicNow();
-    this.history = new HeldHistory(machine);
-    this.#whereabouts = whereabouts;
-    this.#line = new WriteLine(clock, (bytes) => !service.isFull(bytes));
+    this.history = new HistoryPins(machine);
+    this.#location = location;
+    this.#retryQueue = new WriteRetryQueue(clock, (bytes) => !service.isFull(bytes));
   }
 
   get memberId(): bigint {
-    return memberIdOf(this.#whereabouts().node);
+    return memberIdOf(this.#location().node);
   }
 
   /** `revision`: as this store counts. */
   header(revision: number = this.machine.revision): Header {
-    const { node, cluster, term } = this.#whereabouts();
+    const { node, cluster, term } = this.#location();
     return {
       cluster_id: idOf(`cluster ${cluster}`),
       member_id: memberIdOf(node),
@@ -127,7 +127,7 @@ export class EtcdStore {
   }
 
   /** Throws a `GrpcError` if a caller that needs a leader would find none. */
-  checkLeader({ needsLeader }: Caller): void {
+  checkLeader({ needsLeader }: CallContext): void {
     if (needsLeader && this.service.leader === null) throw etcdError('unavailable', 'no leader');
   }
 
@@ -137,7 +137,7 @@ export class EtcdStore {
    */
   firstLeader(): Promise<void> | null {
     const mustWait = (): boolean =>
-      this.service.leader === null && this.clock.monotonicNow() < this.#startedAt + PATIENCE_MS;
+      this.service.leader === null && this.clock.monotonicNow() < this.#startedAt + TIMEOUT_MS;
     if (this.#firstLeader === null && mustWait())
       this.#firstLeader = new Promise((resolve) => {
         const check = (): void => {
@@ -151,62 +151,65 @@ export class EtcdStore {
   }
 
   /** Rejects with a `GrpcError`. */
-  async ask(operation: Request, caller: Caller): Promise<Answer> {
-    this.checkLeader(caller);
-    const write = operation.op === 'query' ? null : await this.#mark(caller);
+  async execute(operation: Request, call: CallContext): Promise<Answer> {
+    this.checkLeader(call);
+    const write = operation.op === 'query' ? null : await this.#beginWrite(call);
     try {
-      return await this.#repeat(operation, caller, write);
+      return await this.#repeat(operation, call, write);
     } finally {
       write?.finish();
     }
   }
 
-  async #mark({ visitor }: Caller): Promise<MarkedWrite | null> {
+  async #beginWrite({ caller }: CallContext): Promise<IdempotentWrite | null> {
     const { service, machine } = this;
-    const user = machine.access.isOn ? await service.privileges.userOf(visitor) : null;
-    return this.#marks.begin(user, async () => {
+    const user = machine.access.isOn ? await service.privileges.userOf(caller) : null;
+    return this.#deduplicator.begin(user, async () => {
       const reply = await new Promise<Reply>((resolve) =>
-        service.handle(encodeCommand({ op: 'open-session' }), resolve, true, true, undefined, visitor),
+        service.handle(encodeCommand({ op: 'open-session' }), resolve, true, true, undefined, caller),
       );
       return reply.ok ? reply.answer.session : null;
     });
   }
 
-  async #repeat(operation: Request, caller: Caller, write: MarkedWrite | null): Promise<Answer> {
+  async #repeat(operation: Request, call: CallContext, write: IdempotentWrite | null): Promise<Answer> {
     const { clock } = this;
-    const endsAt = clock.monotonicNow() + PATIENCE_MS;
+    const endsAt = clock.monotonicNow() + TIMEOUT_MS;
     const fail = (why: Refusal): never => {
-      throw errorOf(why, caller.visitor.authorization !== undefined);
+      throw errorOf(why, call.caller.authorization !== undefined);
     };
-    let mark = write?.mark ?? NO_SESSION;
+    let idempotencyKey = write?.idempotencyKey ?? NO_SESSION;
     /** Why nobody knows whether it was done. */
     let unknown: Refusal | null = null;
     for (let attempts = 1; ; attempts++) {
       // A write that may have been done is followed to its end: a lock must know whether it has a key to take back.
-      const asking = unknown === null ? caller : pastDeadline(caller);
-      const { result, isFull } = await this.#attempt(operation, mark, asking, endsAt);
+      const attemptCall = unknown === null ? call : pastDeadline(call);
+      const { result, isFull } = await this.#attempt(operation, idempotencyKey, attemptCall, endsAt);
       if (!('code' in result)) return result;
       const { code } = result;
       const isLate = clock.monotonicNow() >= endsAt;
-      if (code === 'outcome_unknown' && mark.session !== 0) unknown = result;
+      if (code === 'outcome_unknown' && idempotencyKey.session !== 0) unknown = result;
       if (unknown !== null) {
         // The answer to another attempt is that to the first, if that was done. Other refusals don't tell.
-        if (!TELLS_NOTHING.has(code)) fail(result);
-        if (isLate || caller.needsLeader || code === 'session_expired') fail(unknown);
+        if (!INCONCLUSIVE.has(code)) fail(result);
+        if (isLate || call.needsLeader || code === 'session_expired') fail(unknown);
       } else if (result === TOO_MANY_WRITES && !isFull) {
         // Wide transactions have a line of their own, for which other writes need not wait.
-        if (isLate || !this.#line.hasRoomFor(commandBytes(operation))) fail(result);
-      } else if (mark.session !== 0 && (code === 'session_expired' || (code === 'busy' && !isFull))) {
+        if (isLate || !this.#retryQueue.hasCapacityFor(commandBytes(operation))) fail(result);
+      } else if (
+        idempotencyKey.session !== 0 &&
+        (code === 'session_expired' || (code === 'busy' && !isFull))
+      ) {
         if (code === 'session_expired') write?.lose();
         // Or it keeps too many answers.
-        mark = NO_SESSION;
+        idempotencyKey = NO_SESSION;
         continue;
-      } else if (isFull && !isLate && this.#line.hasRoomFor(commandBytes(operation))) {
-        this.#line.close();
+      } else if (isFull && !isLate && this.#retryQueue.hasCapacityFor(commandBytes(operation))) {
+        this.#retryQueue.close();
         continue;
       } else {
         const isBriefly = code === 'busy' && !isFull && attempts < ATTEMPTS;
-        if (isLate || !(isBriefly || isPassing(code, caller))) fail(result);
+        if (isLate || !(isBriefly || isTransient(code, call))) fail(result);
       }
       await new Promise<void>((resolve) => clock.schedule(RETRY_MS, resolve));
     }
@@ -215,15 +218,15 @@ export class EtcdStore {
   /** `isFull`: whether it is refused because others wait, which passes; there are other reasons to be busy. */
   async #attempt(
     operation: Request,
-    mark: SessionMark,
-    { visitor, inTurn, hasGivenUp }: Caller,
+    idempotencyKey: SessionMark,
+    { caller, whenWritable, isCancelled }: CallContext,
     endsAt: number,
   ): Promise<{ readonly result: Answer | Refusal; readonly isFull: boolean }> {
     const { service } = this;
     const isWrite = operation.op !== 'query';
     const bytes = commandBytes(operation);
     return await new Promise((resolve, reject) => {
-      const settle = (reply: Reply): void => {
+      const respond = (reply: Reply): void => {
         if (reply.ok) return resolve({ result: reply.answer, isFull: false });
         const isFull = isWrite && reply.refusal.code === 'busy' && service.isFull(bytes);
         resolve({ result: reply.refusal, isFull });
@@ -231,8 +234,8 @@ export class EtcdStore {
       const run = (): void => {
         // The line of writes calls this from a timer, where an exception would end the process.
         try {
-          if (hasGivenUp?.() === true) throw deadlineExceeded();
-          service.handle(encodeCommand(operation, mark), settle, true, true, inTurn, visitor);
+          if (isCancelled?.() === true) throw deadlineExceeded();
+          service.handle(encodeCommand(operation, idempotencyKey), respond, true, true, whenWritable, caller);
         } catch (error) {
           reject(error instanceof Error ? error : new Error(String(error)));
         }
@@ -241,17 +244,17 @@ export class EtcdStore {
         const result = service.refused(TOO_MANY_WRITES);
         resolve({ result, isFull: false });
       };
-      if (isWrite) this.#line.enter({ bytes, endsAt, run, giveUp });
+      if (isWrite) this.#retryQueue.enter({ bytes, endsAt, run, giveUp });
       else run();
     });
   }
 
   /** Carries out something that is no command, and again while it fails for want of a leader: for as long as an election takes. */
-  async onceLed<Result>(
+  async retryWithoutLeader<Result>(
     run: () => Promise<Result>,
     lacksLeader: (error: unknown) => boolean,
   ): Promise<Result> {
-    const endsAt = this.clock.monotonicNow() + PATIENCE_MS;
+    const endsAt = this.clock.monotonicNow() + TIMEOUT_MS;
     for (;;) {
       try {
         return await run();
@@ -263,31 +266,31 @@ export class EtcdStore {
   }
 
   /** Carries out a transaction that may change something. */
-  async transact(transaction: Transaction, caller: Caller): Promise<Done> {
-    return doneOf(await this.ask({ op: 'txn', body: encodeTransaction(transaction) }, caller));
+  async transact(transaction: Transaction, call: CallContext): Promise<Done> {
+    return doneOf(await this.execute({ op: 'txn', body: encodeTransaction(transaction) }, call));
   }
 
   /** Carries out one that changes nothing. */
-  async query(transaction: Transaction, serializable: boolean, caller: Caller): Promise<Done> {
+  async query(transaction: Transaction, serializable: boolean, call: CallContext): Promise<Done> {
     return doneOf(
-      await this.ask({ op: 'query', body: encodeTransaction(transaction), serializable }, caller),
+      await this.execute({ op: 'query', body: encodeTransaction(transaction), serializable }, call),
     );
   }
 }
 
 /** Whether it is worth trying again soon: there is no leader, or a new cluster has not told yet what its members know. */
-export function isPassing(code: ErrorCode, { needsLeader }: Caller): boolean {
+export function isTransient(code: ErrorCode, { needsLeader }: CallContext): boolean {
   return code === 'upgrade_incomplete' || (code === 'not_leader' && !needsLeader);
 }
 
 /** The caller of something that began with a valid login, or that needs none with etcd: its rights are checked, its age is not. */
-export function pastLogin(caller: Caller): Caller {
-  return { ...caller, visitor: { ...caller.visitor, outlivesLogin: true } };
+export function pastLogin(call: CallContext): CallContext {
+  return { ...call, caller: { ...call.caller, outlivesLogin: true } };
 }
 
 /** The caller of work that has begun and must be finished, whether or not the client still waits. */
-export function pastDeadline(caller: Caller): Caller {
-  return { ...caller, hasGivenUp: () => false };
+export function pastDeadline(call: CallContext): CallContext {
+  return { ...call, isCancelled: () => false };
 }
 
 function doneOf({ succeeded, revision, result }: Answer): Done {

@@ -8,7 +8,7 @@ import {
   type Relation,
 } from '@seaworthy/client/wire';
 
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { checkKeysDiffer } from './distinct-keys.ts';
@@ -106,7 +106,7 @@ interface Step {
 
 interface Finishing {
   readonly store: EtcdStore;
-  readonly caller: Caller;
+  readonly call: CallContext;
   /** Of the transaction, as this store counts. */
   readonly revision: number;
   /** What came before the first change still saw the revision before. */
@@ -177,7 +177,7 @@ function stepOf(store: EtcdStore, request: RequestOp, isWriting: boolean): Step 
       action: plan.action,
       finish: async (outcome, at) => {
         checkAnswered(at);
-        const found = await plan.finish(at.store, at.caller, outcome, at.revision, at.written);
+        const found = await plan.finish(at.store, at.call, outcome, at.revision, at.written);
         for (const { key, value } of found.kvs ?? [])
           at.answered.bytes += KEY_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
         return { response_range: { header: headerAt(at), ...found } };

@@ -2,7 +2,7 @@ import { encodeChange } from '@seaworthy/client/wire';
 import { expect, it } from 'vitest';
 
 import type { EtcdStore } from './store.ts';
-import { ToldChanges } from './watch-responses.ts';
+import { WatchResponses } from './watch-responses.ts';
 
 it('cuts changes into fragments by their keys too', () => {
   const item = {
@@ -14,5 +14,5 @@ it('cuts changes into fragments by their keys too', () => {
     lease: 0,
   };
   const deletions = Buffer.concat(Array<Uint8Array>(600).fill(encodeChange({ item, previous: null })));
-  expect(new ToldChanges({} as EtcdStore, {}, deletions).parts).toHaveLength(3);
+  expect(new WatchResponses({} as EtcdStore, {}, deletions).parts).toHaveLength(3);
 });

@@ -9,7 +9,7 @@ import type { EtcdStore } from './store.ts';
 const FRAGMENT_BYTES = 1_048_576;
 
 /** Changes as watchers are told of them: one message, or several. Only the number of the watch is still missing. */
-export class ToldChanges {
+export class WatchResponses {
   readonly #store: EtcdStore;
   readonly #header: Header;
   readonly #changes: readonly KeyChange[];

@@ -3,7 +3,7 @@ import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { atOnce } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/when-writable.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
@@ -11,7 +11,7 @@ import { hashOfSecret } from '../../service/auth/authenticator.ts';
 import { KvService } from '../../service/kv-service.ts';
 import { refusal } from '../../service/refusals.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
-import type { Caller, Outgoing } from '../grpc/method.ts';
+import type { CallContext, Outgoing } from '../grpc/method.ts';
 import { authMethods } from './auth.ts';
 import { etcdError } from './errors.ts';
 import { leaseMethods } from './lease.ts';
@@ -21,7 +21,11 @@ import { WatchStream } from './watch.ts';
 
 const KEY = Buffer.from('k');
 const PUT = only({ do: 'put', key: KEY, value: KEY, lease: 0, previous: false });
-const ANYBODY: Caller = { visitor: { door: 'grpc', from: '' }, needsLeader: false, inTurn: atOnce };
+const ANYBODY: CallContext = {
+  caller: { door: 'grpc', from: '' },
+  needsLeader: false,
+  whenWritable: alwaysWritable,
+};
 
 function setUp() {
   const clock = new VirtualClock();
@@ -31,25 +35,25 @@ function setUp() {
   const service = new KvService({ stateMachine: machine, clock, ...options });
   service.attach(node);
   clock.runDeferred();
-  const whereabouts = () => ({ node: 'n1', cluster: 'c', term: 1 });
-  const store = new EtcdStore({ service, machine, clock, whereabouts });
+  const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
+  const store = new EtcdStore({ service, machine, clock, location });
   /** Lets all happen that is due without any time passing. */
-  const settle = async (): Promise<void> => {
+  const respond = async (): Promise<void> => {
     for (let turn = 0; turn < 100; turn++) {
       await Promise.resolve();
       clock.runDeferred();
     }
   };
   const done = async <Result>(promise: Promise<Result>): Promise<Result> =>
-    (await Promise.all([promise, settle()]))[0];
-  const watch = async (start_revision: number, caller = ANYBODY) => {
+    (await Promise.all([promise, respond()]))[0];
+  const watch = async (start_revision: number, call = ANYBODY) => {
     const heard = outgoing<WatchResponse>();
     const request = watchRequest.complete({ create_request: { key: KEY, start_revision } });
-    new WatchStream(store, heard, caller).onMessage(request);
-    await settle();
+    new WatchStream(store, heard, call).onMessage(request);
+    await respond();
     return heard;
   };
-  return { clock, node, service, store, settle, done, watch };
+  return { clock, node, service, store, respond, done, watch };
 }
 
 function outgoing<Message>() {
@@ -68,13 +72,13 @@ it('names the compacted revision to a watch from before it, and takes a watch fr
 });
 
 it('fails a stream on a follower that applies nothing, though its client did not ask for a leader', async () => {
-  const { clock, node, watch, settle } = setUp();
+  const { clock, node, watch, respond } = setUp();
   const { fail } = await watch(0);
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
   node.held = true;
   for (let steps = 0; steps < 40; steps++) {
     clock.advance(500);
-    await settle();
+    await respond();
   }
   expect(fail.mock.calls).toMatchObject([
     [{ code: 'unavailable', message: 'etcdserver: request timed out' }],
@@ -82,43 +86,43 @@ it('fails a stream on a follower that applies nothing, though its client did not
 });
 
 it('lets a watch and renewals outlive their login, with which nothing else can begin', async () => {
-  const { clock, service, store, done, settle, watch } = setUp();
+  const { clock, service, store, done, respond, watch } = setUp();
   const password = `scrypt$32768$8$3$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
   const login = { id: 'id', user: 'root', hash: hashOfSecret('secret'), ttlMs: 1_000, note: '', password };
   const change = (wanted: Parameters<KvService['privileges']['change']>[1]): Promise<void> =>
-    done(service.privileges.change(ANYBODY.visitor, wanted));
+    done(service.privileges.change(ANYBODY.caller, wanted));
   await done(store.transact(only({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANYBODY));
   await change({ do: 'set-user', name: 'root', roles: ['root'], password });
   await change({ do: 'add-token', ...login });
   await change({ do: 'enable' });
-  const caller = { ...ANYBODY, visitor: { ...ANYBODY.visitor, authorization: 'Bearer id.secret' } };
-  const early = await watch(0, caller);
+  const call = { ...ANYBODY, caller: { ...ANYBODY.caller, authorization: 'Bearer id.secret' } };
+  const early = await watch(0, call);
   clock.advance(2_000);
-  await done(store.transact(PUT, { ...ANYBODY, visitor: { ...ANYBODY.visitor, certificate: 'root' } }));
+  await done(store.transact(PUT, { ...ANYBODY, caller: { ...ANYBODY.caller, certificate: 'root' } }));
   expect(early.sendShared).toHaveBeenCalledOnce();
-  expect((await watch(0, caller)).send.mock.calls).toMatchObject([[{ canceled: true }]]);
+  expect((await watch(0, call)).send.mock.calls).toMatchObject([[{ canceled: true }]]);
 
   const renewals = outgoing<object>();
   const keepAlive = leaseMethods(store)['LeaseKeepAlive'];
   if (keepAlive?.kind !== 'stream') throw new Error('expected a stream');
-  keepAlive.open(renewals, caller).onMessage({ ID: 7 });
-  await settle();
+  keepAlive.open(renewals, call).onMessage({ ID: 7 });
+  await respond();
   expect(renewals.send.mock.calls).toMatchObject([[{ ID: 7, TTL: 60 }]]);
 });
 
 it('begins a watch on a follower that has not yet applied the login', async () => {
   const { store, watch } = setUp();
   const query = store.query.bind(store);
-  vi.spyOn(store, 'query').mockImplementation((transaction, serializable, caller) =>
+  vi.spyOn(store, 'query').mockImplementation((transaction, serializable, call) =>
     serializable
       ? Promise.reject(etcdError('unauthenticated', 'invalid auth token', 'unauthenticated'))
-      : query(transaction, serializable, caller),
+      : query(transaction, serializable, call),
   );
   expect((await watch(0)).send.mock.calls).toEqual([[expect.not.objectContaining({ canceled: true })]]);
 });
 
 describe('a client that requires a leader', () => {
-  const caller = { ...ANYBODY, needsLeader: true };
+  const call = { ...ANYBODY, needsLeader: true };
 
   function setUpLeaderless() {
     const all = setUp();
@@ -127,14 +131,14 @@ describe('a client that requires a leader', () => {
       all.node.emit({ type: 'role', role: 'leader', term: term(3), leader: nodeId('n1') });
     const pass = async (ms: number): Promise<void> => {
       all.clock.advance(ms);
-      await all.settle();
+      await all.respond();
     };
     return { ...all, elect, pass };
   }
 
   it('gets its watch from a server that has just started, once that knows a leader', async () => {
     const { watch, elect, pass } = setUpLeaderless();
-    const { send, fail } = await watch(0, caller);
+    const { send, fail } = await watch(0, call);
     await pass(2_000);
     elect();
     await pass(100);
@@ -144,14 +148,14 @@ describe('a client that requires a leader', () => {
 
   it('hears that there is none when the start is 7 s past', async () => {
     const { watch, pass } = setUpLeaderless();
-    const { fail } = await watch(0, caller);
+    const { fail } = await watch(0, call);
     await pass(7_000);
     expect(fail.mock.calls).toMatchObject([[{ message: 'etcdserver: no leader' }]]);
-    await expect(watch(0, caller)).rejects.toThrow('etcdserver: no leader');
+    await expect(watch(0, call)).rejects.toThrow('etcdserver: no leader');
   });
 
   it('logs in after an election', async () => {
-    const { service, store, settle, pass } = setUpLeaderless();
+    const { service, store, respond, pass } = setUpLeaderless();
     vi.spyOn(service.privileges, 'catchUp')
       .mockRejectedValueOnce(refusal('not_leader', 'no leader is known'))
       .mockResolvedValue();
@@ -160,21 +164,21 @@ describe('a client that requires a leader', () => {
     const method = authMethods(store, accounts)['Authenticate'];
     if (method?.kind !== 'unary') throw new Error('expected a unary method');
     const login = method
-      .answer({ name: 'ann', password: 'x' }, caller, vi.fn())
+      .answer({ name: 'ann', password: 'x' }, call, vi.fn())
       .catch((error: unknown) => error);
-    await settle();
+    await respond();
     await pass(100);
     expect(await login).toMatchObject({ token: 'id.secret' });
   });
 });
 
 it('answers a thousand requests for progress that come together once', async () => {
-  const { store, settle } = setUp();
+  const { store, respond } = setUp();
   const heard = outgoing<WatchResponse>();
   const stream = new WatchStream(store, heard, ANYBODY);
   for (let count = 0; count < 1_000; count++)
     stream.onMessage(watchRequest.complete({ progress_request: {} }));
-  await settle();
+  await respond();
   expect(heard.send).toHaveBeenCalledOnce();
 });
 

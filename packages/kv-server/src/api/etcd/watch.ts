@@ -2,20 +2,20 @@ import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworth
 
 import type { OpenWatch } from '../../service/watch/watches.ts';
 import { SharedFields } from '../grpc/message-type.ts';
-import type { Caller, Incoming, Outgoing } from '../grpc/method.ts';
+import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
-import { isPassing, isReversed, only, pastLogin, rangeOf, type Done, type EtcdStore } from './store.ts';
-import { ToldChanges } from './watch-responses.ts';
+import { isTransient, isReversed, only, pastLogin, rangeOf, type Done, type EtcdStore } from './store.ts';
+import { WatchResponses } from './watch-responses.ts';
 
 const NO_PUTS = 0;
 const NO_DELETES = 1;
 /** Who asked for it hears at least so often up to where it has heard everything. */
 const PROGRESS_MS = 30_000;
 /** How soon a progress that was asked for is looked for again. */
-const LOOK_MS = 10;
+const CHECK_MS = 10;
 const DENIALS: ReadonlySet<GrpcCode> = new Set(['unauthenticated', 'permissionDenied']);
 /** How soon a watch begins again that there was no leader for. */
 const RETRY_MS = 500;
@@ -27,7 +27,7 @@ const MAX_WATCHERS = 16_384;
 const NO_ID = -1;
 
 /** What was answered to watches that asked for the same, all of which get the same bytes. */
-const told = new WeakMap<Uint8Array, ToldChanges>();
+const delivered = new WeakMap<Uint8Array, WatchResponses>();
 
 /** What a watch keeps of its request. The request itself is a view of a message that may have megabytes. */
 interface WatchOptions extends Pick<
@@ -55,22 +55,27 @@ interface Watcher {
 export class WatchStream implements Incoming<WatchRequest> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<WatchResponse>;
-  readonly #caller: Caller;
+  readonly #call: CallContext;
   /** The caller of watches that have begun. */
-  readonly #admitted: Caller;
+  readonly #admitted: CallContext;
   readonly #watchers = new Map<Int, Watcher>();
   readonly #maxRetries: number;
   #nextId = 0;
   #progressWanted = false;
   #isOver = false;
 
-  constructor(store: EtcdStore, outgoing: Outgoing<WatchResponse>, caller: Caller, maxRetries = MAX_RETRIES) {
+  constructor(
+    store: EtcdStore,
+    outgoing: Outgoing<WatchResponse>,
+    call: CallContext,
+    maxRetries = MAX_RETRIES,
+  ) {
     this.#maxRetries = maxRetries;
     this.#store = store;
     this.#outgoing = outgoing;
-    this.#caller = caller;
-    this.#admitted = pastLogin(caller);
-    if (this.#firstLeader() === null) store.checkLeader(caller);
+    this.#call = call;
+    this.#admitted = pastLogin(call);
+    if (this.#firstLeader() === null) store.checkLeader(call);
   }
 
   onMessage({ create_request, cancel_request, progress_request }: WatchRequest): void {
@@ -79,7 +84,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     else if (progress_request !== undefined && !this.#progressWanted) {
       this.#progressWanted = true;
       // One answer for all requests of a turn: each takes a pass over the watchers, and a frame holds thousands.
-      this.#store.clock.defer(() => this.#tellProgress());
+      this.#store.clock.defer(() => this.#sendProgress());
     }
   }
 
@@ -137,19 +142,19 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   /** The Go client gives its watches up at "no leader", and it connects again as soon as a restarted server listens. */
   #firstLeader(): Promise<void> | null {
-    return this.#caller.needsLeader ? this.#store.firstLeader() : null;
+    return this.#call.needsLeader ? this.#store.firstLeader() : null;
   }
 
   /** Returns the revision of the store. Who may not see the keys hears so now, and not when they change. */
   async #admit(range: KeyRange): Promise<Done> {
-    const look = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
-    const query = this.#store.machine.access.isOn ? only(look) : only();
+    const probe = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
+    const query = this.#store.machine.access.isOn ? only(probe) : only();
     try {
-      return await this.#store.query(query, true, this.#caller);
+      return await this.#store.query(query, true, this.#call);
     } catch (error) {
       if (!(error instanceof GrpcError) || !DENIALS.has(error.code)) throw error;
       // A follower may not have applied yet the login or the right that another server has just confirmed.
-      return await this.#store.query(query, false, this.#caller);
+      return await this.#store.query(query, false, this.#call);
     }
   }
 
@@ -161,8 +166,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (this.#watchers.get(id) !== watcher) return;
     const start = Math.min(Number(request.start_revision), Number.MAX_SAFE_INTEGER);
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
-    const toldUpTo = Math.min(revision, watcher.since - 1);
-    this.#outgoing.send({ header: this.#store.header(toldUpTo), watch_id: id, created: true });
+    const deliveredUpTo = Math.min(revision, watcher.since - 1);
+    this.#outgoing.send({ header: this.#store.header(deliveredUpTo), watch_id: id, created: true });
     if (start < 0) this.#lose(watcher, this.#store.machine.store.changesAfter + 1);
     else this.#open(watcher);
   }
@@ -179,49 +184,49 @@ export class WatchStream implements Incoming<WatchRequest> {
       stays: true,
     } as const;
     const encoded = encodeCommand({ op: 'watch', body: encodeWatch(wanted) });
-    const onChanges = (reply: Reply, goesOn: boolean): void => {
+    const onChanges = (reply: Reply, hasMore: boolean): void => {
       // The store calls this for all its watchers in a row: an exception would end the process.
       try {
-        this.#onChanges(watcher, reply, goesOn);
+        this.#onChanges(watcher, reply, hasMore);
       } catch (error) {
         this.#outgoing.fail(error);
       }
     };
-    const { inTurn, visitor } = this.#admitted;
+    const { whenWritable, caller } = this.#admitted;
     const { retries } = watcher;
-    watcher.open = this.#store.service.watch(encoded, onChanges, inTurn, visitor);
+    watcher.open = this.#store.service.watch(encoded, onChanges, whenWritable, caller);
     // The stream may have failed at the first answer, before there was a watch to end.
     if (this.#isOver) watcher.open?.end();
     if (watcher.retries === retries) watcher.retries = 0;
   }
 
-  #onChanges(watcher: Watcher, reply: Reply, goesOn: boolean): void {
+  #onChanges(watcher: Watcher, reply: Reply, hasMore: boolean): void {
     if (this.#watchers.get(watcher.id) !== watcher) return;
     if (!reply.ok) return this.#onRefusal(watcher, reply);
     const { revision, result } = reply.answer;
     watcher.since = Math.max(watcher.since, revision + 1);
     const { request, id } = watcher;
     const isMute = request.skipsPuts && request.skipsDeletes;
-    if (result !== undefined && result.length > 0 && !isMute) this.#tell(watcher, result, revision);
+    if (result !== undefined && result.length > 0 && !isMute) this.#send(watcher, result, revision);
     else if (request.progress_notify)
       this.#outgoing.send({ header: this.#store.header(revision), watch_id: id });
-    if (!goesOn && !this.#isOver) this.#open(watcher);
+    if (!hasMore && !this.#isOver) this.#open(watcher);
   }
 
-  #tell({ number, request }: Watcher, result: Uint8Array, revision: number): void {
-    let changes = told.get(result);
+  #send({ number, request }: Watcher, result: Uint8Array, revision: number): void {
+    let changes = delivered.get(result);
     if (changes === undefined) {
-      changes = new ToldChanges(this.#store, this.#store.header(revision), result);
-      told.set(result, changes);
+      changes = new WatchResponses(this.#store, this.#store.header(revision), result);
+      delivered.set(result, changes);
     }
     for (const part of request.fragment ? changes.parts : changes.whole)
       this.#outgoing.sendShared(part, number);
   }
 
   #onRefusal(watcher: Watcher, { refusal }: Extract<Reply, { ok: false }>): void {
-    const error = errorOf(refusal, this.#caller.visitor.authorization !== undefined);
+    const error = errorOf(refusal, this.#call.caller.authorization !== undefined);
     if (refusal.code === 'compacted') return this.#lose(watcher, refusal.since ?? 0);
-    if (isPassing(refusal.code, this.#caller) || refusal.code === 'busy') {
+    if (isTransient(refusal.code, this.#call) || refusal.code === 'busy') {
       // Not "no leader", at which the Go client gives its watches up.
       if (++watcher.retries > this.#maxRetries)
         return this.#outgoing.fail(etcdError('unavailable', 'request timed out'));
@@ -261,16 +266,16 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   /** Tells up to where all watchers have heard everything, once none has more to come. */
-  #tellProgress(): void {
+  #sendProgress(): void {
     if (this.#isOver) return;
     let revision = this.#store.machine.revision;
     for (const { open, since } of this.#watchers.values()) {
-      const told = since === 0 ? null : (open?.told ?? null);
-      if (told === null) {
-        this.#store.clock.schedule(LOOK_MS, () => this.#tellProgress());
+      const delivered = since === 0 ? null : (open?.told ?? null);
+      if (delivered === null) {
+        this.#store.clock.schedule(CHECK_MS, () => this.#sendProgress());
         return;
       }
-      revision = Math.min(revision, told);
+      revision = Math.min(revision, delivered);
     }
     this.#progressWanted = false;
     this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });

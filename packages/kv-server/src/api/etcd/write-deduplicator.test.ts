@@ -3,28 +3,32 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
-import { atOnce } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/when-writable.ts';
 import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine, type Replies } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
-import type { Caller } from '../grpc/method.ts';
+import type { CallContext } from '../grpc/method.ts';
 import { EtcdStore, only } from './store.ts';
 
-const caller: Caller = { visitor: { door: 'grpc', from: '' }, needsLeader: false, inTurn: atOnce };
+const call: CallContext = {
+  caller: { door: 'grpc', from: '' },
+  needsLeader: false,
+  whenWritable: alwaysWritable,
+};
 
 /** A leader that dies each time, before or after a write is done, and is there again at once. */
 class DyingNode extends FakeNode {
   /** What happens to the next writes, one after the other. */
   fates: ('done' | 'lost')[] = [];
 
-  override propose(command: Uint8Array, settle: (outcome: ProposalOutcome<Replies>) => void): void {
+  override propose(command: Uint8Array, respond: (outcome: ProposalOutcome<Replies>) => void): void {
     const fate = this.fates.shift();
-    if (fate === undefined) return super.propose(command, settle);
+    if (fate === undefined) return super.propose(command, respond);
     const error = new RaftError('outcome_unknown', 'leadership was lost');
-    if (fate === 'lost') settle({ ok: false, error });
-    else super.propose(command, () => settle({ ok: false, error }));
+    if (fate === 'lost') respond({ ok: false, error });
+    else super.propose(command, () => respond({ ok: false, error }));
   }
 }
 
@@ -37,9 +41,9 @@ function setUp() {
   const settings = INITIAL_SETTINGS;
   const service = new KvService({ stateMachine: machine, clock, limits: DEFAULT_LIMITS, settings, findUrl });
   service.attach(node);
-  const whereabouts = () => ({ node: 'n1', cluster: 'c', term: 1 });
-  const store = new EtcdStore({ service, machine, clock, whereabouts });
-  const add = () => store.transact(only({ do: 'add', key: Buffer.from('n'), amount: 1 }), caller);
+  const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
+  const store = new EtcdStore({ service, machine, clock, location });
+  const add = () => store.transact(only({ do: 'add', key: Buffer.from('n'), amount: 1 }), call);
   const until = async (promise: Promise<unknown>): Promise<unknown> => {
     let settled: { readonly value: unknown } | null = null;
     promise.then(

@@ -4,8 +4,8 @@ import { Session, type SessionMark } from '@seaworthy/client/wire';
 const MAX_USERS = 256;
 
 /** A write that may be sent again with the same mark: it is done once. */
-export interface MarkedWrite {
-  readonly mark: SessionMark;
+export interface IdempotentWrite {
+  readonly idempotencyKey: SessionMark;
   /** It will not be sent again. */
   readonly finish: () => void;
   /** The store does not know the session any more. */
@@ -16,12 +16,12 @@ export interface MarkedWrite {
  * Makes writes those of a session, as native clients do themselves: so they can be sent again when a leader has died and nobody knows
  * whether they were done. Each user has a session, as the store tells nobody what others were answered.
  */
-export class WriteMarks {
+export class WriteDeduplicator {
   /** Null: it is being opened, and writes do not wait for it. */
   readonly #sessions = new Map<string | null, Session | null>();
 
   /** Null: there is no session yet. `open` begins one, and resolves with null where that failed. */
-  begin(user: string | null, open: () => Promise<number | null>): MarkedWrite | null {
+  begin(user: string | null, open: () => Promise<number | null>): IdempotentWrite | null {
     const session = this.#sessions.get(user);
     if (session === undefined) this.#open(user, open);
     if (session === undefined || session === null) return null;
@@ -32,8 +32,8 @@ export class WriteMarks {
       lose();
       return null;
     }
-    const mark = session.begin();
-    return { mark, finish: () => session.finish(mark.sequence), lose };
+    const idempotencyKey = session.begin();
+    return { idempotencyKey, finish: () => session.finish(idempotencyKey.sequence), lose };
   }
 
   #open(user: string | null, open: () => Promise<number | null>): void {

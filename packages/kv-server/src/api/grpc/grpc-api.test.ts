@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { RateLimiter } from '../../admission/rate-limiter.ts';
-import { closeDoors, openDoors, until, type OpenDoors } from '../../testing/apis.ts';
-import { GrpcDoor } from './grpc-api.ts';
+import { closeApis, openApis, until, type OpenApis } from '../../testing/apis.ts';
+import { GrpcApi } from './grpc-api.ts';
 import { HTTP2_CODES, type Http2Code } from './http2/errors.ts';
 import {
   encodeFrame,
@@ -22,20 +22,21 @@ import {
 import { encodeHeaders } from './http2/hpack.ts';
 import { MAX_MESSAGE_BYTES } from './message-reader.ts';
 import { bytes, MessageType } from './message-type.ts';
-import { stream, unary, type Caller, type Method } from './method.ts';
+import { stream, unary, type CallContext, type Method } from './method.ts';
 import { GrpcError } from './status.ts';
 import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 
 const text = new MessageType({ text: bytes(1) });
-const offences: Http2Code[] = [];
+const violations: Http2Code[] = [];
 const internal: unknown[] = [];
 const UNWRITABLE = { text: null as unknown as Uint8Array };
-let doors: OpenDoors;
+let apis: OpenApis;
 let port: number;
 let pages = 0;
 const LARGE = 9_000_000;
-const turnOf = ({ inTurn }: Caller): Promise<boolean> => new Promise((resolve) => inTurn(resolve));
+const turnOf = ({ whenWritable }: CallContext): Promise<boolean> =>
+  new Promise((resolve) => whenWritable(resolve));
 
 /** Answers with what it was asked; or never; or with more than anybody reads. */
 const methods = new Map<string, Method>([
@@ -62,8 +63,8 @@ const methods = new Map<string, Method>([
   ],
   [
     '/test/Large',
-    unary(text, text, async (_, caller) => {
-      await turnOf(caller);
+    unary(text, text, async (_, context) => {
+      await turnOf(context);
       return { text: Buffer.alloc(LARGE) };
     }),
   ],
@@ -75,9 +76,9 @@ const methods = new Map<string, Method>([
   ],
   [
     '/test/Pages',
-    stream(text, text, (outgoing, caller) => {
+    stream(text, text, (outgoing, context) => {
       const send = async (): Promise<void> => {
-        for (pages = 0; pages < 10 && (await turnOf(caller)); pages++)
+        for (pages = 0; pages < 10 && (await turnOf(context)); pages++)
           outgoing.send({ text: Buffer.alloc(1_048_576) });
         outgoing.end();
       };
@@ -99,32 +100,32 @@ const methods = new Map<string, Method>([
 ]);
 
 beforeEach(async () => {
-  offences.length = 0;
+  violations.length = 0;
   // The door needs the service, and the listener the door.
-  const later: { door?: GrpcDoor } = {};
+  const later: { door?: GrpcApi } = {};
   const grpc = {
     take: (socket: Socket) => later.door?.take(socket),
     close: () => later.door?.close(),
     closeNow: () => later.door?.closeNow(),
-  } as unknown as GrpcDoor;
-  doors = await openDoors({ grpc });
-  later.door = new GrpcDoor({
-    service: doors.service,
+  } as unknown as GrpcApi;
+  apis = await openApis({ grpc });
+  later.door = new GrpcApi({
+    service: apis.service,
     clock: systemClock,
     methods,
-    onOffence: (_, { code }) => offences.push(code),
+    onViolation: (_, { code }) => violations.push(code),
     onInternal: (error) => internal.push(error),
   });
-  ({ port } = doors.listener.address);
+  ({ port } = apis.listener.address);
 });
 
 afterEach(async () => {
-  await closeDoors();
+  await closeApis();
   expect(internal.splice(0)).toEqual([]);
 });
 
 it('ends connections at once until the data is there, so that clients use another server', async () => {
-  vi.spyOn(doors.service, 'hasRecovered', 'get').mockReturnValue(false);
+  vi.spyOn(apis.service, 'hasRecovered', 'get').mockReturnValue(false);
   const socket = connect(port, '127.0.0.1').resume();
   socket.write(PREFACE);
   await once(socket, 'close');
@@ -283,7 +284,7 @@ describe('calls', () => {
   );
 
   it('count towards the limit on bytes per second', async () => {
-    Object.assign(doors.service, { rates: RateLimiter.of(new VirtualClock(), { bytesEach: 1_000 }) });
+    Object.assign(apis.service, { rates: RateLimiter.of(new VirtualClock(), { bytesEach: 1_000 }) });
     const body = framed(text.encode({ text: Buffer.alloc(5_000) }));
     expect((await call(client, '/test/Echo', body)).status).toBe('0');
     expect((await call(client, '/test/Echo', body)).status).toBe('8');
@@ -331,7 +332,7 @@ describe('calls', () => {
     waiting.write(framed(Buffer.alloc(0)));
     await once(waiting, 'data');
     const ended = once(waiting, 'trailers');
-    const closed = doors.listener.close();
+    const closed = apis.listener.close();
     const [trailers] = (await ended) as [Record<string, string>];
     expect(trailers['grpc-status']).toBe('14');
     expect((await open).status).toBe('0');
@@ -417,7 +418,7 @@ describe('whoever breaks a rule', () => {
     rude.socket.write(sent);
     await until(() => rude.isOver);
     expect(rude.goodbye).toBe(HTTP2_CODES[code]);
-    expect(offences).toEqual([code]);
+    expect(violations).toEqual([code]);
     const client = connectHttp2(`http://127.0.0.1:${port}`);
     expect((await call(client, '/test/Echo', framed(Buffer.alloc(0)))).status).toBe('0');
     client.destroy();
@@ -425,7 +426,7 @@ describe('whoever breaks a rule', () => {
 
   it('has no more streams than there may be', async () => {
     const rude = new Rude();
-    const most = doors.service.limits.inFlight;
+    const most = apis.service.limits.inFlight;
     for (let count = 0; count <= most; count++) rude.socket.write(open(2 * count + 1));
     await until(() => rude.frames.some(({ type }) => type === FRAME.reset));
     const [reset] = rude.frames.filter(({ type }) => type === FRAME.reset);

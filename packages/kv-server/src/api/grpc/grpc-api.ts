@@ -3,30 +3,30 @@ import { TLSSocket } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { Guest } from '../../admission/connection-limiter.ts';
+import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import type { Http2Error } from './http2/errors.ts';
 import { Http2Session } from './http2/session.ts';
 import type { Method } from './method.ts';
 
-export interface GrpcDoorOptions {
+export interface GrpcApiOptions {
   readonly service: KvService;
   readonly clock: Clock;
   /** By their paths, such as `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlyMap<string, Method>;
   /** A client broke the protocol. */
-  readonly onOffence: (remote: string, error: Http2Error) => void;
+  readonly onViolation: (remote: string, error: Http2Error) => void;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
 }
 
 /** Takes connections of clients that speak gRPC. */
-export class GrpcDoor {
-  readonly #options: GrpcDoorOptions;
+export class GrpcApi {
+  readonly #options: GrpcApiOptions;
   readonly #connections = new Set<GrpcConnection>();
 
-  constructor(options: GrpcDoorOptions) {
+  constructor(options: GrpcApiOptions) {
     this.#options = options;
   }
 
@@ -38,8 +38,8 @@ export class GrpcDoor {
    * Takes a connection, of which nothing was read yet. Returns who has its place. Null: it was ended, as this server cannot answer yet.
    * Clients of gRPC then use another server; where only their calls are refused, most of them give up.
    */
-  take(socket: Socket): Guest | null {
-    const { clock, service, onOffence, onInternal } = this.#options;
+  take(socket: Socket): TrackedConnection | null {
+    const { clock, service, onViolation, onInternal } = this.#options;
     if (!service.hasRecovered) {
       socket.destroy();
       return null;
@@ -54,12 +54,12 @@ export class GrpcDoor {
       clock,
       maxStreams: service.limits.inFlight,
       onRequest: (stream, headers) => connection.begin(stream, headers),
-      onRoom: () => connection.onRoom(),
+      onWritable: () => connection.onWritable(),
       onInternal,
-      onEnd: (offence) => {
+      onEnd: (violation) => {
         this.#connections.delete(connection);
         connection.close();
-        if (offence !== null) onOffence(remote, offence);
+        if (violation !== null) onViolation(remote, violation);
       },
     });
     connection.attach(session);

@@ -14,15 +14,15 @@ it.each([
     const clock = new VirtualClock();
     let trailers = '';
     const call = new GrpcCall({
-      door: { clock, service: { memory: new RequestMemory(clock, 1_000) } },
+      api: { clock, service: { memory: new RequestMemory(clock, 1_000) } },
       stream: { end: (bytes: Buffer) => (trailers = bytes.toString('latin1')) },
-      method: { kind: 'unary', isPatient: false },
+      method: { kind: 'unary', isLongRunning: false },
       headers: { timeoutMs },
       onOver: () => undefined,
     } as unknown as GrpcCallOptions);
     while (trailers === '' && clock.monotonicNow() < 60_000) {
       clock.advance(1_000);
-      if (clock.monotonicNow() <= progressMs) call.goesOn();
+      if (clock.monotonicNow() <= progressMs) call.extendDeadline();
       call.check(clock.monotonicNow());
     }
     expect(clock.monotonicNow()).toBe(endsAt);

@@ -1,19 +1,19 @@
-import type { GrpcDoorOptions } from './grpc-api.ts';
+import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
 import { encodeHeaders } from './http2/hpack.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { encodeLong, isLong } from './long-message.ts';
 import { MessageReader, noMemory, UNCOUNTED_BYTES } from './message-reader.ts';
 import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';
-import type { Caller, Incoming, Method, Outgoing, UnaryMethod } from './method.ts';
+import type { CallContext, Incoming, Method, Outgoing, UnaryMethod } from './method.ts';
 import { asGrpcError, deadlineExceeded, encodeMessage, GRPC, GrpcError } from './status.ts';
 
 export interface GrpcCallOptions {
-  readonly door: GrpcDoorOptions;
+  readonly api: GrpcApiOptions;
   readonly stream: Http2Stream;
   readonly method: Method;
   readonly headers: CallHeaders;
-  readonly caller: Caller;
+  readonly context: CallContext;
   /** Hears the size of each message of the client, unzipped. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
@@ -43,7 +43,7 @@ function statusOf({ code, message }: GrpcError): { readonly name: string; readon
 }
 
 /** Hears the rest of a call that was answered already. */
-export const DEAF: StreamListener = {
+export const IGNORE_STREAM: StreamListener = {
   onData: () => undefined,
   onEnd: () => undefined,
   onAbort: () => undefined,
@@ -52,7 +52,7 @@ export const DEAF: StreamListener = {
 /** Answers a call of which nothing is worth reading. */
 export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
   stream.end(encodeHeaders([{ name: ':status', value: '200' }, TYPE, ...statusOf(error)]));
-  return DEAF;
+  return IGNORE_STREAM;
 }
 
 /** One call, from its first message to its status. */
@@ -69,13 +69,13 @@ export class GrpcCall implements StreamListener, Outgoing {
   #isOver = false;
 
   constructor(options: GrpcCallOptions) {
-    const { door, method, headers } = options;
-    const { clock, service } = door;
+    const { api, method, headers } = options;
+    const { clock, service } = api;
     this.#options = options;
-    const isPatient = method.kind === 'stream' || method.isPatient;
+    const isLongRunning = method.kind === 'stream' || method.isLongRunning;
     const now = clock.monotonicNow();
     this.#deadline = now + headers.timeoutMs;
-    this.#endsAt = isPatient ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
+    this.#endsAt = isLongRunning ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
     this.#reader = new MessageReader(
       service.memory,
       headers.encoding,
@@ -85,17 +85,17 @@ export class GrpcCall implements StreamListener, Outgoing {
   }
 
   /** Whether the call is over, or its deadline has passed and {@link check} has not seen that yet. */
-  get hasGivenUp(): boolean {
+  get isCancelled(): boolean {
     if (this.#isOver) return true;
-    return this.#deadline < Infinity && this.#options.door.clock.monotonicNow() >= this.#deadline;
+    return this.#deadline < Infinity && this.#options.api.clock.monotonicNow() >= this.#deadline;
   }
 
   /** Lets the method of a stream begin, which may refuse. */
   open(): void {
-    const { method, caller } = this.#options;
+    const { method, context } = this.#options;
     try {
-      if (this.hasGivenUp) throw deadlineExceeded();
-      if (method.kind === 'stream') this.#incoming = method.open(this, caller);
+      if (this.isCancelled) throw deadlineExceeded();
+      if (method.kind === 'stream') this.#incoming = method.open(this, context);
     } catch (error) {
       this.fail(error);
     }
@@ -156,8 +156,8 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   fail(reason: unknown): void {
     if (this.#isOver) return;
-    const { stream, door } = this.#options;
-    const error = asGrpcError(reason, door.onInternal);
+    const { stream, api } = this.#options;
+    const error = asGrpcError(reason, api.onInternal);
     if (this.#hasHead) stream.end(encodeHeaders(statusOf(error)));
     else refuse(stream, error);
     this.#finish();
@@ -166,8 +166,8 @@ export class GrpcCall implements StreamListener, Outgoing {
   }
 
   /** A part of it is done. */
-  goesOn(): void {
-    const later = this.#options.door.clock.monotonicNow() + MAX_CALL_MS;
+  extendDeadline(): void {
+    const later = this.#options.api.clock.monotonicNow() + MAX_CALL_MS;
     this.#endsAt = Math.min(this.#deadline, Math.max(this.#endsAt, later));
   }
 
@@ -183,7 +183,7 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   /** The server stops. Who waits for an answer will have it. */
   stop(): void {
-    if (this.#options.method.kind === 'stream' || this.#options.method.isPatient)
+    if (this.#options.method.kind === 'stream' || this.#options.method.isLongRunning)
       this.fail(new GrpcError('unavailable', 'etcdserver: server stopped'));
   }
 
@@ -205,7 +205,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     if (this.#isOver) return;
     this.#options.onMessage(message.length);
     try {
-      if (this.hasGivenUp) throw deadlineExceeded();
+      if (this.isCancelled) throw deadlineExceeded();
       if (this.#incoming !== null)
         this.#incoming.onMessage(method.request.decode(message, MAX_REQUEST_FIELDS));
       else if (method.kind === 'unary' && !this.#hasBegun) this.#answer(method, message);
@@ -215,15 +215,15 @@ export class GrpcCall implements StreamListener, Outgoing {
   }
 
   #answer(method: UnaryMethod, encoded: Buffer): void {
-    const { caller, stream } = this.#options;
+    const { context, stream } = this.#options;
     this.#hasBegun = true;
     const request = method.request.decode(encoded, MAX_REQUEST_FIELDS);
     const answer = (): Promise<unknown> =>
-      method.answer(request, caller, (listener) => (this.#onGone = listener));
+      method.answer(request, context, (listener) => (this.#onGone = listener));
     (encoded.length > UNCOUNTED_BYTES ? this.#withMemory(encoded.length, answer) : answer())
       .then((response) => {
         if (this.#isOver) return;
-        if (isLong(response)) return this.#answerInTurns(response as Record<string, unknown>);
+        if (isLong(response)) return this.#answerInSteps(response as Record<string, unknown>);
         const message = method.response.encodeFramed(response as object);
         // Before the next query has its turn, which must see that this answer waits.
         stream.answer(HEAD, message, DONE);
@@ -234,7 +234,7 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   /** A request is a view of its message, which so stays in memory until the method is done, even if the client has left. */
   #withMemory(bytes: number, answer: () => Promise<unknown>): Promise<unknown> {
-    const { memory } = this.#options.door.service;
+    const { memory } = this.#options.api.service;
     if (!memory.hold(bytes)) throw noMemory();
     const release = (): void => memory.release(bytes);
     try {
@@ -248,15 +248,15 @@ export class GrpcCall implements StreamListener, Outgoing {
     }
   }
 
-  async #answerInTurns(response: Record<string, unknown>): Promise<void> {
-    const { door, caller, method, stream } = this.#options;
-    const release = caller.hold?.();
+  async #answerInSteps(response: Record<string, unknown>): Promise<void> {
+    const { api, context, method, stream } = this.#options;
+    const release = context.hold?.();
     try {
       const work = encodeLong(method.response, response);
       let step = work.next();
       for (; step.done !== true; step = work.next()) {
-        this.goesOn();
-        await new Promise<void>((resolve) => door.clock.defer(resolve));
+        this.extendDeadline();
+        await new Promise<void>((resolve) => api.clock.defer(resolve));
         if (this.#isOver) return;
       }
       this.#begin();

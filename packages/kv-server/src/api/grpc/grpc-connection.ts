@@ -2,22 +2,22 @@ import type { Socket } from 'node:net';
 
 import type { Cancel } from '@seaworthy/core';
 
-import type { Guest } from '../../admission/connection-limiter.ts';
-import { QueryTurns, type RunQuery } from '../../admission/reply-backpressure.ts';
-import { visitorAt, withScheme, type Visitor } from '../../service/auth/caller.ts';
+import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import { ReplyBackpressure, type RunQuery } from '../../admission/reply-backpressure.ts';
+import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { Header } from './http2/hpack.ts';
 import { encodeHeaders } from './http2/hpack.ts';
 import type { Http2Session } from './http2/session.ts';
 import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
-import type { GrpcDoorOptions } from './grpc-api.ts';
-import { DEAF, GrpcCall, refuse } from './grpc-call.ts';
+import type { GrpcApiOptions } from './grpc-api.ts';
+import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
 import { GrpcError } from './status.ts';
 
 /** Answers wait while the client has so much to take. */
 const FULL_BYTES = 1_048_576;
 /** How exactly calls end that take too long. */
-const LOOK_MS = 500;
+const CHECK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
 const NO_POST = encodeHeaders([
   { name: ':status', value: '405' },
@@ -34,60 +34,62 @@ export interface CallHeaders {
   readonly needsLeader: boolean;
   /** How messages are compressed that say so. */
   readonly encoding: string;
-  readonly visitor: Visitor;
+  readonly caller: Caller;
 }
 
 /** One connection of a client that speaks gRPC. */
-export class GrpcConnection implements Guest {
-  readonly #options: GrpcDoorOptions;
+export class GrpcConnection implements TrackedConnection {
+  readonly #options: GrpcApiOptions;
   readonly #socket: Socket;
-  readonly #visitor: Visitor;
+  readonly #caller: Caller;
   readonly #calls = new Set<GrpcCall>();
-  readonly #turns: QueryTurns;
+  readonly #backpressure: ReplyBackpressure;
   /** Turns that were passed over, as the client has not read enough of their stream. */
   readonly #postponed = new Map<Http2Stream, RunQuery[]>();
   #session: Http2Session | null = null;
-  #lastAsked: number | null = null;
+  #lastRequestAt: number | null = null;
   #holds = 0;
-  #cancelLook: Cancel | null = null;
+  #cancelCheck: Cancel | null = null;
   /** The last one that named itself: a client does so again with each call. */
-  #known: Visitor;
+  #known: Caller;
 
-  constructor(options: GrpcDoorOptions, socket: Socket) {
+  constructor(options: GrpcApiOptions, socket: Socket) {
     this.#options = options;
     this.#socket = socket;
-    this.#visitor = visitorAt(socket, 'grpc');
-    this.#known = this.#visitor;
-    this.#turns = new QueryTurns(() => this.#holds === 0 && (this.#session?.unsentBytes ?? 0) < FULL_BYTES);
+    this.#caller = callerAt(socket, 'grpc');
+    this.#known = this.#caller;
+    this.#backpressure = new ReplyBackpressure(
+      () => this.#holds === 0 && (this.#session?.unsentBytes ?? 0) < FULL_BYTES,
+    );
   }
 
   attach(session: Http2Session): void {
     this.#session = session;
   }
 
-  get lastAsked(): number | null {
-    return this.#lastAsked;
+  get lastRequestAt(): number | null {
+    return this.#lastRequestAt;
   }
 
   get isWaiting(): boolean {
     return this.#calls.size > 0;
   }
 
-  get isHeldUp(): boolean {
+  get isPaused(): boolean {
     return this.#socket.isPaused();
   }
 
-  dismiss(): void {
+  evict(): void {
     this.#session?.close();
   }
 
   begin(stream: Http2Stream, headers: readonly Header[]): StreamListener {
     const { clock, methods, service } = this.#options;
-    this.#lastAsked = clock.monotonicNow();
+    this.#lastRequestAt = clock.monotonicNow();
     const read = this.#read(headers);
     if (Buffer.isBuffer(read)) {
       stream.end(read);
-      return DEAF;
+      return IGNORE_STREAM;
     }
     if (Number.isNaN(read.timeoutMs))
       return refuse(stream, new GrpcError('internal', 'malformed grpc-timeout'));
@@ -96,30 +98,32 @@ export class GrpcConnection implements Guest {
     const waitMs = service.rates?.take(this.#socket.remoteAddress ?? '', 0) ?? 0;
     if (waitMs > 0)
       return refuse(stream, new GrpcError('resourceExhausted', 'etcdserver: too many requests'));
-    const { visitor, needsLeader } = read;
-    const onProgress = (): void => begun.goesOn();
-    const inTurn =
-      method.kind === 'stream' ? (run: RunQuery) => this.#inTurnOf(stream, run) : this.#turns.take;
-    const hasGivenUp = (): boolean => begun.hasGivenUp;
-    const caller = { visitor, needsLeader, inTurn, hold: this.#hold, onProgress, hasGivenUp };
+    const { caller, needsLeader } = read;
+    const onProgress = (): void => begun.extendDeadline();
+    const whenWritable =
+      method.kind === 'stream'
+        ? (run: RunQuery) => this.#whenStreamWritable(stream, run)
+        : this.#backpressure.take;
+    const isCancelled = (): boolean => begun.isCancelled;
+    const context = { caller, needsLeader, whenWritable, hold: this.#hold, onProgress, isCancelled };
     const begun: GrpcCall = new GrpcCall({
-      door: this.#options,
+      api: this.#options,
       stream,
       method,
       headers: read,
-      caller,
+      context,
       onMessage: this.#onMessage,
       onOver: this.#onOver,
     });
     this.#calls.add(begun);
-    this.#cancelLook ??= clock.schedule(LOOK_MS, this.#look);
+    this.#cancelCheck ??= clock.schedule(CHECK_MS, this.#check);
     begun.open();
     return begun;
   }
 
   /** A stream that nobody reads keeps no other call waiting. */
-  #inTurnOf(stream: Http2Stream, run: RunQuery): void {
-    this.#turns.take((isWanted) => {
+  #whenStreamWritable(stream: Http2Stream, run: RunQuery): void {
+    this.#backpressure.take((isWanted) => {
       if (!isWanted || !isFull(stream)) return run(isWanted);
       const postponed = this.#postponed.get(stream);
       if (postponed === undefined) this.#postponed.set(stream, [run]);
@@ -128,12 +132,12 @@ export class GrpcConnection implements Guest {
   }
 
   /** The client may have taken something. */
-  onRoom(): void {
-    this.#turns.goOn();
+  onWritable(): void {
+    this.#backpressure.resume();
     for (const [stream, postponed] of this.#postponed) {
       if (isFull(stream)) continue;
       this.#postponed.delete(stream);
-      for (const run of postponed) this.#inTurnOf(stream, run);
+      for (const run of postponed) this.#whenStreamWritable(stream, run);
     }
   }
 
@@ -149,16 +153,16 @@ export class GrpcConnection implements Guest {
 
   /** The connection is over. */
   close(): void {
-    this.#cancelLook?.();
-    this.#turns.close();
-    this.onRoom();
+    this.#cancelCheck?.();
+    this.#backpressure.close();
+    this.onWritable();
   }
 
   readonly #hold = (): (() => void) => {
     this.#holds++;
     return () => {
       this.#holds--;
-      this.#turns.goOn();
+      this.#backpressure.resume();
     };
   };
 
@@ -167,14 +171,14 @@ export class GrpcConnection implements Guest {
 
   readonly #onOver = (call: GrpcCall): void => {
     this.#calls.delete(call);
-    this.#turns.goOn();
+    this.#backpressure.resume();
   };
 
-  readonly #look = (): void => {
+  readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
     for (const call of [...this.#calls]) call.check(now);
-    this.#turns.goOn();
-    this.#cancelLook = this.#calls.size === 0 ? null : this.#options.clock.schedule(LOOK_MS, this.#look);
+    this.#backpressure.resume();
+    this.#cancelCheck = this.#calls.size === 0 ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
   };
 
   /** Returns the encoded HTTP answer where the request is no call of gRPC. */
@@ -212,15 +216,15 @@ export class GrpcConnection implements Guest {
       }
     if (!GRPC_TYPE.test(type)) return NO_GRPC;
     if (method !== 'POST') return NO_POST;
-    return { path, timeoutMs, needsLeader, encoding, visitor: this.#whoIs(token, trace) };
+    return { path, timeoutMs, needsLeader, encoding, caller: this.#callerOf(token, trace) };
   }
 
-  #whoIs(authorization: string, trace: string): Visitor {
+  #callerOf(authorization: string, trace: string): Caller {
     if (trace !== '')
-      return { ...this.#visitor, ...(authorization === '' ? {} : { authorization }), trace: traceIn(trace) };
-    if (authorization === '') return this.#visitor;
+      return { ...this.#caller, ...(authorization === '' ? {} : { authorization }), trace: traceIn(trace) };
+    if (authorization === '') return this.#caller;
     // What was found out about a visitor is remembered with it.
-    if (this.#known.authorization !== authorization) this.#known = { ...this.#visitor, authorization };
+    if (this.#known.authorization !== authorization) this.#known = { ...this.#caller, authorization };
     return this.#known;
   }
 }

@@ -24,11 +24,11 @@ function setUp(memoryBytes = 1_048_576) {
     ({ code }) => heard.push(code),
   );
   /** Lets all happen that does not wait for the next turn. */
-  const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const respond = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   const finish = async (): Promise<void> => {
-    for (await settle(); reader.pending !== null; await settle()) clock.runDeferred();
+    for (await respond(); reader.pending !== null; await respond()) clock.runDeferred();
   };
-  return { memory, reader, heard, settle, finish };
+  return { memory, reader, heard, respond, finish };
 }
 
 it('takes no memory for a message behind the one that ended its call', () => {
@@ -58,10 +58,10 @@ it('gives the same messages in their order however they are cut, and all memory 
 });
 
 it('unzips one large message in a turn', async () => {
-  const { reader, heard, settle, finish } = setUp();
+  const { reader, heard, respond, finish } = setUp();
   const message = framed(gzipSync(Buffer.alloc(MAX_MESSAGE_BYTES)), 1);
   for (let count = 0; count < 3; count++) reader.add(message);
-  await settle();
+  await respond();
   expect(heard).toHaveLength(1);
   await finish();
   expect(heard.map(({ length }) => length)).toEqual([1, 2, 3].map(() => MAX_MESSAGE_BYTES));

@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 
-import type { RequestMemory, Room } from '../../admission/request-memory.ts';
+import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
 import { GrpcError } from './status.ts';
 
 /** What a message may have, its length before it not counted. */
@@ -24,7 +24,7 @@ export class MessageReader {
   #arriving: Buffer | null = null;
   #filled = 0;
   #isClosed = false;
-  #room: Room | null = null;
+  #reservation: MemoryReservation | null = null;
   /** Compressed messages wait for their turn, and all must keep their order. */
   #unzipping: Promise<void> | null = null;
 
@@ -85,8 +85,8 @@ export class MessageReader {
     if (bytes > UNCOUNTED_BYTES) {
       const onRevoked = (): void =>
         this.#fail(new GrpcError('resourceExhausted', 'the message arrived too slowly while others waited'));
-      this.#room = this.#memory.receive(bytes, onRevoked);
-      if (this.#room === null) return this.#fail(noMemory());
+      this.#reservation = this.#memory.receive(bytes, onRevoked);
+      if (this.#reservation === null) return this.#fail(noMemory());
     }
     this.#arriving = Buffer.allocUnsafe(bytes);
     this.#filled = 0;
@@ -104,8 +104,8 @@ export class MessageReader {
   }
 
   #release(): void {
-    this.#room?.free();
-    this.#room = null;
+    this.#reservation?.free();
+    this.#reservation = null;
     this.#arriving = null;
   }
 
@@ -142,7 +142,7 @@ export class MessageReader {
   async #unzip(zipped: Buffer): Promise<void> {
     const stated = zipped.length < 4 ? 0 : zipped.readUInt32LE(zipped.length - 4);
     for (const most of new Set([Math.min(stated + 1, MAX_MESSAGE_BYTES), MAX_MESSAGE_BYTES])) {
-      if (!this.#isClosed) await this.#memory.turnFor(UNZIP_COST_BYTES + zipped.length + most);
+      if (!this.#isClosed) await this.#memory.throttle(UNZIP_COST_BYTES + zipped.length + most);
       if (this.#isClosed) return;
       const message = unzipped(zipped, most);
       if (message instanceof GrpcError) return this.#fail(message);

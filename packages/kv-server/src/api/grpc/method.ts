@@ -1,20 +1,20 @@
-import type { InTurn } from '../../admission/when-writable.ts';
-import type { Visitor } from '../../service/auth/caller.ts';
+import type { WhenWritable } from '../../admission/when-writable.ts';
+import type { Caller } from '../../service/auth/caller.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
 
 /** Whoever makes a call. */
-export interface Caller {
-  readonly visitor: Visitor;
+export interface CallContext {
+  readonly caller: Caller;
   /** Whether it would rather hear at once that there is no leader than wait for one. */
   readonly needsLeader: boolean;
   /** Lets an answer wait until the client has taken those before. */
-  readonly inTurn: InTurn;
+  readonly whenWritable: WhenWritable;
   /** Keeps the turns of this client from going on until what it returns is called: an answer takes more than one. */
   readonly hold?: () => () => void;
   /** Says that a part of a long call is done, so that it is not taken for one that hangs. */
   readonly onProgress?: () => void;
   /** Whether the deadline has passed or the client has cancelled the call. What has not begun by then is not carried out. */
-  readonly hasGivenUp?: () => boolean;
+  readonly isCancelled?: () => boolean;
 }
 
 /** One question, one answer. */
@@ -23,11 +23,11 @@ export interface UnaryMethod {
   readonly request: MessageType;
   readonly response: MessageType;
   /** Whether it may wait for as long as the client does. */
-  readonly isPatient: boolean;
+  readonly isLongRunning: boolean;
   /** Rejects with a {@link GrpcError}. `onGone` hears when nobody waits for the answer any more. */
   readonly answer: (
     request: unknown,
-    caller: Caller,
+    context: CallContext,
     onGone: (listener: () => void) => void,
   ) => Promise<unknown>;
 }
@@ -57,7 +57,7 @@ export interface StreamMethod {
   readonly kind: 'stream';
   readonly request: MessageType;
   readonly response: MessageType;
-  readonly open: (outgoing: Outgoing, caller: Caller) => Incoming;
+  readonly open: (outgoing: Outgoing, context: CallContext) => Incoming;
 }
 
 export type Method = UnaryMethod | StreamMethod;
@@ -67,16 +67,16 @@ export function unary<Asked extends Fields, Answered extends Fields>(
   response: MessageType<Answered>,
   answer: (
     request: Message<Asked>,
-    caller: Caller,
+    context: CallContext,
     onGone: (listener: () => void) => void,
   ) => Promise<Draft<Answered>>,
-  isPatient = false,
+  isLongRunning = false,
 ): Method {
   return {
     kind: 'unary',
     request: request,
     response: response,
-    isPatient,
+    isLongRunning,
     answer: answer as UnaryMethod['answer'],
   };
 }
@@ -84,7 +84,7 @@ export function unary<Asked extends Fields, Answered extends Fields>(
 export function stream<Asked extends Fields, Answered extends Fields>(
   request: MessageType<Asked>,
   response: MessageType<Answered>,
-  open: (outgoing: Outgoing<Draft<Answered>>, caller: Caller) => Incoming<Message<Asked>>,
+  open: (outgoing: Outgoing<Draft<Answered>>, context: CallContext) => Incoming<Message<Asked>>,
 ): Method {
   return {
     kind: 'stream',

@@ -6,14 +6,14 @@ import type { z } from 'zod';
 import type { RequestMemory } from '../../admission/request-memory.ts';
 import type { PermissionText } from '../../machine/access/changes.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
-import type { Visitor } from '../../service/auth/caller.ts';
+import type { Caller } from '../../service/auth/caller.ts';
 import { fromBytes, toBytes } from '../shared/values.ts';
 import * as schemas from './access-schemas.ts';
-import { refused, visitorIn } from './dispatch.ts';
+import { refused, callerIn } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import { rangeOf, refuseBoth } from './range-query.ts';
 import { checked, parseJson, readBody } from './read-body.ts';
-import type { Api } from './router.ts';
+import type { Router } from './router.ts';
 
 const MAX_BODY_BYTES = 1_048_576;
 const OF_ALL = ['unauthenticated', 'permission_denied', 'not_leader', 'upgrade_incomplete'] as const;
@@ -28,17 +28,17 @@ const OF_CHANGES = [
 type Permission = z.infer<typeof schemas.permission>;
 
 /** The routes that show and change who may do what. Any node takes them. */
-export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMemory): void {
+export function addAccessRoutes(router: Router, accounts: Accounts, memory: RequestMemory): void {
   const route = (
     method: 'get' | 'post' | 'delete',
     path: string,
     summary: string,
     errors: readonly HttpErrorCode[],
     details: Pick<RouteConfig, 'request' | 'responses'>,
-    answer: (visitor: Visitor, context: Context) => Promise<unknown>,
+    answer: (caller: Caller, context: Context) => Promise<unknown>,
   ): void =>
-    api.add({ method, path, summary, errors, ...details }, async (context) =>
-      Response.json(await answer(visitorIn(context), context).catch(refused)),
+    router.add({ method, path, summary, errors, ...details }, async (context) =>
+      Response.json(await answer(callerIn(context), context).catch(refused)),
     );
   const read = async <Schema extends z.ZodType>(
     context: Context,
@@ -51,7 +51,7 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
   const body = (schema: z.ZodType): Pick<RouteConfig, 'request'> => ({
     request: { body: { required: true, content: { 'application/json': { schema } } } },
   });
-  const show = (visitor: Visitor): Promise<unknown> => accounts.show(visitor);
+  const show = (caller: Caller): Promise<unknown> => accounts.show(caller);
   route(
     'get',
     '/v1/access',
@@ -66,13 +66,13 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Turn access control on or off',
     OF_CHANGES,
     { ...body(schemas.accessBody), ...ok(schemas.accessAnswer) },
-    async (visitor, context) => {
-      await accounts.enable(visitor, (await read(context, schemas.accessBody)).enabled);
-      return await show(visitor);
+    async (caller, context) => {
+      await accounts.enable(caller, (await read(context, schemas.accessBody)).enabled);
+      return await show(caller);
     },
   );
 
-  const users = async (visitor: Visitor): Promise<unknown> => ({ users: await accounts.users(visitor) });
+  const users = async (caller: Caller): Promise<unknown> => ({ users: await accounts.users(caller) });
   route('get', '/v1/users', 'List the users', OF_ALL, ok(schemas.userList), users);
   route(
     'post',
@@ -80,8 +80,8 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Create or change a user',
     [...OF_CHANGES, 'already_exists', 'user_not_found', 'role_not_found'],
     { ...body(schemas.userBody), ...ok(DONE) },
-    async (visitor, context) => {
-      await accounts.setUser(visitor, await read(context, schemas.userBody));
+    async (caller, context) => {
+      await accounts.setUser(caller, await read(context, schemas.userBody));
       return SUCCEEDED;
     },
   );
@@ -91,14 +91,14 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Delete a user with its tokens',
     [...OF_CHANGES, 'user_not_found'],
     { request: { params: schemas.nameParameter('Name of the user') }, ...ok(DONE) },
-    async (visitor, context) => {
-      await accounts.deleteUser(visitor, nameIn(context));
+    async (caller, context) => {
+      await accounts.deleteUser(caller, nameIn(context));
       return SUCCEEDED;
     },
   );
 
-  route('get', '/v1/roles', 'List the roles', OF_ALL, ok(schemas.roleList), async (visitor) => ({
-    roles: (await accounts.roles(visitor)).map(({ name, permissions }) => {
+  route('get', '/v1/roles', 'List the roles', OF_ALL, ok(schemas.roleList), async (caller) => ({
+    roles: (await accounts.roles(caller)).map(({ name, permissions }) => {
       return { name, permissions: permissions.map(permissionOut) };
     }),
   }));
@@ -108,9 +108,9 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Create a role, or replace its permissions',
     [...OF_CHANGES, 'already_exists', 'role_not_found'],
     { ...body(schemas.roleBody), ...ok(DONE) },
-    async (visitor, context) => {
+    async (caller, context) => {
       const { permissions, ...role } = await read(context, schemas.roleBody);
-      await accounts.setRole(visitor, { ...role, permissions: permissions.map(permissionIn) });
+      await accounts.setRole(caller, { ...role, permissions: permissions.map(permissionIn) });
       return SUCCEEDED;
     },
   );
@@ -120,13 +120,13 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Delete a role, and take it from all users',
     [...OF_CHANGES, 'role_not_found'],
     { request: { params: schemas.nameParameter('Name of the role') }, ...ok(DONE) },
-    async (visitor, context) => {
-      await accounts.deleteRole(visitor, nameIn(context));
+    async (caller, context) => {
+      await accounts.deleteRole(caller, nameIn(context));
       return SUCCEEDED;
     },
   );
 
-  const tokens = async (visitor: Visitor): Promise<unknown> => ({ tokens: await accounts.tokens(visitor) });
+  const tokens = async (caller: Caller): Promise<unknown> => ({ tokens: await accounts.tokens(caller) });
   route('get', '/v1/tokens', 'List the tokens', OF_ALL, ok(schemas.tokenList), tokens);
   route(
     'post',
@@ -134,7 +134,7 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Create a token, which stands for a user',
     [...OF_CHANGES, 'user_not_found'],
     { ...body(schemas.tokenBody), ...ok(schemas.tokenAnswer) },
-    async (visitor, context) => await accounts.createToken(visitor, await read(context, schemas.tokenBody)),
+    async (caller, context) => await accounts.createToken(caller, await read(context, schemas.tokenBody)),
   );
   route(
     'delete',
@@ -142,8 +142,8 @@ export function addAccessRoutes(api: Api, accounts: Accounts, memory: RequestMem
     'Revoke a token',
     [...OF_CHANGES, 'token_not_found'],
     { request: { params: schemas.nameParameter('Id of the token') }, ...ok(DONE) },
-    async (visitor, context) => {
-      await accounts.deleteToken(visitor, nameIn(context));
+    async (caller, context) => {
+      await accounts.deleteToken(caller, nameIn(context));
       return SUCCEEDED;
     },
   );

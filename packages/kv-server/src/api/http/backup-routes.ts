@@ -5,11 +5,11 @@ import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { VERSION } from '../../version.ts';
 import { doneAnswer } from './access-schemas.ts';
-import { refused, visitorIn } from './dispatch.ts';
+import { refused, callerIn } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
 import { checked } from './read-body.ts';
-import type { Api } from './router.ts';
+import type { Router } from './router.ts';
 import { ok } from './schemas.ts';
 
 const begunAnswer = z
@@ -48,7 +48,7 @@ const AT = '~';
 
 /** The routes by which the state of the cluster is read as it was at one revision, piece by piece. */
 export function addBackupRoutes(
-  api: Api,
+  router: Router,
   service: KvService,
   backups: Backups,
   operations: Operations,
@@ -67,11 +67,11 @@ export function addBackupRoutes(
         headers: { connection: 'close' },
       });
     await service.privileges
-      .requireRoot(visitorIn(context), 'backup', backups.isPossiblyStale(id))
+      .requireRoot(callerIn(context), 'backup', backups.isPossiblyStale(id))
       .catch(refused);
     return { id, holder };
   };
-  api.add(
+  router.add(
     {
       method: 'post',
       path: '/v1/backups',
@@ -84,12 +84,12 @@ export function addBackupRoutes(
     async (context) => {
       const { consistency } = checked(beginQuery, context.req.query(), 'query');
       const { node, cluster } = await self();
-      const begun = await backups.begin(visitorIn(context), consistency === 'serializable').catch(refused);
+      const begun = await backups.begin(callerIn(context), consistency === 'serializable').catch(refused);
       if (begun === null) throw new HttpError('busy', 'too many backups are being read from this server');
       return Response.json({ ...begun, id: `${begun.id}${AT}${node}`, cluster, release: VERSION });
     },
   );
-  api.add(
+  router.add(
     {
       method: 'get',
       path: '/v1/backups/{id}/{number}',
@@ -110,7 +110,7 @@ export function addBackupRoutes(
       return Response.json({ data: data.toString('base64'), isLast: piece === null });
     },
   );
-  api.add(
+  router.add(
     {
       method: 'delete',
       path: '/v1/backups/{id}',

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
 import { expect, it } from 'vitest';
 
-import { refusalOfPage } from './browsers.ts';
+import { whyBrowserRefused } from './browsers.ts';
 
 const CHROME = {
   'user-agent': 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140',
@@ -19,7 +19,7 @@ function isRefused(
   method = 'GET',
 ): boolean {
   const request = { method, url: '/v1/kv/a', headers, socket } as IncomingMessage;
-  return refusalOfPage(request, ['KV.example.com', '*.example.net', 'dotted.example.']) !== null;
+  return whyBrowserRefused(request, ['KV.example.com', '*.example.net', 'dotted.example.']) !== null;
 }
 
 it.each<[string, IncomingHttpHeaders, object?]>([

@@ -16,14 +16,14 @@ const BROWSER_ENGINE = /AppleWebKit\/|Gecko\//;
 const PRIVATE_NAME = /^[^.]*$|\.(?:localhost|local|internal|home\.arpa|svc)$/;
 
 /** Whether a request names a page of another origin, as browsers do. */
-export function isForeign({ headers: { origin, host } }: IncomingMessage): boolean {
+export function isCrossOrigin({ headers: { origin, host } }: IncomingMessage): boolean {
   if (origin === undefined) return false;
   return !URL.canParse(origin) || new URL(origin).host !== host;
 }
 
 /** The refusal of a request that a stranger's page may have caused; null for all others. `hosts`: the public names of this server. */
-export function refusalOfPage(request: IncomingMessage, hosts: readonly string[]): HttpError | null {
-  const why = isForged(request)
+export function whyBrowserRefused(request: IncomingMessage, hosts: readonly string[]): HttpError | null {
+  const why = isCsrf(request)
     ? 'forms of web pages of other origins are refused'
     : mayBeRebound(request, hosts)
       ? 'web pages under this host name are refused. Use the address of the server or TLS, or add the name to --allowed-hosts'
@@ -32,9 +32,10 @@ export function refusalOfPage(request: IncomingMessage, hosts: readonly string[]
 }
 
 /** Whether it is a change that a browser sends for any page, without asking the server or its proxy first. */
-function isForged(request: IncomingMessage): boolean {
+function isCsrf(request: IncomingMessage): boolean {
   const { method, headers, url = '' } = request;
-  if (method !== 'POST' || headers['sec-fetch-site'] === 'same-origin' || !isForeign(request)) return false;
+  if (method !== 'POST' || headers['sec-fetch-site'] === 'same-origin' || !isCrossOrigin(request))
+    return false;
   if (!OF_FORMS.test(headers['content-type'] ?? '')) return false;
   return !OPEN_PATHS.test(url) || BROWSER_ENGINE.test(headers['user-agent'] ?? '');
 }

@@ -12,14 +12,14 @@ import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
-import { visitorOf, type Visitor } from '../../service/auth/caller.ts';
+import { callerOf, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
-import { encodeCommandInTurns } from '../shared/encode-in-steps.ts';
+import { encodeCommandInSteps } from '../shared/encode-in-steps.ts';
 import { readDocument, type JsonDocument } from '../shared/json-document.ts';
-import type { Ask } from '../shared/store-calls.ts';
+import type { Execute } from '../shared/store-calls.ts';
 import { keyFromPath } from '../shared/values.ts';
-import type { TakeTurn } from '../shared/work.ts';
+import type { Throttle } from '../shared/work.ts';
 import { HttpError } from './http-error.ts';
 import { checked, mediaType, readBody, type Allocate, type Body } from './read-body.ts';
 import { sessionHeaders } from './schemas.ts';
@@ -33,7 +33,7 @@ export function keyOf({ req }: Context): Uint8Array {
 }
 
 /** The session that the headers name. Throws `invalid_request` if only part of it is named. */
-export function markOf({ req }: Context): SessionMark {
+export function idempotencyKeyOf({ req }: Context): SessionMark {
   // Only these: there may be thousands of others.
   const names = Object.keys(sessionHeaders.shape);
   const given = Object.fromEntries(names.map((name) => [name, req.header(name)]));
@@ -51,52 +51,56 @@ export function markOf({ req }: Context): SessionMark {
 }
 
 /** Carries out one operation. Throws {@link HttpError} if it was refused. */
-export async function ask(
+export async function execute(
   service: KvService,
   context: Context,
   operation: Operation,
-  mark: SessionMark,
+  idempotencyKey: SessionMark,
 ): Promise<Answer> {
   const isLarge = commandBytes(operation) > LARGE_BYTES;
   const encoded = isLarge
-    ? await encodeCommandInTurns(operation, mark, turnsOf(service))
-    : encodeCommand(operation, mark);
+    ? await encodeCommandInSteps(operation, idempotencyKey, throttleOf(service))
+    : encodeCommand(operation, idempotencyKey);
   return await send(service, context, encoded);
 }
 
-/** {@link ask} for those who know neither the service nor the request. */
-export function askerOf(service: KvService, context: Context, mark: SessionMark = NO_SESSION): Ask {
-  return (operation) => ask(service, context, operation, mark);
+/** {@link execute} for those who know neither the service nor the request. */
+export function executorOf(
+  service: KvService,
+  context: Context,
+  idempotencyKey: SessionMark = NO_SESSION,
+): Execute {
+  return (operation) => execute(service, context, operation, idempotencyKey);
 }
 
 export async function send(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
-  const passOn = passesOn(service, context);
+  const forwardWrites = shouldForward(service, context);
   return await new Promise<Answer>((resolve, reject) => {
-    const settle = (reply: Reply): void => {
+    const respond = (reply: Reply): void => {
       if (reply.ok) resolve(reply.answer);
       else reject(redirected(reply.refusal, context.req.url));
     };
-    service.handle(encoded, settle, passOn, undefined, undefined, visitorIn(context));
+    service.handle(encoded, respond, forwardWrites, undefined, undefined, callerIn(context));
   });
 }
 
 /** Who sent a request. Where a program hands over one that came over no connection, it is somebody unknown. */
-export function visitorIn({ env, req }: Context): Visitor {
+export function callerIn({ env, req }: Context): Caller {
   const { incoming } = (env ?? {}) as Partial<HttpBindings>;
-  if (incoming !== undefined) return visitorOf(incoming);
+  if (incoming !== undefined) return callerOf(incoming);
   return { door: 'http', from: '', authorization: req.header('authorization') };
 }
 
 /** Whether a follower is to pass a write on to the leader: as the client says, or where its redirection may lead nowhere. */
-function passesOn(service: KvService, { req }: Context): boolean {
-  const wish = req.header('seaworthy-pass-on');
-  if (wish !== undefined && wish !== 'true' && wish !== 'false')
+function shouldForward(service: KvService, { req }: Context): boolean {
+  const header = req.header('seaworthy-pass-on');
+  if (header !== undefined && header !== 'true' && header !== 'false')
     throw new HttpError(
       'invalid_request',
-      `expected true or false for Seaworthy-Pass-On, found ${JSON.stringify(wish)}`,
+      `expected true or false for Seaworthy-Pass-On, found ${JSON.stringify(header)}`,
     );
   if (service.leads) return false;
-  if (wish !== undefined) return wish === 'true';
+  if (header !== undefined) return header === 'true';
   return !service.isAdvertised(req.header('host')) || isDowngrade(req.url, service.leaderUrl);
 }
 
@@ -107,7 +111,7 @@ function isDowngrade(url: string, leaderUrl: string | null): boolean {
 
 /** Throws {@link HttpError} where the sender may not do everything. */
 export async function requireRoot(service: KvService, context: Context, what: string): Promise<void> {
-  await service.privileges.requireRoot(visitorIn(context), what).catch(refused);
+  await service.privileges.requireRoot(callerIn(context), what).catch(refused);
 }
 
 /** Throws a `Refusal` that the service rejected with as the error that it is. */
@@ -153,7 +157,7 @@ export async function withBody(
   // A short one without a key may be a transaction that only reads, which every node can do.
   const refused =
     keyBytes > 0 || bytes > LARGE_BYTES
-      ? service.refuseUnread(keyBytes, bytes, passesOn(service, context))
+      ? service.refuseUnread(keyBytes, bytes, shouldForward(service, context))
       : null;
   if (refused !== null) throw redirected(refused, req.url);
   const type = requireMediaType(req.raw, types);
@@ -183,7 +187,7 @@ export async function withJson<Schema extends z.ZodType>(
   answer: (members: z.infer<Schema>, document: JsonDocument) => Promise<Response>,
 ): Promise<Response> {
   return await withBody(service, context, [JSON_TYPE], async (read) => {
-    const document = await readDocument(await read(), turnsOf(service));
+    const document = await readDocument(await read(), throttleOf(service));
     return await answer(checked(schema, document.root, 'body'), document);
   });
 }
@@ -214,6 +218,6 @@ export function writeResponse(
   return Response.json({ succeeded, revision }, { headers });
 }
 
-export function turnsOf({ memory }: KvService): TakeTurn {
-  return (bytes) => memory.turnFor(bytes);
+export function throttleOf({ memory }: KvService): Throttle {
+  return (bytes) => memory.throttle(bytes);
 }

@@ -7,7 +7,7 @@ import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
 import { addKvRoutes } from './kv-routes.ts';
-import { Api } from './router.ts';
+import { Router } from './router.ts';
 import { addSessionRoutes } from './session-routes.ts';
 
 /** A node at http://n1:7400 that follows n2. */
@@ -23,17 +23,17 @@ function setUp() {
   });
   service.attach(node);
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
-  const api = new Api();
-  addKvRoutes(api, service);
-  addSessionRoutes(api, service);
-  api.finish(() => undefined);
+  const router = new Router();
+  addKvRoutes(router, service);
+  addSessionRoutes(router, service);
+  router.finish(() => undefined);
   const append = async (headers: Record<string, string>, origin = ''): Promise<Response> =>
-    await api.app.request(`${origin}/v1/kv/a/append`, {
+    await router.app.request(`${origin}/v1/kv/a/append`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', ...headers },
       body: '{"value":"x"}',
     });
-  return { append, api, machine };
+  return { append, router, machine };
 }
 
 describe('a follower asked over HTTP', () => {
@@ -61,9 +61,9 @@ describe('a follower asked over HTTP', () => {
   });
 
   it('opens sessions by way of the leader, too, and does a write of theirs once', async () => {
-    const { append, api, machine } = setUp();
+    const { append, router, machine } = setUp();
     const host = 'localhost:7400';
-    const opened = await api.app.request('/v1/sessions', { method: 'POST', headers: { host } });
+    const opened = await router.app.request('/v1/sessions', { method: 'POST', headers: { host } });
     const { session } = (await opened.json()) as { session: number };
     const mark = { host, 'seaworthy-session': String(session), 'seaworthy-sequence': '1' };
     expect([(await append(mark)).status, (await append(mark)).status]).toEqual([200, 200]);

@@ -17,15 +17,15 @@ import { stateMembers } from '../shared/outcome-text.ts';
 import { firstOf, only, readKey, readOf, stateIn, sumIn, transact } from '../shared/store-calls.ts';
 import { prefers } from './accept.ts';
 import {
-  ask,
-  askerOf,
+  execute,
+  executorOf,
   JSON_TYPE,
   keyOf,
   LARGE_BYTES,
-  markOf,
+  idempotencyKeyOf,
   RAW,
   send,
-  turnsOf,
+  throttleOf,
   withBody,
   withJson,
   writeResponse,
@@ -42,7 +42,7 @@ import {
   type Preconditions,
 } from './preconditions.ts';
 import { checked } from './read-body.ts';
-import type { Api, Handler } from './router.ts';
+import type { Router, Handler } from './router.ts';
 import * as schemas from './schemas.ts';
 import { jsonBody, ok } from './schemas.ts';
 
@@ -66,9 +66,9 @@ const valueBody = {
 const keyRequest = { params: schemas.keyParameters, headers: schemas.writeHeaders };
 
 /** The routes of keys. */
-export function addKvRoutes(api: Api, service: KvService): void {
+export function addKvRoutes(router: Router, service: KvService): void {
   const path = '/v1/kv/{key}';
-  api.add(
+  router.add(
     {
       method: 'get',
       path,
@@ -87,7 +87,7 @@ export function addKvRoutes(api: Api, service: KvService): void {
     },
     getHandler(service),
   );
-  api.add(
+  router.add(
     {
       method: 'put',
       path,
@@ -98,7 +98,7 @@ export function addKvRoutes(api: Api, service: KvService): void {
     },
     valueHandler(service, 'put'),
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: `${path}/append`,
@@ -109,7 +109,7 @@ export function addKvRoutes(api: Api, service: KvService): void {
     },
     valueHandler(service, 'append'),
   );
-  api.add(
+  router.add(
     {
       method: 'delete',
       path,
@@ -123,7 +123,7 @@ export function addKvRoutes(api: Api, service: KvService): void {
     },
     deleteHandler(service),
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: `${path}/cas`,
@@ -136,7 +136,7 @@ export function addKvRoutes(api: Api, service: KvService): void {
     },
     casHandler(service),
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: `${path}/increment`,
@@ -154,15 +154,15 @@ function getHandler(service: KvService): Handler {
     const { consistency, encoding, revision: past } = checked(schemas.getQuery, context.req.query(), 'query');
     const conditions = preconditionsOf((name) => context.req.header(name), false);
     const serializable = consistency === 'serializable';
-    const asker = askerOf(service, context);
-    const { current, revision } = await readKey(asker, keyOf(context), past, serializable);
+    const executor = executorOf(service, context);
+    const { current, revision } = await readKey(executor, keyOf(context), past, serializable);
     const headers = { etag: tagOf(current.modRevision), vary: 'accept' };
     const status = statusOfRead(conditions, current.modRevision);
     if (status === 412) throw preconditionFailed('if-match', revision);
     if (status === 304) return new Response(null, { status, headers });
     if (!prefers(context.req.header('accept') ?? '', RAW, JSON_TYPE)) {
       const members = { ...stateMembers(current, encoding), revision };
-      return jsonResponse(members, turnsOf(service), { headers });
+      return jsonResponse(members, throttleOf(service), { headers });
     }
     return new Response(
       current.value.length > LARGE_BYTES ? asStream(current.value) : new Uint8Array(current.value),
@@ -182,7 +182,7 @@ function getHandler(service: KvService): Handler {
 
 function valueHandler(service: KvService, op: 'put' | 'append'): Handler {
   return async (context) => {
-    const [key, mark] = [keyOf(context), markOf(context)];
+    const [key, idempotencyKey] = [keyOf(context), idempotencyKeyOf(context)];
     const conditions = preconditionsOf((name) => context.req.header(name), true);
     const { lease = 0 } = op === 'put' ? checked(schemas.putQuery, context.req.query(), 'query') : {};
     const isPlain = conditions === null && lease === 0;
@@ -191,15 +191,15 @@ function valueHandler(service: KvService, op: 'put' | 'append'): Handler {
       const headers = (revision: number): Record<string, string> =>
         type === RAW && op === 'put' ? { etag: tagOf(revision) } : {};
       if (type === RAW && isPlain) {
-        const answer = await send(service, context, await readCommand(read, op, key, mark));
+        const answer = await send(service, context, await readCommand(read, op, key, idempotencyKey));
         return writeResponse(answer, headers(answer.revision));
       }
       const value = type === RAW ? await read() : await readValue(service, read);
-      if (isPlain) return writeResponse(await ask(service, context, { op, key, value }, mark));
+      if (isPlain) return writeResponse(await execute(service, context, { op, key, value }, idempotencyKey));
       if (op === 'put' && lease === 0 && isCreation(conditions)) {
         // Clusters with members of the first release do this, too.
         const creation = { op: 'cas', expected: null, key, value } as const;
-        const answer = await ask(service, context, creation, mark);
+        const answer = await execute(service, context, creation, idempotencyKey);
         if (!answer.succeeded) throw preconditionFailed('if-none-match', answer.revision);
         return writeResponse(answer, headers(answer.revision));
       }
@@ -224,14 +224,17 @@ async function change(
   conditions: Preconditions | null,
   transaction: Transaction,
 ): Promise<Done> {
-  const mark = markOf(context);
+  const idempotencyKey = idempotencyKeyOf(context);
   const whole = guarded(keyOf(context), conditions, transaction);
-  return unguarded(conditions, await transact(askerOf(service, context, mark), whole, turnsOf(service)));
+  return unguarded(
+    conditions,
+    await transact(executorOf(service, context, idempotencyKey), whole, throttleOf(service)),
+  );
 }
 
 /** The value that a body of JSON holds. */
 async function readValue(service: KvService, read: ReadBody): Promise<Uint8Array> {
-  const document = await readDocument(await read(), turnsOf(service));
+  const document = await readDocument(await read(), throttleOf(service));
   const { value, encoding } = checked(schemas.putBody, document.root, 'body');
   return document.bytesOf('value', value, encoding);
 }
@@ -241,7 +244,7 @@ async function readCommand(
   read: ReadBody,
   op: 'put' | 'append',
   key: Uint8Array,
-  mark: SessionMark,
+  idempotencyKey: SessionMark,
 ): Promise<Uint8Array> {
   const blank = { op, key, value: new Uint8Array(0) };
   let command = blank.value;
@@ -250,7 +253,7 @@ async function readCommand(
     // The value fills the rest: to make a megabyte zero first takes milliseconds, and many may begin in one turn.
     command = Buffer.allocUnsafeSlow(head + length).fill(0, 0, head);
     writeCommand(blank, command);
-    stampSession(command, mark);
+    stampSession(command, idempotencyKey);
     return command.subarray(command.length - length);
   });
   return command;
@@ -258,9 +261,10 @@ async function readCommand(
 
 function deleteHandler(service: KvService): Handler {
   return async (context) => {
-    const [key, mark] = [keyOf(context), markOf(context)];
+    const [key, idempotencyKey] = [keyOf(context), idempotencyKeyOf(context)];
     const conditions = preconditionsOf((name) => context.req.header(name), true);
-    if (conditions === null) return writeResponse(await ask(service, context, { op: 'delete', key }, mark));
+    if (conditions === null)
+      return writeResponse(await execute(service, context, { op: 'delete', key }, idempotencyKey));
     const range = { key, end: null };
     const done = await change(service, context, conditions, only({ do: 'delete', range, previous: false }));
     return writeResponse({ succeeded: firstOf(done, 'delete').deleted > 0, revision: done.revision });
@@ -269,7 +273,7 @@ function deleteHandler(service: KvService): Handler {
 
 function casHandler(service: KvService): Handler {
   return async (context) => {
-    const [key, mark] = [keyOf(context), markOf(context)];
+    const [key, idempotencyKey] = [keyOf(context), idempotencyKeyOf(context)];
     const conditions = preconditionsOf((name) => context.req.header(name), true);
     return await withJson(service, context, schemas.casBody, async (members, document) => {
       const { expected: text, encoding } = members;
@@ -277,11 +281,11 @@ function casHandler(service: KvService): Handler {
       const value = document.bytesOf('value', members.value, encoding);
       const { succeeded, revision, current } =
         conditions === null
-          ? await ask(service, context, { op: 'cas', key, expected, value }, mark)
+          ? await execute(service, context, { op: 'cas', key, expected, value }, idempotencyKey)
           : withCurrent(await change(service, context, conditions, compareAndSet(key, expected, value)));
       if (succeeded) return writeResponse({ succeeded, revision });
       const state = current === null ? null : stateMembers(current, encoding);
-      return jsonResponse({ succeeded, revision, current: state }, turnsOf(service));
+      return jsonResponse({ succeeded, revision, current: state }, throttleOf(service));
     });
   };
 }

@@ -4,22 +4,22 @@ import type { KvService } from '../../service/kv-service.ts';
 import { jsonResponse } from '../shared/json-text.ts';
 import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../shared/lease-calls.ts';
 import { AS_TEXT } from '../shared/outcome-text.ts';
-import type { Ask } from '../shared/store-calls.ts';
-import { askerOf, markOf, turnsOf, withJson } from './dispatch.ts';
+import type { Execute } from '../shared/store-calls.ts';
+import { executorOf, idempotencyKeyOf, throttleOf, withJson } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import { checked } from './read-body.ts';
-import type { Api } from './router.ts';
+import type { Router } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 
 const { OF_BODIES, OF_WRITES } = schemas;
 
 /** The routes of leases. */
-export function addLeaseRoutes(api: Api, service: KvService): void {
+export function addLeaseRoutes(router: Router, service: KvService): void {
   const path = '/v1/leases';
-  const writer = (context: Context): Ask => askerOf(service, context, markOf(context));
+  const writer = (context: Context): Execute => executorOf(service, context, idempotencyKeyOf(context));
   const one = { request: { params: schemas.leaseParameters, headers: sessionHeaders } };
-  api.add(
+  router.add(
     {
       method: 'post',
       path,
@@ -33,7 +33,7 @@ export function addLeaseRoutes(api: Api, service: KvService): void {
         Response.json(await grantLease(writer(context), ttlMs, lease), { status: 201 }),
       ),
   );
-  api.add(
+  router.add(
     {
       method: 'get',
       path,
@@ -41,9 +41,9 @@ export function addLeaseRoutes(api: Api, service: KvService): void {
       errors: ['not_leader', 'upgrade_incomplete'],
       responses: ok(schemas.leaseList, 'Their numbers'),
     },
-    async (context) => Response.json(await listLeases(askerOf(service, context))),
+    async (context) => Response.json(await listLeases(executorOf(service, context))),
   );
-  api.add(
+  router.add(
     {
       method: 'get',
       path: `${path}/{lease}`,
@@ -54,11 +54,11 @@ export function addLeaseRoutes(api: Api, service: KvService): void {
     },
     async (context) => {
       const { keys } = checked(schemas.leaseQuery, context.req.query(), 'query');
-      const lease = await showLease(askerOf(service, context), leaseOf(context), keys, AS_TEXT);
-      return jsonResponse(lease, turnsOf(service));
+      const lease = await showLease(executorOf(service, context), leaseOf(context), keys, AS_TEXT);
+      return jsonResponse(lease, throttleOf(service));
     },
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: `${path}/{lease}/renew`,
@@ -69,7 +69,7 @@ export function addLeaseRoutes(api: Api, service: KvService): void {
     },
     async (context) => Response.json(await renewLease(writer(context), leaseOf(context))),
   );
-  api.add(
+  router.add(
     {
       method: 'delete',
       path: `${path}/{lease}`,

@@ -5,11 +5,11 @@ import type { RequestMemory } from '../../admission/request-memory.ts';
 import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
 import type { Change } from '../../members/peer-requests.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { requireRoot, visitorIn } from './dispatch.ts';
+import { requireRoot, callerIn } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import * as schemas from './member-schemas.ts';
 import { checked, parseJson, readBody } from './read-body.ts';
-import type { Api, Handler } from './router.ts';
+import type { Router, Handler } from './router.ts';
 
 /** Carries out changes of the members, wherever the leader is. Fails with a {@link MembershipError}. */
 export type ChangeMembers = (change: Change) => Promise<unknown>;
@@ -43,14 +43,14 @@ const OF_CHANGES = [
 ] as const;
 
 /** The routes that show and change who belongs to the cluster. Any node takes them; it asks the leader. */
-export function addMemberRoutes(api: Api, change: ChangeMembers, service: KvService): void {
+export function addMemberRoutes(router: Router, change: ChangeMembers, service: KvService): void {
   const { memory } = service;
-  const ask = async (context: Context, asked: Change): Promise<unknown> => {
-    const what = `member-${asked.type}`;
-    if (asked.type !== 'list') await requireRoot(service, context, what);
+  const requestChange = async (context: Context, request: Change): Promise<unknown> => {
+    const what = `member-${request.type}`;
+    if (request.type !== 'list') await requireRoot(service, context, what);
     try {
-      const done = await change(asked);
-      if (asked.type !== 'list') service.privileges.noteDone(visitorIn(context), what, nameIn(asked));
+      const done = await change(request);
+      if (request.type !== 'list') service.privileges.noteDone(callerIn(context), what, nameIn(request));
       return done;
     } catch (error) {
       if (!(error instanceof MembershipError)) throw error;
@@ -59,8 +59,8 @@ export function addMemberRoutes(api: Api, change: ChangeMembers, service: KvServ
     }
   };
   const list = async (context: Context): Promise<Response> =>
-    Response.json(await ask(context, { type: 'list' }));
-  api.add(
+    Response.json(await requestChange(context, { type: 'list' }));
+  router.add(
     {
       method: 'get',
       path: '/v1/members',
@@ -70,7 +70,7 @@ export function addMemberRoutes(api: Api, change: ChangeMembers, service: KvServ
     },
     list,
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: '/v1/members',
@@ -83,7 +83,7 @@ export function addMemberRoutes(api: Api, change: ChangeMembers, service: KvServ
     },
     async (context) => {
       const { replaces = null, ...wanted } = checked(schemas.addBody, await bodyOf(context, memory), 'body');
-      const added = await ask(context, { type: 'add', ...wanted, replaces });
+      const added = await requestChange(context, { type: 'add', ...wanted, replaces });
       return Response.json(added, { status: 202 });
     },
   );
@@ -92,21 +92,21 @@ export function addMemberRoutes(api: Api, change: ChangeMembers, service: KvServ
     errors: OF_CHANGES,
     responses: listed,
   };
-  api.add(
+  router.add(
     { method: 'delete', path: '/v1/members/{id}', summary: 'Remove a member', ...ofMember },
     async (context) => {
-      await ask(context, { type: 'remove', id: idOf(context) });
+      await requestChange(context, { type: 'remove', id: idOf(context) });
       return await list(context);
     },
   );
-  api.add(
+  router.add(
     { method: 'post', path: '/v1/members/{id}/promote', summary: 'Make a learner a voter', ...ofMember },
     async (context) => {
-      await ask(context, { type: 'promote', id: idOf(context), replaces: null });
+      await requestChange(context, { type: 'promote', id: idOf(context), replaces: null });
       return await list(context);
     },
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: '/v1/leader',
@@ -117,7 +117,7 @@ export function addMemberRoutes(api: Api, change: ChangeMembers, service: KvServ
     },
     async (context) => {
       const { to } = checked(schemas.leaderBody, await bodyOf(context, memory), 'body');
-      return Response.json(await ask(context, { type: 'lead', to: to ?? null }));
+      return Response.json(await requestChange(context, { type: 'lead', to: to ?? null }));
     },
   );
 }

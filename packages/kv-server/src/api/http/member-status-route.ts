@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi';
 
-import type { Sight } from '../live/live-feed.ts';
+import type { NodeProbe } from '../live/live-feed.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
-import type { Api } from './router.ts';
+import type { Router } from './router.ts';
 import { readinessAnswer, statusAnswer } from './schemas.ts';
 
 const answer = z
@@ -11,8 +11,12 @@ const answer = z
   .openapi('MemberStatus');
 
 /** The route by which a client learns how a member is without reaching it: from behind a balancer, or outside of its network. */
-export function addMemberStatusRoute(api: Api, sights: () => readonly Sight[], operations: Operations): void {
-  api.add(
+export function addMemberStatusRoute(
+  router: Router,
+  probes: () => readonly NodeProbe[],
+  operations: Operations,
+): void {
+  router.add(
     {
       method: 'get',
       path: '/v1/members/{id}/status',
@@ -26,10 +30,10 @@ export function addMemberStatusRoute(api: Api, sights: () => readonly Sight[], o
       const id = req.param('id') ?? '';
       const own = await operations.status(false);
       if (own === null) throw new HttpError('not_ready', 'this server is starting');
-      const sight = sights().find(({ node }) => node === id);
-      if (sight === undefined) throw new HttpError('member_not_found', `${id} is not the id of a member`);
+      const probe = probes().find(({ node }) => node === id);
+      if (probe === undefined) throw new HttpError('member_not_found', `${id} is not the id of a member`);
       // No event is that late, so none is sent along.
-      const { status, conditions } = await sight.look(Number.MAX_SAFE_INTEGER).catch((error: unknown) => {
+      const { status, conditions } = await probe.look(Number.MAX_SAFE_INTEGER).catch((error: unknown) => {
         const why = error instanceof Error ? error.message : String(error);
         throw new HttpError('node_unreachable', `${id} does not answer ${own.node}: ${why}`, {
           details: { askedBy: own.node },

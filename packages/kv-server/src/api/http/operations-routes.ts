@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi';
 
 import { prefers } from './accept.ts';
 import { HttpError } from './http-error.ts';
-import type { Api } from './router.ts';
+import type { Router } from './router.ts';
 import { readinessAnswer, statusAnswer, type ServerStatus } from './schemas.ts';
 
 /** One of the conditions under which a server is alive or ready. */
@@ -33,8 +33,8 @@ const verbose = z.object({ verbose: z.string().optional().openapi({ description:
 const statusQuery = z.object({ hash: z.enum(['true', 'false']).optional() });
 
 /** The routes of the people who run servers. */
-export function addOperationsRoutes(api: Api, operations: Operations): void {
-  api.add(
+export function addOperationsRoutes(router: Router, operations: Operations): void {
+  router.add(
     {
       method: 'get',
       path: '/v1/status',
@@ -55,13 +55,13 @@ export function addOperationsRoutes(api: Api, operations: Operations): void {
       return Response.json(status);
     },
   );
-  addHealthRoute(api, operations, '/livez', 'Liveness: whether the process works', () =>
+  addHealthRoute(router, operations, '/livez', 'Liveness: whether the process works', () =>
     operations.liveness(),
   );
-  addHealthRoute(api, operations, '/readyz', 'Readiness: whether requests can be served', () =>
+  addHealthRoute(router, operations, '/readyz', 'Readiness: whether requests can be served', () =>
     operations.readiness(),
   );
-  api.add(
+  router.add(
     {
       method: 'get',
       path: '/metrics',
@@ -82,13 +82,13 @@ export function addOperationsRoutes(api: Api, operations: Operations): void {
 }
 
 function addHealthRoute(
-  api: Api,
+  router: Router,
   operations: Operations,
   path: string,
   summary: string,
-  look: () => readonly Check[],
+  readChecks: () => readonly Check[],
 ): void {
-  api.add(
+  router.add(
     {
       method: 'get',
       path,
@@ -100,7 +100,7 @@ function addHealthRoute(
       },
     },
     ({ req }) => {
-      const checks = look();
+      const checks = readChecks();
       const conditions = path === '/readyz' ? { conditions: operations.conditions?.() ?? [] } : {};
       const details = req.query('verbose') === undefined ? {} : { checks, ...conditions };
       const failed = checks.filter((check) => !check.ok);

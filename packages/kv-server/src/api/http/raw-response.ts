@@ -3,7 +3,7 @@ import { STATUS_CODES } from 'node:http';
 import type { HttpError } from './http-error.ts';
 
 /** An error as it stands on the wire, for connections that no request of Node's server belongs to. The connection ends with it. */
-export function rawAnswer(error: HttpError): string {
+export function rawResponse(error: HttpError): string {
   const body = JSON.stringify(error.body);
   const headers = {
     connection: 'close',

@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
-import type { RequestMemory, Room } from '../../admission/request-memory.ts';
+import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
 import { bodyOf, type NextPiece } from './body-source.ts';
 import { HttpError } from './http-error.ts';
 
@@ -38,10 +38,10 @@ export async function readBody(
   if (length !== null && length > maxBytes) throw tooLarge(maxBytes);
   let revoked: HttpError | null = null;
   let interrupt: (error: HttpError) => void = () => undefined;
-  const room = memory.receive(length ?? Math.min(FIRST_BYTES, maxBytes), () =>
+  const reservation = memory.receive(length ?? Math.min(FIRST_BYTES, maxBytes), () =>
     interrupt((revoked = noMemory('the body arrived too slowly while other requests waited for memory'))),
   );
-  if (room === null) throw noMemory(NO_MEMORY);
+  if (reservation === null) throw noMemory(NO_MEMORY);
   const next = bodyOf(context);
   const pieces = async (): Promise<Uint8Array | null> => {
     if (revoked !== null) throw revoked;
@@ -51,18 +51,18 @@ export async function readBody(
       next().then(resolve, reject);
     });
     // One long body does not keep everybody waiting.
-    if (piece !== null && (length ?? Infinity) > SHORT_BYTES) await memory.turnFor(piece.length);
+    if (piece !== null && (length ?? Infinity) > SHORT_BYTES) await memory.throttle(piece.length);
     return piece;
   };
   try {
     const bytes =
       length === null
-        ? await readToEnd(pieces, allocate, maxBytes, room)
+        ? await readToEnd(pieces, allocate, maxBytes, reservation)
         : await readLength(pieces, allocate(length));
-    room.arrived();
-    return { bytes, free: () => room.free() };
+    reservation.arrived();
+    return { bytes, free: () => reservation.free() };
   } catch (error) {
-    room.free();
+    reservation.free();
     throw error instanceof HttpError ? error : new HttpError('invalid_request', 'the body is incomplete');
   }
 }
@@ -85,7 +85,7 @@ async function readToEnd(
   next: NextPiece,
   allocate: Allocate,
   maxBytes: number,
-  room: Room,
+  reservation: MemoryReservation,
 ): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   let length = 0;
@@ -96,7 +96,7 @@ async function readToEnd(
     if (length > granted) {
       // In large steps: else many would arrive side by side, only to be refused half-way.
       const wanted = Math.min(maxBytes, length * GROWTH);
-      if (!room.grow(wanted - granted)) throw noMemory(NO_MEMORY);
+      if (!reservation.grow(wanted - granted)) throw noMemory(NO_MEMORY);
       granted = wanted;
     }
     addPiece(pieces, piece);

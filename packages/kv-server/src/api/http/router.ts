@@ -28,7 +28,7 @@ function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'
  * Routes and their documentation, from the same schemas. Bodies are read and checked by the handlers, which thereby
  * decide how every mistake is answered.
  */
-export class Api {
+export class Router {
   readonly app = new OpenAPIHono({ strict: true });
   readonly #methods = new Map<string, Set<string>>();
 

@@ -2,9 +2,9 @@ import { z } from '@hono/zod-openapi';
 import { NO_SESSION } from '@seaworthy/client/wire';
 
 import type { KvService } from '../../service/kv-service.ts';
-import { ask, writeResponse } from './dispatch.ts';
+import { execute, writeResponse } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
-import type { Api } from './router.ts';
+import type { Router } from './router.ts';
 import { sessionAnswer, writeAnswer } from './schemas.ts';
 
 const sessionParameters = z.object({
@@ -12,8 +12,8 @@ const sessionParameters = z.object({
 });
 
 /** The routes of sessions. */
-export function addSessionRoutes(api: Api, service: KvService): void {
-  api.add(
+export function addSessionRoutes(router: Router, service: KvService): void {
+  router.add(
     {
       method: 'post',
       path: '/v1/sessions',
@@ -25,11 +25,11 @@ export function addSessionRoutes(api: Api, service: KvService): void {
       responses: { 201: { description: 'Open', content: { 'application/json': { schema: sessionAnswer } } } },
     },
     async (context) => {
-      const { session, revision } = await ask(service, context, { op: 'open-session' }, NO_SESSION);
+      const { session, revision } = await execute(service, context, { op: 'open-session' }, NO_SESSION);
       return Response.json({ session, revision }, { status: 201 });
     },
   );
-  api.add(
+  router.add(
     {
       method: 'delete',
       path: '/v1/sessions/{session}',
@@ -46,8 +46,8 @@ export function addSessionRoutes(api: Api, service: KvService): void {
           'invalid_request',
           `expected a session number from 1, found ${JSON.stringify(id)}`,
         );
-      const mark = { session, sequence: 0, floor: 0 };
-      return writeResponse(await ask(service, context, { op: 'close-session' }, mark));
+      const idempotencyKey = { session, sequence: 0, floor: 0 };
+      return writeResponse(await execute(service, context, { op: 'close-session' }, idempotencyKey));
     },
   );
 }

@@ -5,14 +5,14 @@ import { setUp } from '../../testing/http-api.ts';
 const LIMITS = { keyBytes: 32, valueBytes: 100_000, frameBytes: 1_000_000, inFlight: 8 };
 
 async function withKeys(...keys: string[]) {
-  const door = setUp(LIMITS);
-  await door.upgraded();
-  for (const key of keys) await door.call('PUT', `/v1/kv/${key}`, { value: `of ${key}` });
-  const get = async (path: string) => (await door.call('GET', path)).body;
-  const post = async (path: string, body: unknown) => await door.call('POST', path, body);
+  const api = setUp(LIMITS);
+  await api.upgraded();
+  for (const key of keys) await api.call('PUT', `/v1/kv/${key}`, { value: `of ${key}` });
+  const get = async (path: string) => (await api.call('GET', path)).body;
+  const post = async (path: string, body: unknown) => await api.call('POST', path, body);
   const keysAt = async (path: string): Promise<string> =>
     ((await get(path))['items'] as { key: string }[]).map(({ key }) => key).join(' ');
-  return { ...door, get, post, keysAt };
+  return { ...api, get, post, keysAt };
 }
 
 describe('ranges over HTTP', () => {

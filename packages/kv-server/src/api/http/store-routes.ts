@@ -5,12 +5,12 @@ import { jsonResponse } from '../shared/json-text.ts';
 import { AS_TEXT, doneMembers, itemsText } from '../shared/outcome-text.ts';
 import { compact, countKeys, firstOf, only, query, readPage, transact } from '../shared/store-calls.ts';
 import { readTransaction, refuseAll, transactionBody, transactionShell } from '../shared/transaction-body.ts';
-import { inTurns } from '../shared/work.ts';
-import { askerOf, markOf, turnsOf, withJson } from './dispatch.ts';
+import { runInSteps } from '../shared/work.ts';
+import { executorOf, idempotencyKeyOf, throttleOf, withJson } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import { rangeInQuery, withQuery } from './range-query.ts';
 import { checked } from './read-body.ts';
-import type { Api, Handler } from './router.ts';
+import type { Router, Handler } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 
@@ -24,9 +24,9 @@ const OF_READS = [
 const { OF_BODIES, OF_WRITES } = schemas;
 
 /** The routes of more than a single key: ranges, transactions, and what is remembered. */
-export function addStoreRoutes(api: Api, service: KvService): void {
-  addRangeRoutes(api, service);
-  api.add(
+export function addStoreRoutes(router: Router, service: KvService): void {
+  addRangeRoutes(router, service);
+  router.add(
     {
       method: 'post',
       path: '/v1/txn',
@@ -49,7 +49,7 @@ export function addStoreRoutes(api: Api, service: KvService): void {
     },
     transactionHandler(service),
   );
-  api.add(
+  router.add(
     {
       method: 'post',
       path: '/v1/compact',
@@ -60,14 +60,14 @@ export function addStoreRoutes(api: Api, service: KvService): void {
     },
     async (context) =>
       await withJson(service, context, schemas.compactBody, async ({ revision }) =>
-        Response.json(await compact(askerOf(service, context, markOf(context)), revision)),
+        Response.json(await compact(executorOf(service, context, idempotencyKeyOf(context)), revision)),
       ),
   );
 }
 
-function addRangeRoutes(api: Api, service: KvService): void {
+function addRangeRoutes(router: Router, service: KvService): void {
   const path = '/v1/kv';
-  api.add(
+  router.add(
     {
       method: 'get',
       path,
@@ -78,7 +78,7 @@ function addRangeRoutes(api: Api, service: KvService): void {
     },
     listHandler(service),
   );
-  api.add(
+  router.add(
     {
       method: 'delete',
       path,
@@ -94,8 +94,8 @@ function addRangeRoutes(api: Api, service: KvService): void {
       if (empty !== undefined) throw new HttpError('invalid_request', `query: ${empty}: expected a value`);
       const range = rangeInQuery(context);
       refuseAll(range);
-      const asker = askerOf(service, context, markOf(context));
-      const done = await transact(asker, only({ do: 'delete', range, previous: false }));
+      const executor = executorOf(service, context, idempotencyKeyOf(context));
+      const done = await transact(executor, only({ do: 'delete', range, previous: false }));
       const { deleted } = firstOf(done, 'delete');
       return Response.json({ succeeded: deleted > 0, revision: done.revision, deleted });
     },
@@ -108,30 +108,33 @@ function listHandler(service: KvService): Handler {
     const { limit = 0, revision = 0, reverse, keysOnly, encoding } = given;
     const serializable = given.consistency === 'serializable';
     const range = rangeInQuery(context);
-    const [asker, turn] = [askerOf(service, context), turnsOf(service)];
-    if (given.count) return Response.json(await countKeys(asker, { range, revision, serializable }, turn));
-    const page = await readPage(asker, { range, limit, revision, reverse, keysOnly, serializable });
+    const [executor, throttle] = [executorOf(service, context), throttleOf(service)];
+    if (given.count)
+      return Response.json(await countKeys(executor, { range, revision, serializable }, throttle));
+    const page = await readPage(executor, { range, limit, revision, reverse, keysOnly, serializable });
     const goOn = (next: Uint8Array): string =>
       withQuery(context, { [reverse ? 'to' : 'from']: next, revision: page.revision });
     const items = itemsText(page.items, { ...AS_TEXT, encoding }, !keysOnly);
     const next = page.next === null ? null : goOn(page.next);
-    return jsonResponse({ revision: page.revision, items, next }, turn);
+    return jsonResponse({ revision: page.revision, items, next }, throttle);
   };
 }
 
 function transactionHandler(service: KvService): Handler {
   return async (context) => {
-    const mark = markOf(context);
+    const idempotencyKey = idempotencyKeyOf(context);
     return await withJson(service, context, transactionShell, async (members, document) => {
       const { encoding, keyEncoding, ...plain } = members;
       const form = { encoding, keyEncoding };
-      const transaction = await inTurns(readTransaction(document, plain, form), turnsOf(service));
-      const asker = askerOf(service, context, mark);
+      const transaction = await runInSteps(readTransaction(document, plain, form), throttleOf(service));
+      const executor = executorOf(service, context, idempotencyKey);
       // What a session asks for is answered the same way whenever it is repeated, which only the log can do.
-      const isRead = mark.session === 0 && isReadOnly(transaction);
-      const turn = turnsOf(service);
-      const done = isRead ? await query(asker, transaction) : await transact(asker, transaction, turn);
-      return jsonResponse(doneMembers(transaction, done, form), turn);
+      const isRead = idempotencyKey.session === 0 && isReadOnly(transaction);
+      const throttle = throttleOf(service);
+      const done = isRead
+        ? await query(executor, transaction)
+        : await transact(executor, transaction, throttle);
+      return jsonResponse(doneMembers(transaction, done, form), throttle);
     });
   };
 }

@@ -9,10 +9,10 @@ import { afterEach, expect, it } from 'vitest';
 
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
-import { closeDoors, openDoors, Peer, until, type OpenDoors } from '../../testing/apis.ts';
-import { Watchers } from '../shared/watch-feed.ts';
+import { closeApis, openApis, Peer, until, type OpenApis } from '../../testing/apis.ts';
+import { WatchLimiter } from '../shared/watch-feed.ts';
 
-afterEach(closeDoors);
+afterEach(closeApis);
 
 /** Timers fire a thousand times sooner. */
 const HASTY: Clock = { ...systemClock, schedule: (ms, run) => systemClock.schedule(ms / 1_000, run) };
@@ -20,16 +20,16 @@ const HASTY: Clock = { ...systemClock, schedule: (ms, run) => systemClock.schedu
 const COUNT = 24;
 const MEGABYTE = 'x'.repeat(1_000_000);
 
-async function open(options: Parameters<typeof openDoors>[0] = {}): Promise<OpenDoors> {
+async function open(options: Parameters<typeof openApis>[0] = {}): Promise<OpenApis> {
   const settings = { ...INITIAL_SETTINGS, historyBytes: 2 * COUNT * MEGABYTE.length };
-  const doors = await openDoors({ settings, ...options });
-  await until(() => doors.machine.level === NEWEST_LEVEL);
-  await until(() => doors.machine.settings.historyBytes === settings.historyBytes);
-  return doors;
+  const apis = await openApis({ settings, ...options });
+  await until(() => apis.machine.level === NEWEST_LEVEL);
+  await until(() => apis.machine.settings.historyBytes === settings.historyBytes);
+  return apis;
 }
 
 async function change(
-  { service }: OpenDoors,
+  { service }: OpenApis,
   ...then: PlainTransaction<string>['then'] & object
 ): Promise<void> {
   const encoding = { key: Buffer.from, value: Buffer.from, scope: new Uint8Array(0) };
@@ -38,8 +38,8 @@ async function change(
 }
 
 /** Sends a request to watch; its events are in the text as they came, with the sizes of chunks around them. */
-function watch(doors: OpenDoors, query: string, headers: Record<string, string> = {}): Peer {
-  return new Peer(doors).begin('GET', `/v1/watch?${query}`, headers);
+function watch(apis: OpenApis, query: string, headers: Record<string, string> = {}): Peer {
+  return new Peer(apis).begin('GET', `/v1/watch?${query}`, headers);
 }
 
 function eventsIn({ text }: Peer): { id: number; data: unknown }[] {
@@ -48,13 +48,13 @@ function eventsIn({ text }: Peer): { id: number; data: unknown }[] {
 }
 
 it('tells the changes of each revision together, and goes on exactly behind the last one', async () => {
-  const doors = await open();
-  const all = watch(doors, 'prefix=a&previous=true');
+  const apis = await open();
+  const all = watch(apis, 'prefix=a&previous=true');
   await all.until(({ text }) => text.includes('id: 0\n\n'));
   expect(all.text).toMatch(/^HTTP\/1\.1 200 .*content-type: text\/event-stream\r\n/is);
-  await change(doors, { put: 'a1', value: 'x' }, { put: 'a2', value: 'y' }, { put: 'b', value: '' });
-  await change(doors, { put: 'b', value: 'z' });
-  await change(doors, { delete: 'a1' });
+  await change(apis, { put: 'a1', value: 'x' }, { put: 'a2', value: 'y' }, { put: 'b', value: '' });
+  await change(apis, { put: 'b', value: 'z' });
+  await change(apis, { delete: 'a1' });
   await all.until((peer) => eventsIn(peer).length === 2);
   const history = { encoding: 'utf8', createRevision: 1, modRevision: 1, version: 1 };
   const [a1, a2] = [
@@ -85,55 +85,55 @@ it('tells the changes of each revision together, and goes on exactly behind the 
     ['key=a1&previous=true&since=2', {}, events.slice(1)],
     ['prefix=a&previous=true&only=deletes&since=1', {}, events.slice(1)],
   ] as const) {
-    const peer = watch(doors, query, headers);
+    const peer = watch(apis, query, headers);
     await peer.until(({ text }) => text.includes('id: 3\n'));
     expect(eventsIn(peer)).toEqual(expected);
   }
 });
 
 it('says that nothing happened, so that a later start is possible', async () => {
-  const doors = await open({ clock: HASTY });
-  const peer = watch(doors, 'key=a');
+  const apis = await open({ clock: HASTY });
+  const peer = watch(apis, 'key=a');
   await peer.until(({ text }) => text.includes('id: 0\n\n'));
-  await change(doors, { put: 'b', value: '' });
+  await change(apis, { put: 'b', value: '' });
   await peer.until(({ text }) => text.includes('id: 1\n\n'));
   expect(eventsIn(peer)).toEqual([]);
 });
 
 it('says from where on there is history, before it begins, and where it cannot go on', async () => {
-  const doors = await open();
-  for (const value of '123') await change(doors, { put: 'a', value });
-  await change(doors, { compact: 3 });
-  const answer = await watch(doors, 'since=1').answer();
+  const apis = await open();
+  for (const value of '123') await change(apis, { put: 'a', value });
+  await change(apis, { compact: 3 });
+  const answer = await watch(apis, 'since=1').answer();
   expect(answer).toMatch(/^HTTP\/1\.1 410 .*"code":"compacted","retryable":false,"since":3\}$/s);
-  const resumed = watch(doors, 'since=1', { 'last-event-id': '1', connection: 'close' });
+  const resumed = watch(apis, 'since=1', { 'last-event-id': '1', connection: 'close' });
   await resumed.until(({ hasEnded }) => hasEnded);
   expect(resumed.text).toMatch(/^HTTP\/1\.1 200 .*event: compacted\ndata: \{.*"since":3\}\n\n/s);
-  expect(await watch(doors, 'since=9').answer()).toMatch(/^HTTP\/1\.1 400 .*future_revision/s);
-  expect(await watch(doors, 'key=a&prefix=a').answer()).toMatch(/^HTTP\/1\.1 400 .*either/s);
+  expect(await watch(apis, 'since=9').answer()).toMatch(/^HTTP\/1\.1 400 .*future_revision/s);
+  expect(await watch(apis, 'key=a&prefix=a').answer()).toMatch(/^HTTP\/1\.1 400 .*either/s);
 });
 
 it('has a place for so many, which is free as soon as a connection ends', async () => {
-  const doors = await open({ watchers: new Watchers(1) });
-  const first = await watch(doors, '').until(({ text }) => text.includes('id: '));
-  expect(await watch(doors, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);
-  expect(await new Peer(doors).begin('HEAD', '/v1/watch').until(({ text }) => text !== '')).toMatchObject({
+  const apis = await open({ watchers: new WatchLimiter(1) });
+  const first = await watch(apis, '').until(({ text }) => text.includes('id: '));
+  expect(await watch(apis, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);
+  expect(await new Peer(apis).begin('HEAD', '/v1/watch').until(({ text }) => text !== '')).toMatchObject({
     text: expect.stringMatching(/^HTTP\/1\.1 200 /) as string,
   });
   first.socket.destroy();
-  await until(() => doors.listener.connections < 3);
-  await watch(doors, '').until(({ text }) => text.includes('id: '));
+  await until(() => apis.listener.connections < 3);
+  await watch(apis, '').until(({ text }) => text.includes('id: '));
 });
 
 it('asks for nothing that its reader does not take, and leaves out nothing', async () => {
-  const doors = await open();
-  for (let count = 0; count < COUNT; count++) await change(doors, { put: 'a', value: MEGABYTE });
-  const peer = watch(doors, 'since=1');
+  const apis = await open();
+  for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
+  const peer = watch(apis, 'since=1');
   peer.socket.pause();
-  const asked = (): number => doors.service.requests.get('watch') ?? 0;
+  const asked = (): number => apis.service.requests.get('watch') ?? 0;
   await until(() => asked() > 1);
   // Other requests are answered meanwhile.
-  for (let count = 0; count < 50; count++) await new Peer(doors).begin('GET', '/livez').answer();
+  for (let count = 0; count < 50; count++) await new Peer(apis).begin('GET', '/livez').answer();
   expect(asked()).toBeLessThan(20);
   peer.socket.resume();
   // To search all of it for each piece would take a minute.
@@ -142,17 +142,17 @@ it('asks for nothing that its reader does not take, and leaves out nothing', asy
 });
 
 it('gives up a reader that takes nothing for long', async () => {
-  const doors = await open({ clock: HASTY });
-  for (let count = 0; count < COUNT; count++) await change(doors, { put: 'a', value: MEGABYTE });
-  const peer = watch(doors, 'since=1');
+  const apis = await open({ clock: HASTY });
+  for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
+  const peer = watch(apis, 'since=1');
   peer.socket.pause();
-  await until(() => doors.listener.connections === 1);
-  await until(() => doors.listener.connections === 0);
+  await until(() => apis.listener.connections === 1);
+  await until(() => apis.listener.connections === 0);
 });
 
 it('ends when the server does', async () => {
-  const doors = await open();
-  const peer = await watch(doors, '').until(({ text }) => text.includes('id: '));
-  doors.service.refuseNew();
+  const apis = await open();
+  const peer = await watch(apis, '').until(({ text }) => text.includes('id: '));
+  apis.service.refuseNew();
   await peer.until(({ text }) => text.endsWith('\r\n0\r\n\r\n'));
 });

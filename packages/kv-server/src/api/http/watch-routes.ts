@@ -7,12 +7,12 @@ import type { Context } from 'hono';
 import type { KvService } from '../../service/kv-service.ts';
 import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
 import { AS_TEXT, byRevision, changesText, type Form } from '../shared/outcome-text.ts';
-import { WatchFeed, type FeedPage, type Watchers } from '../shared/watch-feed.ts';
-import { askerOf, turnsOf } from './dispatch.ts';
+import { WatchFeed, type FeedPage, type WatchLimiter } from '../shared/watch-feed.ts';
+import { executorOf, throttleOf } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import { bytesInQuery, rangeInQuery, refuseBoth } from './range-query.ts';
 import { checked } from './read-body.ts';
-import type { Api, Handler } from './router.ts';
+import type { Router, Handler } from './router.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';
@@ -26,8 +26,13 @@ const HEADERS = {
 };
 
 /** The route that tells changes as they happen. */
-export function addWatchRoutes(api: Api, service: KvService, watchers: Watchers, clock: Clock): void {
-  api.add(
+export function addWatchRoutes(
+  router: Router,
+  service: KvService,
+  watchers: WatchLimiter,
+  clock: Clock,
+): void {
+  router.add(
     {
       method: 'get',
       path: '/v1/watch',
@@ -44,12 +49,12 @@ export function addWatchRoutes(api: Api, service: KvService, watchers: Watchers,
   );
 }
 
-function watchHandler(service: KvService, watchers: Watchers, clock: Clock): Handler {
+function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock): Handler {
   return async (context) => {
     const { previous, only, encoding, since } = checked(watchQuery, context.req.query(), 'query');
     const last = lastSeen(context);
     const request = { range: rangeOf(context), previous, only: only ?? 'all' } as const;
-    const feed = new WatchFeed(askerOf(service, context), request, last === null ? since : last + 1);
+    const feed = new WatchFeed(executorOf(service, context), request, last === null ? since : last + 1);
     if (context.req.method === 'HEAD') return new Response(null, { headers: HEADERS });
     const leave = watchers.enter();
     try {
@@ -60,7 +65,7 @@ function watchHandler(service: KvService, watchers: Watchers, clock: Clock): Han
       });
       const form = { ...AS_TEXT, encoding };
       const texts = eventsOf(feed, first, (page) =>
-        chunksOf(pageText(page, form, previous), turnsOf(service)),
+        chunksOf(pageText(page, form, previous), throttleOf(service)),
       );
       return new Response(streamOf(context, texts, leave, clock), { headers: HEADERS });
     } catch (error) {

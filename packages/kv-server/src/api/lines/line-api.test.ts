@@ -4,15 +4,15 @@ import { nodeId, systemClock, term, type Clock } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
-import { Places } from '../../admission/connection-limiter.ts';
+import { ConnectionLimiter } from '../../admission/connection-limiter.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import type { KvServiceOptions } from '../../service/service-options.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
-import { Watchers } from '../shared/watch-feed.ts';
-import { LineDoor } from './line-api.ts';
+import { WatchLimiter } from '../shared/watch-feed.ts';
+import { LineApi } from './line-api.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
@@ -67,7 +67,7 @@ class Client {
   }
 }
 
-async function open(options: Partial<KvServiceOptions> & { places?: number; watchers?: Watchers } = {}) {
+async function open(options: Partial<KvServiceOptions> & { limiter?: number; watchers?: WatchLimiter } = {}) {
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, systemClock);
   const service = new KvService({
@@ -79,25 +79,25 @@ async function open(options: Partial<KvServiceOptions> & { places?: number; watc
     ...options,
   });
   service.attach(node);
-  const { clock = systemClock, watchers = new Watchers(4) } = options;
+  const { clock = systemClock, watchers = new WatchLimiter(4) } = options;
   const internal: unknown[] = [];
-  const places = new Places(clock, options.places ?? 10);
-  const door = await LineDoor.open({
+  const limiter = new ConnectionLimiter(clock, options.limiter ?? 10);
+  const api = await LineApi.open({
     listen: { host: '127.0.0.1', port: 0 },
     service,
     clock,
-    places,
+    limiter,
     watchers,
     onInternal: (error) => internal.push(error),
   });
   cleanUps.push(async () => {
     expect(internal).toEqual([]);
-    door.closeNow();
-    await door.close();
+    api.closeNow();
+    await api.close();
   });
   await until(() => machine.level === NEWEST_LEVEL);
-  const client = (): Client => new Client(door.address.port);
-  return { machine, node, service, places, door, client };
+  const client = (): Client => new Client(api.address.port);
+  return { machine, node, service, limiter, door: api, client };
 }
 
 describe('a line', () => {
@@ -208,8 +208,8 @@ describe('a line', () => {
   it('that reads waits for the writes before it, which a follower only passes on', async () => {
     const { client, node } = await open();
     const propose = node.propose.bind(node);
-    node.propose = (command, settle) => {
-      setImmediate(() => setImmediate(() => propose(command, settle)));
+    node.propose = (command, respond) => {
+      setImmediate(() => setImmediate(() => propose(command, respond)));
     };
     const put = (value: string): object => ({ op: 'put', key: 'a', value });
     const get = { op: 'get', key: 'a' };
@@ -290,24 +290,24 @@ describe('a connection', () => {
   });
 
   it('has a place among all, and hears if there is none', async () => {
-    const { client, door } = await open({ places: 1 });
+    const { client, door: api } = await open({ limiter: 1 });
     await client().ask({ op: 'count' });
     expect(await client().end()).toMatchObject([{ code: 'busy', retryable: true }]);
-    expect(door.turnedAway).toBe(1);
+    expect(api.turnedAway).toBe(1);
   });
 
   it('of a client that reads nothing is given up', async () => {
     const clock: Clock = { ...systemClock, schedule: (ms, run) => systemClock.schedule(ms / 1_000, run) };
-    const { client, places } = await open({ clock });
+    const { client, limiter } = await open({ clock });
     const peer = client();
     await peer.ask({ op: 'put', key: 'a', value: 'x'.repeat(1_000_000) });
     peer.socket.pause();
     peer.send(...Array.from({ length: 40 }, () => ({ op: 'get', key: 'a' })));
-    await until(() => places.taken === 0);
+    await until(() => limiter.taken === 0);
   });
 
   it('ends with the server, and writes pass a follower', async () => {
-    const { client, door, node, service } = await open();
+    const { client, door: api, node, service } = await open();
     node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     const peer = client();
     expect(await peer.ask({ op: 'put', key: 'a', value: '' }, { op: 'watch' })).toMatchObject([
@@ -315,7 +315,7 @@ describe('a connection', () => {
       { watch: 1 },
     ]);
     service.refuseNew();
-    await door.close();
+    await api.close();
     expect(await peer.end()).toMatchObject([{}, {}, { watch: 1, code: 'shutting_down', retryable: true }]);
   });
 
@@ -388,15 +388,15 @@ describe('a watch', () => {
 });
 
 it('gives the place of a watch back whose client left while it began', async () => {
-  const watchers = new Watchers();
+  const watchers = new WatchLimiter();
   const leave = vi.fn();
   const enter = vi.spyOn(watchers, 'enter').mockReturnValue(leave);
-  const { client, node, places } = await open({ watchers });
+  const { client, node, limiter } = await open({ watchers });
   node.held = true;
   const leaving = client().send({ op: 'watch', key: 'a' });
   await until(() => enter.mock.calls.length > 0);
   leaving.socket.resetAndDestroy();
-  await until(() => places.taken === 0);
+  await until(() => limiter.taken === 0);
   expect(leave).not.toHaveBeenCalled();
   node.release();
   await until(() => leave.mock.calls.length > 0);

@@ -4,8 +4,8 @@ import { createServer as createTlsServer } from 'node:tls';
 import type { Clock } from '@seaworthy/core';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
-import type { Places } from '../../admission/connection-limiter.ts';
-import { Pace } from '../../admission/tick-budget.ts';
+import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
+import { TickBudget } from '../../admission/tick-budget.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import {
   followCertificates,
@@ -15,21 +15,21 @@ import {
 } from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
 import { HttpError } from '../http/http-error.ts';
-import type { Watchers } from '../shared/watch-feed.ts';
+import type { WatchLimiter } from '../shared/watch-feed.ts';
 import { LineConnection } from './line-connection.ts';
 
 /** A line takes some hundredths of a millisecond. */
-const LINES_PER_TURN = 64;
+const LINES_PER_TICK = 64;
 /** So often, a connection on which nothing happens is asked whether its client is still there. */
 const KEEP_ALIVE_MS = 30_000;
 
-export interface LineDoorOptions {
+export interface LineApiOptions {
   readonly listen: Address;
   readonly service: KvService;
   readonly clock: Clock;
   /** Those of all connections of clients. */
-  readonly places: Places;
-  readonly watchers: Watchers;
+  readonly limiter: ConnectionLimiter;
+  readonly watchers: WatchLimiter;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
   /** Default: no encryption. */
@@ -37,17 +37,17 @@ export interface LineDoorOptions {
 }
 
 /** A port that takes a JSON object in each line. */
-export class LineDoor {
+export class LineApi {
   readonly #server: Server;
-  readonly #options: LineDoorOptions;
-  readonly #pace: Pace;
+  readonly #options: LineApiOptions;
+  readonly #budget: TickBudget;
   readonly #open = new Map<Socket, LineConnection>();
   /** Connections for which there was no room, so far. */
   turnedAway = 0;
 
-  private constructor(options: LineDoorOptions) {
+  private constructor(options: LineApiOptions) {
     this.#options = options;
-    this.#pace = new Pace(options.clock, LINES_PER_TURN);
+    this.#budget = new TickBudget(options.clock, LINES_PER_TICK);
     const { tls } = options;
     const common = {
       allowHalfOpen: true,
@@ -67,16 +67,16 @@ export class LineDoor {
   }
 
   /** Fails as `net.Server` does, such as with `EADDRINUSE`. */
-  static async open(options: LineDoorOptions): Promise<LineDoor> {
-    const door = new LineDoor(options);
+  static async open(options: LineApiOptions): Promise<LineApi> {
+    const api = new LineApi(options);
     await new Promise<void>((resolve, reject) => {
-      door.#server.once('error', reject);
-      door.#server.listen(options.listen, () => {
-        door.#server.off('error', reject);
+      api.#server.once('error', reject);
+      api.#server.listen(options.listen, () => {
+        api.#server.off('error', reject);
         resolve();
       });
     });
-    return door;
+    return api;
   }
 
   /** Where it listens. */
@@ -98,14 +98,14 @@ export class LineDoor {
   }
 
   #receive(socket: Socket): void {
-    const { places, ...others } = this.#options;
-    const connection = new LineConnection({ ...others, socket, pace: this.#pace });
+    const { limiter, ...others } = this.#options;
+    const connection = new LineConnection({ ...others, socket, budget: this.#budget });
     this.#open.set(socket, connection);
     socket.once('close', () => {
       this.#open.delete(socket);
-      places.leave(connection);
+      limiter.leave(connection);
     });
-    if (places.take(connection)) return void connection.serve();
+    if (limiter.take(connection)) return void connection.serve();
     this.turnedAway++;
     connection.refuse(new HttpError('busy', 'the maximum number of connections is reached'));
   }

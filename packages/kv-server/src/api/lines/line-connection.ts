@@ -3,32 +3,32 @@ import type { Socket } from 'node:net';
 import { commandBytes, encodeCommand, NO_SESSION, type Answer } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 
-import type { Pace } from '../../admission/tick-budget.ts';
-import { visitorAt, type Visitor } from '../../service/auth/caller.ts';
+import type { TickBudget } from '../../admission/tick-budget.ts';
+import { callerAt, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { tooFast } from '../../service/refusals.ts';
 import { LARGE_BYTES, refusalError } from '../http/dispatch.ts';
 import { HttpError } from '../http/http-error.ts';
-import { encodeCommandInTurns } from '../shared/encode-in-steps.ts';
+import { encodeCommandInSteps } from '../shared/encode-in-steps.ts';
 import { readDocument } from '../shared/json-document.ts';
 import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
 import { byRevision, changesText, type Form, type Members } from '../shared/outcome-text.ts';
-import type { Ask } from '../shared/store-calls.ts';
-import type { FeedPage, Watchers, WatchFeed } from '../shared/watch-feed.ts';
-import { operationOf, type Caller, type Kind } from './line-operations.ts';
-import { LineCutter } from './line-splitter.ts';
+import type { Execute } from '../shared/store-calls.ts';
+import type { FeedPage, WatchLimiter, WatchFeed } from '../shared/watch-feed.ts';
+import { operationOf, type LineClient, type Kind } from './line-operations.ts';
+import { LineSplitter } from './line-splitter.ts';
 
 /** Requests that are under way together. */
 const MAX_TOGETHER = 256;
 /** A connection with no more under way does not keep others waiting. */
-const MODEST_REQUESTS = 32;
+const LIGHT_CLIENT_REQUESTS = 32;
 /** Longer ones take turns, and so would come too late for those behind them. */
 const SMALL_BYTES = 16_384;
 const MAX_ID_CHARACTERS = 64;
 /** Who takes nothing for so long is given up. */
 const SLOW_READER_MS = 30_000;
 /** For so long a client may take its last answer, and send what nobody wants. */
-const GOODBYE_MS = 1_000;
+const LINGER_MS = 1_000;
 const OPENING_BRACE = 0x7b;
 
 export interface LineConnectionOptions {
@@ -36,8 +36,8 @@ export interface LineConnectionOptions {
   readonly service: KvService;
   readonly clock: Clock;
   /** Counts the lines of all connections that are read in one turn of the event loop. */
-  readonly pace: Pace;
-  readonly watchers: Watchers;
+  readonly budget: TickBudget;
+  readonly watchers: WatchLimiter;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
 }
@@ -56,30 +56,30 @@ interface Watch {
 }
 
 /** One client that sends a request in each line, and gets the answers in the order of the requests. */
-export class LineConnection implements Caller {
-  readonly ask: Ask = (operation) => {
+export class LineConnection implements LineClient {
+  readonly execute: Execute = (operation) => {
     // Small ones are handed over in the order in which they were asked for.
     if (commandBytes(operation) <= LARGE_BYTES) return this.#send(encodeCommand(operation));
-    return encodeCommandInTurns(operation, NO_SESSION, this.turn).then((encoded) => this.#send(encoded));
+    return encodeCommandInSteps(operation, NO_SESSION, this.throttle).then((encoded) => this.#send(encoded));
   };
-  readonly turn = (bytes: number): Promise<void> => this.#options.service.memory.turnFor(bytes);
+  readonly throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
   readonly #options: LineConnectionOptions;
-  readonly #cutter: LineCutter;
-  #visitor: Visitor;
+  readonly #splitter: LineSplitter;
+  #caller: Caller;
   readonly #watches = new Map<number, Watch>();
   /** Watches that begin when their requests are answered. */
   #beginning: (() => void)[] = [];
   #lastWatch = 0;
   #written: Promise<void> = Promise.resolve();
   #waiting = 0;
-  #lastAsked: number | null = null;
+  #lastRequestAt: number | null = null;
   #isClosing = false;
 
   constructor(options: LineConnectionOptions) {
     this.#options = options;
     const { socket, service } = options;
-    this.#visitor = visitorAt(socket, 'lines');
-    this.#cutter = new LineCutter(service.limits.frameBytes, service.memory, () =>
+    this.#caller = callerAt(socket, 'lines');
+    this.#splitter = new LineSplitter(service.limits.frameBytes, service.memory, () =>
       this.#fail(new HttpError('busy', 'the line arrived too slowly while other requests waited for memory')),
     );
     socket.on('error', () => socket.destroy());
@@ -88,15 +88,15 @@ export class LineConnection implements Caller {
     });
   }
 
-  get lastAsked(): number | null {
-    return this.#lastAsked;
+  get lastRequestAt(): number | null {
+    return this.#lastRequestAt;
   }
 
   get isWaiting(): boolean {
     return this.#waiting > 0 || this.#watches.size > 0;
   }
 
-  get isHeldUp(): boolean {
+  get isPaused(): boolean {
     return false;
   }
 
@@ -106,8 +106,8 @@ export class LineConnection implements Caller {
     try {
       // Who has sent everything may still wait for answers.
       for await (const piece of socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>)
-        await this.#take(this.#cutter.push(piece));
-      await this.#take([this.#cutter.rest()]);
+        await this.#take(this.#splitter.push(piece));
+      await this.#take([this.#splitter.rest()]);
       this.#isClosing = true;
       this.#endIfDone();
     } catch (error) {
@@ -116,7 +116,7 @@ export class LineConnection implements Caller {
       if (!socket.destroyed) onInternal(error);
       socket.destroy();
     } finally {
-      this.#cutter.free();
+      this.#splitter.free();
     }
   }
 
@@ -126,7 +126,7 @@ export class LineConnection implements Caller {
   }
 
   /** Ends the connection, on which nothing is under way, to make room for another. */
-  dismiss(): void {
+  evict(): void {
     this.#end();
   }
 
@@ -156,7 +156,7 @@ export class LineConnection implements Caller {
   }
 
   login(authorization: string): void {
-    this.#visitor = { ...this.#visitor, authorization };
+    this.#caller = { ...this.#caller, authorization };
   }
 
   unwatch(watch: number): boolean {
@@ -178,13 +178,13 @@ export class LineConnection implements Caller {
   }
 
   async #take(lines: readonly Uint8Array[]): Promise<void> {
-    const { clock, pace } = this.#options;
+    const { clock, budget } = this.#options;
     let together: LineRequest[] = [];
     try {
       for (const line of lines) {
         if (isBlank(line)) continue;
-        this.#lastAsked = clock.monotonicNow();
-        if (!pace.passes(1)) await new Promise<void>((resolve) => pace.later(1, resolve));
+        this.#lastRequestAt = clock.monotonicNow();
+        if (!budget.passes(1)) await new Promise<void>((resolve) => budget.later(1, resolve));
         const request = await this.#read(line);
         if (!mayJoin(together, request)) {
           await this.#answer(together);
@@ -205,7 +205,7 @@ export class LineConnection implements Caller {
     let id: unknown;
     try {
       const isSmall = line.length <= SMALL_BYTES;
-      const document = await readDocument(line, this.turn);
+      const document = await readDocument(line, this.throttle);
       const { op, id: given, ...members } = document.root as Record<string, unknown>;
       id = idOf(given);
       this.#limitRate(line.length);
@@ -254,9 +254,9 @@ export class LineConnection implements Caller {
         encoded,
         (reply) => (reply.ok ? resolve(reply.answer) : reject(refusalError(reply.refusal))),
         true,
-        this.#waiting <= MODEST_REQUESTS,
+        this.#waiting <= LIGHT_CLIENT_REQUESTS,
         undefined,
-        this.#visitor,
+        this.#caller,
       );
     });
   }
@@ -272,7 +272,7 @@ export class LineConnection implements Caller {
     const { socket, onInternal } = this.#options;
     this.#written = this.#written
       .then(async () => {
-        for await (const chunk of chunksOf(text, this.turn)) {
+        for await (const chunk of chunksOf(text, this.throttle)) {
           if (!socket.writable) return;
           if (!socket.write(chunk)) await this.#drained();
         }
@@ -311,7 +311,7 @@ export class LineConnection implements Caller {
     socket.end();
     // To close while the client still sends would take the last answer from it.
     socket.on('data', () => undefined).resume();
-    const cancel = clock.schedule(GOODBYE_MS, () => socket.destroy());
+    const cancel = clock.schedule(LINGER_MS, () => socket.destroy());
     socket.once('close', cancel);
   }
 }

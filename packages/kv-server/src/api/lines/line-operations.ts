@@ -17,20 +17,20 @@ import {
   readKey,
   readPage,
   transact,
-  type Ask,
+  type Execute,
 } from '../shared/store-calls.ts';
 import { readTransaction, transactionShell } from '../shared/transaction-body.ts';
 import { fromBytes } from '../shared/values.ts';
 import { WatchFeed } from '../shared/watch-feed.ts';
-import { inTurns, type TakeTurn } from '../shared/work.ts';
+import { runInSteps, type Throttle } from '../shared/work.ts';
 
 /** Writes may be under way together, as they are done in their order, and so may reads. All else is alone. */
 export type Kind = 'write' | 'read' | 'alone';
 
 /** Whom an operation is carried out for. */
-export interface Caller {
-  readonly ask: Ask;
-  readonly turn: TakeTurn;
+export interface LineClient {
+  readonly execute: Execute;
+  readonly throttle: Throttle;
   /** Begins to send changes once the request is answered, and returns the number of the watch. */
   watch(feed: WatchFeed, form: Form, withPrevious: boolean): Promise<{ watch: number; since: number }>;
   /** Makes itself known for all that follows, as the header `Authorization` does. */
@@ -43,7 +43,7 @@ export interface Caller {
 export interface LineOperation {
   readonly kind: Kind;
   /** Checks what was given with it, and returns what carries it out. Throws {@link HttpError}. */
-  prepare(name: string, given: unknown, document: JsonDocument): (caller: Caller) => Promise<Members>;
+  prepare(name: string, given: unknown, document: JsonDocument): (client: LineClient) => Promise<Members>;
 }
 
 const text = z.string();
@@ -59,7 +59,7 @@ function operation<Shape extends z.ZodRawShape>(
   shape: Shape,
   run: (
     given: z.infer<z.ZodObject<Shape, z.core.$strict>>,
-    caller: Caller,
+    client: LineClient,
     document: JsonDocument,
   ) => Promise<Members>,
 ): LineOperation {
@@ -68,7 +68,7 @@ function operation<Shape extends z.ZodRawShape>(
     kind,
     prepare: (name, given, document) => {
       const members = checked(schema, given, name);
-      return (caller) => run(members, caller, document);
+      return (client) => run(members, client, document);
     },
   };
 }
@@ -81,35 +81,35 @@ const written = ({ succeeded, revision }: { succeeded: boolean; revision: number
 /** All operations by their names. */
 export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
   Object.entries({
-    get: operation('read', { ...keyed, ...past }, async (given, { ask }, document) => {
+    get: operation('read', { ...keyed, ...past }, async (given, { execute }, document) => {
       const isSerializable = given.consistency === 'serializable';
-      const found = await readKey(ask, keyIn(given, document), given.revision, isSerializable);
+      const found = await readKey(execute, keyIn(given, document), given.revision, isSerializable);
       return { ...stateMembers(found.current, given.encoding), revision: found.revision };
     }),
     put: operation(
       'write',
       { ...keyed, value: text, lease: positive.optional() },
-      async (given, { ask }, document) => {
+      async (given, { execute }, document) => {
         const [key, value] = [keyIn(given, document), valueIn(given, document)];
-        if (given.lease === undefined) return written(await ask({ op: 'put', key, value }));
+        if (given.lease === undefined) return written(await execute({ op: 'put', key, value }));
         const put = { do: 'put', key, value, lease: given.lease, previous: false } as const;
-        return written(await transact(ask, only(put)));
+        return written(await transact(execute, only(put)));
       },
     ),
-    append: operation('write', { ...keyed, value: text }, async (given, { ask }, document) =>
-      written(await ask({ op: 'append', key: keyIn(given, document), value: valueIn(given, document) })),
+    append: operation('write', { ...keyed, value: text }, async (given, { execute }, document) =>
+      written(await execute({ op: 'append', key: keyIn(given, document), value: valueIn(given, document) })),
     ),
-    delete: operation('write', keyed, async (given, { ask }, document) =>
-      written(await ask({ op: 'delete', key: keyIn(given, document) })),
+    delete: operation('write', keyed, async (given, { execute }, document) =>
+      written(await execute({ op: 'delete', key: keyIn(given, document) })),
     ),
     cas: operation(
       'write',
       { ...keyed, expected: text.nullable(), value: text },
-      async (given, { ask }, document) => {
+      async (given, { execute }, document) => {
         const { expected: wanted, encoding: as } = given;
         const expected = wanted === null ? null : document.bytesOf('expected', wanted, as);
         const [key, value] = [keyIn(given, document), valueIn(given, document)];
-        const answer = await ask({ op: 'cas', key, expected, value });
+        const answer = await execute({ op: 'cas', key, expected, value });
         if (answer.succeeded) return written(answer);
         const { current } = answer;
         return {
@@ -118,17 +118,24 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
         };
       },
     ),
-    incr: operation('write', { ...keyed, by: z.int().default(1) }, (given, { ask }, document) =>
-      increment(ask, keyIn(given, document), given.by),
+    incr: operation('write', { ...keyed, by: z.int().default(1) }, (given, { execute }, document) =>
+      increment(execute, keyIn(given, document), given.by),
     ),
     list: operation(
       'alone',
       { ...range, ...past, limit: positive.optional(), reverse: flag, keysOnly: flag },
-      async (given, { ask }, document) => {
+      async (given, { execute }, document) => {
         const { revision = 0, limit = 0, reverse, keysOnly } = given;
         const serializable = given.consistency === 'serializable';
         const keys = rangeIn(given, document);
-        const page = await readPage(ask, { range: keys, limit, revision, reverse, keysOnly, serializable });
+        const page = await readPage(execute, {
+          range: keys,
+          limit,
+          revision,
+          reverse,
+          keysOnly,
+          serializable,
+        });
         return {
           revision: page.revision,
           items: itemsText(page.items, given, !keysOnly),
@@ -136,16 +143,20 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
         };
       },
     ),
-    count: operation('alone', { ...range, ...past }, async (given, { ask, turn }, document) => {
+    count: operation('alone', { ...range, ...past }, async (given, { execute, throttle }, document) => {
       const { revision = 0 } = given;
       const serializable = given.consistency === 'serializable';
-      return { ...(await countKeys(ask, { range: rangeIn(given, document), revision, serializable }, turn)) };
+      return {
+        ...(await countKeys(execute, { range: rangeIn(given, document), revision, serializable }, throttle)),
+      };
     }),
-    txn: operation('alone', transactionShell.shape, async (given, { ask, turn }, document) => {
+    txn: operation('alone', transactionShell.shape, async (given, { execute, throttle }, document) => {
       const { encoding: as, keyEncoding, ...plain } = given;
-      const transaction = await inTurns(readTransaction(document, plain, given), turn);
+      const transaction = await runInSteps(readTransaction(document, plain, given), throttle);
       const isRead = isReadOnly(transaction);
-      const done = isRead ? await query(ask, transaction) : await transact(ask, transaction, turn);
+      const done = isRead
+        ? await query(execute, transaction)
+        : await transact(execute, transaction, throttle);
       return doneMembers(transaction, done, { encoding: as, keyEncoding });
     }),
     watch: operation(
@@ -157,48 +168,50 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
         previous: flag,
         only: z.enum(['all', 'puts', 'deletes']).default('all'),
       },
-      async (given, caller, document) => {
+      async (given, client, document) => {
         const { key, previous, since } = given;
         refuseBoth(key, given.prefix, given.from, given.to);
         const keys =
           key === undefined
             ? rangeIn(given, document)
             : { key: document.bytesOf('key', key, given.keyEncoding), end: null };
-        const feed = new WatchFeed(caller.ask, { range: keys, previous, only: given.only }, since);
-        return { ...(await caller.watch(feed, given, previous)) };
+        const feed = new WatchFeed(client.execute, { range: keys, previous, only: given.only }, since);
+        return { ...(await client.watch(feed, given, previous)) };
       },
     ),
-    unwatch: operation('alone', { watch: positive }, async ({ watch }, caller) => ({
-      succeeded: caller.unwatch(watch),
+    unwatch: operation('alone', { watch: positive }, async ({ watch }, client) => ({
+      succeeded: client.unwatch(watch),
     })),
     grant: operation(
       'alone',
       { ttlMs: positive, lease: positive.optional() },
-      ({ ttlMs, lease = 0 }, { ask }) => grantLease(ask, ttlMs, lease),
+      ({ ttlMs, lease = 0 }, { execute }) => grantLease(execute, ttlMs, lease),
     ),
-    renew: operation('alone', { lease: positive }, ({ lease }, { ask }) => renewLease(ask, lease)),
-    revoke: operation('alone', { lease: positive }, ({ lease }, { ask }) => revokeLease(ask, lease)),
-    lease: operation('alone', { lease: positive, keys: flag, ...form }, (given, { ask }) =>
-      showLease(ask, given.lease, given.keys, given),
+    renew: operation('alone', { lease: positive }, ({ lease }, { execute }) => renewLease(execute, lease)),
+    revoke: operation('alone', { lease: positive }, ({ lease }, { execute }) => revokeLease(execute, lease)),
+    lease: operation('alone', { lease: positive, keys: flag, ...form }, (given, { execute }) =>
+      showLease(execute, given.lease, given.keys, given),
     ),
-    leases: operation('alone', {}, (_, { ask }) => listLeases(ask)),
+    leases: operation('alone', {}, (_, { execute }) => listLeases(execute)),
     login: operation(
       'alone',
       { user: text.optional(), password: text.optional(), token: text.optional() },
-      async ({ user, password, token }, caller) => {
+      async ({ user, password, token }, client) => {
         if (
           (token === undefined) === (user === undefined) ||
           (user === undefined) !== (password === undefined)
         )
           throw new HttpError('invalid_request', 'login: expected `user` and `password`, or `token`');
         const basic = Buffer.from(`${user}:${password}`).toString('base64');
-        caller.login(token === undefined ? `Basic ${basic}` : `Bearer ${token}`);
+        client.login(token === undefined ? `Basic ${basic}` : `Bearer ${token}`);
         // Fails at once if that is not right.
-        await query(caller.ask, only());
+        await query(client.execute, only());
         return { succeeded: true };
       },
     ),
-    compact: operation('alone', { revision: positive }, ({ revision }, { ask }) => compact(ask, revision)),
+    compact: operation('alone', { revision: positive }, ({ revision }, { execute }) =>
+      compact(execute, revision),
+    ),
   }),
 );
 

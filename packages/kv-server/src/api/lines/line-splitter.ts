@@ -1,4 +1,4 @@
-import type { RequestMemory, Room } from '../../admission/request-memory.ts';
+import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
 import { HttpError } from '../http/http-error.ts';
 import { addPiece, NO_MEMORY } from '../http/read-body.ts';
 
@@ -7,13 +7,13 @@ const LINE_FEED = 0x0a;
 const UNCOUNTED_BYTES = 65_536;
 
 /** Cuts what arrives into lines, and takes memory for long ones. */
-export class LineCutter {
+export class LineSplitter {
   readonly #maxBytes: number;
   readonly #memory: RequestMemory;
   readonly #onRevoked: () => void;
   #pieces: Uint8Array[] = [];
   #length = 0;
-  #room: Room | null = null;
+  #reservation: MemoryReservation | null = null;
 
   /** `onRevoked` is called when a line takes too long to arrive while others wait for memory. */
   constructor(maxBytes: number, memory: RequestMemory, onRevoked: () => void) {
@@ -43,8 +43,8 @@ export class LineCutter {
 
   /** Gives the memory back. */
   free(): void {
-    this.#room?.free();
-    this.#room = null;
+    this.#reservation?.free();
+    this.#reservation = null;
   }
 
   #add(piece: Uint8Array): void {
@@ -53,13 +53,13 @@ export class LineCutter {
       throw new HttpError('frame_too_large', `a line has at most ${this.#maxBytes} bytes`);
     addPiece(this.#pieces, piece);
     if (this.#length <= UNCOUNTED_BYTES) return;
-    const hasRoom = this.#room?.grow(piece.length) ?? this.#receive();
-    if (!hasRoom) throw new HttpError('busy', NO_MEMORY);
+    const hasCapacity = this.#reservation?.grow(piece.length) ?? this.#receive();
+    if (!hasCapacity) throw new HttpError('busy', NO_MEMORY);
   }
 
   #receive(): boolean {
-    this.#room = this.#memory.receive(this.#length, this.#onRevoked);
-    return this.#room !== null;
+    this.#reservation = this.#memory.receive(this.#length, this.#onRevoked);
+    return this.#reservation !== null;
   }
 
   #take(): Uint8Array {
@@ -67,7 +67,7 @@ export class LineCutter {
     const line = only !== undefined && this.#pieces.length === 1 ? only : Buffer.concat(this.#pieces);
     this.#pieces = [];
     this.#length = 0;
-    this.#room?.arrived();
+    this.#reservation?.arrived();
     return line;
   }
 }

@@ -12,9 +12,9 @@ import {
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { closeDoors, openDoors, Peer, until, type OpenDoors } from '../../testing/apis.ts';
+import { closeApis, openApis, Peer, until, type OpenApis } from '../../testing/apis.ts';
 
-afterEach(closeDoors);
+afterEach(closeApis);
 
 const MIB = 1_048_576;
 const RAW = { 'content-type': 'application/octet-stream' };
@@ -23,135 +23,132 @@ const asks = async (peer: Peer): Promise<string> => await peer.begin('GET', '/li
 
 describe('when all connections are in use', () => {
   it('a newcomer is refused at once, though it has not asked for anything', async () => {
-    const doors = await openDoors({ maxConnections: 1 });
-    await asks(new Peer(doors));
-    const late = await new Peer(doors).until(({ hasEnded }) => hasEnded);
+    const apis = await openApis({ maxConnections: 1 });
+    await asks(new Peer(apis));
+    const late = await new Peer(apis).until(({ hasEnded }) => hasEnded);
     expect(late.text).toMatch(/^HTTP\/1\.1 503 Service Unavailable\r\n/);
     expect(late.text).toMatch(/retry-after: 1\r\n/);
     expect(late.text).toMatch(/"code":"busy","retryable":true/);
-    expect(doors.listener).toMatchObject({ connections: 1, turnedAway: 1 });
+    expect(apis.listener).toMatchObject({ connections: 1, turnedAway: 1 });
   });
 
   it('a newcomer gets the place of one that never asked for anything', async () => {
-    const doors = await openDoors({ maxConnections: 2 });
-    const polite = new Peer(doors);
+    const apis = await openApis({ maxConnections: 2 });
+    const polite = new Peer(apis);
     await asks(polite);
-    const silent = new Peer(doors);
-    await until(() => doors.listener.connections === 2);
-    doors.idle(1_000);
-    await asks(new Peer(doors));
+    const silent = new Peer(apis);
+    await until(() => apis.listener.connections === 2);
+    apis.idle(1_000);
+    await asks(new Peer(apis));
     await silent.until(({ hasEnded }) => hasEnded);
     await asks(polite);
-    expect(doors.listener.turnedAway).toBe(0);
+    expect(apis.listener.turnedAway).toBe(0);
   });
 
   it('a newcomer gets the place of a WebSocket that does nothing, which is told why it ends', async () => {
-    const doors = await openDoors({ maxConnections: 1 });
-    const idle = new WebSocket(
-      `ws://127.0.0.1:${doors.listener.address.port}${NATIVE_PATH}`,
-      NATIVE_PROTOCOL,
-    );
+    const apis = await openApis({ maxConnections: 1 });
+    const idle = new WebSocket(`ws://127.0.0.1:${apis.listener.address.port}${NATIVE_PATH}`, NATIVE_PROTOCOL);
     const closed = once(idle, 'close');
     await once(idle, 'message');
-    doors.idle(1_000);
-    await asks(new Peer(doors));
+    apis.idle(1_000);
+    await asks(new Peer(apis));
     const [code, reason] = (await closed) as [number, Buffer];
     expect([code, reason.toString()]).toEqual([1013, expect.stringMatching(/^busy: /)]);
   });
 
   it('whoever waits for an answer keeps its place, however long that takes', async () => {
-    const doors = await openDoors({ maxConnections: 1 });
-    doors.node.held = true;
-    const waiting = new Peer(doors).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': 1 }, 'x');
-    await until(() => doors.service.inFlight === 1);
-    doors.idle(60_000);
-    await new Peer(doors).until(({ hasEnded }) => hasEnded);
-    doors.node.release();
+    const apis = await openApis({ maxConnections: 1 });
+    apis.node.held = true;
+    const waiting = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': 1 }, 'x');
+    await until(() => apis.service.inFlight === 1);
+    apis.idle(60_000);
+    await new Peer(apis).until(({ hasEnded }) => hasEnded);
+    apis.node.release();
     expect(await waiting.answer()).toMatch(/"revision":1/);
   });
 });
 
 it('reads every header, however many there are', async () => {
-  const doors = await openDoors();
+  const apis = await openApis();
   const many = Object.fromEntries(Array.from({ length: 1_500 }, (_, n) => [`x-${n}`, 'x']));
-  const peer = new Peer(doors).begin('PUT', '/v1/kv/a', { ...many, ...RAW, 'content-length': 1 }, 'x');
+  const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...many, ...RAW, 'content-length': 1 }, 'x');
   expect(await peer.answer()).toMatch(/"revision":1/);
 });
 
 it('does not let others wait for all that one connection asks for ahead of its answers', async () => {
-  const doors = await openDoors();
-  const greedy = new Peer(doors);
+  const apis = await openApis();
+  const greedy = new Peer(apis);
   const answers = (): number => greedy.text.split('HTTP/1.1 404').length - 1;
   const get = 'GET /v1/kv/a HTTP/1.1\r\nhost: n1:7400\r\n';
   greedy.socket.write(`${`${get}\r\n`.repeat(1_999)}${get}connection: close\r\n\r\n`);
   await greedy.until(({ text }) => text !== '');
-  expect(await asks(new Peer(doors))).toMatch(/^HTTP\/1\.1 200 /);
+  expect(await asks(new Peer(apis))).toMatch(/^HTTP\/1\.1 200 /);
   expect(answers()).toBeLessThan(1_000);
   await greedy.until(({ hasEnded }) => hasEnded);
   expect(answers()).toBe(2_000);
 });
 
 describe('a body that is not worth reading', () => {
-  const put = (doors: OpenDoors, path = '/v1/kv/a', headers = {}): Peer =>
-    new Peer(doors).begin('PUT', path, { ...RAW, 'content-length': MIB, ...headers });
+  const put = (apis: OpenApis, path = '/v1/kv/a', headers = {}): Peer =>
+    new Peer(apis).begin('PUT', path, { ...RAW, 'content-length': MIB, ...headers });
 
-  it.each<[string, RegExp, (doors: OpenDoors) => Peer]>([
+  it.each<[string, RegExp, (apis: OpenApis) => Peer]>([
     [
       'at a follower',
       /^HTTP\/1\.1 307 .*location: http:\/\/n2:7400\/v1\/kv\/a\r\n/is,
-      (doors) => (doors.follow('n2'), put(doors)),
+      (apis) => (apis.follow('n2'), put(apis)),
     ],
     [
       'of a key that is too long',
       /^HTTP\/1\.1 414 .*key_too_long/s,
-      (doors) => put(doors, `/v1/kv/${'k'.repeat(5000)}`),
+      (apis) => put(apis, `/v1/kv/${'k'.repeat(5000)}`),
     ],
     [
       'of another type',
       /^HTTP\/1\.1 415 /,
-      (doors) => put(doors, '/v1/kv/a', { 'content-type': 'text/plain' }),
+      (apis) => put(apis, '/v1/kv/a', { 'content-type': 'text/plain' }),
     ],
     [
       'that is too long',
       /^HTTP\/1\.1 413 .*frame_too_large/s,
-      (doors) => put(doors, '/v1/kv/a', { 'content-length': 5 * MIB }),
+      (apis) => put(apis, '/v1/kv/a', { 'content-length': 5 * MIB }),
     ],
     [
       'of a value that is too long',
       /^HTTP\/1\.1 413 .*value_too_large/s,
-      (doors) => put(doors, '/v1/kv/a', { 'content-length': 2 * MIB }),
+      (apis) => put(apis, '/v1/kv/a', { 'content-length': 2 * MIB }),
     ],
-    ['for nobody', /^HTTP\/1\.1 404 /, (doors) => put(doors, '/v2/kv/a')],
+    ['for nobody', /^HTTP\/1\.1 404 /, (apis) => put(apis, '/v2/kv/a')],
     [
       'without memory for it',
       /^HTTP\/1\.1 503 .*retry-after: 1\r\n.*"code":"busy"/is,
-      (doors) => (doors.service.memory.take(60 * MIB), put(doors)),
+      (apis) => (apis.service.memory.take(60 * MIB), put(apis)),
     ],
   ])('%s is answered before it comes, and the client may still send it', async (_, expected, send) => {
-    const doors = await openDoors();
-    const peer = send(doors);
+    const apis = await openApis();
+    const peer = send(apis);
     expect(await peer.answer()).toMatch(expected);
     expect(peer.text).toMatch(/connection: close\r\n/i);
     for (let sent = 0; sent < MIB; sent += 65_536) peer.socket.write(Buffer.alloc(65_536));
     await peer.until(({ hasEnded }) => hasEnded);
     expect(peer.text).toMatch(expected);
-    expect(doors.internal).toEqual([]);
+    expect(apis.internal).toEqual([]);
   });
 
   it('is not asked for by a server that was asked first', async () => {
-    const doors = await openDoors();
+    const apis = await openApis();
     const expecting = { ...RAW, expect: '100-continue', 'content-length': 1 };
-    const peer = new Peer(doors).begin('PUT', '/v1/kv/a', expecting);
+    const peer = new Peer(apis).begin('PUT', '/v1/kv/a', expecting);
     await peer.until(({ text }) => text === 'HTTP/1.1 100 Continue\r\n\r\n');
     peer.socket.write('x');
     expect(await peer.answer()).toMatch(/"revision":1/);
-    doors.follow('n2');
-    expect(await new Peer(doors).begin('PUT', '/v1/kv/a', expecting).answer()).toMatch(/^HTTP\/1\.1 307 /);
+    apis.follow('n2');
+    expect(await new Peer(apis).begin('PUT', '/v1/kv/a', expecting).answer()).toMatch(/^HTTP\/1\.1 307 /);
   });
 
   it('and is short leaves the connection to the next request', async () => {
-    const doors = await openDoors();
-    const peer = new Peer(doors).begin('PUT', '/v2/kv/a', { ...RAW, 'content-length': 5 }, 'hello');
+    const apis = await openApis();
+    const peer = new Peer(apis).begin('PUT', '/v2/kv/a', { ...RAW, 'content-length': 5 }, 'hello');
     expect(await peer.answer()).toMatch(/^HTTP\/1\.1 404 /);
     expect(await asks(peer)).toMatch(/^HTTP\/1\.1 200 /);
   });
@@ -159,36 +156,36 @@ describe('a body that is not worth reading', () => {
 
 describe('a body', () => {
   it('takes memory until it is answered', async () => {
-    const doors = await openDoors();
-    doors.node.held = true;
+    const apis = await openApis();
+    apis.node.held = true;
     const headers = { ...RAW, 'content-length': MIB };
-    const peer = new Peer(doors).begin('PUT', '/v1/kv/a', headers, 'x'.repeat(MIB));
-    await until(() => doors.service.inFlight === 1);
-    expect(doors.service.memory.taken).toBe(MIB);
-    doors.node.release();
+    const peer = new Peer(apis).begin('PUT', '/v1/kv/a', headers, 'x'.repeat(MIB));
+    await until(() => apis.service.inFlight === 1);
+    expect(apis.service.memory.taken).toBe(MIB);
+    apis.node.release();
     expect(await peer.answer()).toMatch(/"revision":1/);
-    expect(doors.service.memory.taken).toBe(0);
-    expect(doors.machine.get(Buffer.from('a')).current?.value).toHaveLength(MIB);
+    expect(apis.service.memory.taken).toBe(0);
+    expect(apis.machine.get(Buffer.from('a')).current?.value).toHaveLength(MIB);
   });
 
   it('that ends early gives its memory back, and is no fault of the server', async () => {
-    const doors = await openDoors();
-    const peer = new Peer(doors).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': MIB }, 'x');
-    await until(() => doors.service.memory.taken === MIB);
+    const apis = await openApis();
+    const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': MIB }, 'x');
+    await until(() => apis.service.memory.taken === MIB);
     peer.socket.destroy();
-    await until(() => doors.service.memory.taken === 0);
-    expect(doors.internal).toEqual([]);
-    expect(doors.machine.keys).toBe(0);
+    await until(() => apis.service.memory.taken === 0);
+    expect(apis.internal).toEqual([]);
+    expect(apis.machine.keys).toBe(0);
   });
 
   it('may come in pieces that do not say how many there are', async () => {
-    const doors = await openDoors();
-    const peer = new Peer(doors).begin('PUT', '/v1/kv/a', { ...RAW, 'transfer-encoding': 'chunked' });
+    const apis = await openApis();
+    const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'transfer-encoding': 'chunked' });
     for (let piece = 0; piece < 3; piece++) peer.socket.write(`10000\r\n${'x'.repeat(65_536)}\r\n`);
-    await until(() => doors.service.memory.taken > 65_536);
+    await until(() => apis.service.memory.taken > 65_536);
     peer.socket.write('0\r\n\r\n');
     expect(await peer.answer()).toMatch(/"revision":1/);
-    expect(doors.machine.get(Buffer.from('a')).current?.value).toHaveLength(3 * 65_536);
+    expect(apis.machine.get(Buffer.from('a')).current?.value).toHaveLength(3 * 65_536);
   });
 });
 
@@ -197,21 +194,21 @@ describe('whoever sends more than it may per second', () => {
   const rates = { requestsEach: 0.0001, burstMs: 1 };
 
   it('hears over HTTP when to try again, and may still look after the server', async () => {
-    const doors = await openDoors({ rates });
-    const peer = new Peer(doors);
+    const apis = await openApis({ rates });
+    const peer = new Peer(apis);
     expect(await peer.begin('GET', '/v1/kv/a').answer()).toMatch(/^HTTP\/1\.1 404 /);
     const refused = await peer.begin('GET', '/v1/kv/a').answer();
     expect(refused).toMatch(
       /^HTTP\/1\.1 503 .*retry-after: \d{4,5}\r\n.*"code":"busy".*"retryAfterMs":\d{7,8}\b/is,
     );
     expect(await asks(peer)).toMatch(/^HTTP\/1\.1 200 /);
-    expect(doors.service.refusals.get('busy')).toBe(1);
+    expect(apis.service.refusals.get('busy')).toBe(1);
   });
 
   it('hears so over WebSocket, too', async () => {
-    const doors = await openDoors({ rates });
+    const apis = await openApis({ rates });
     const socket = new WebSocket(
-      `ws://127.0.0.1:${doors.listener.address.port}${NATIVE_PATH}`,
+      `ws://127.0.0.1:${apis.listener.address.port}${NATIVE_PATH}`,
       NATIVE_PROTOCOL,
     );
     await once(socket, 'message');

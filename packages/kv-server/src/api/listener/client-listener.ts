@@ -14,12 +14,12 @@ import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
-import type { Backlog } from '../../admission/bulk-throttle.ts';
-import { usageOf } from '../../admission/client-credit.ts';
-import type { Places } from '../../admission/connection-limiter.ts';
+import type { Scheduler } from '../../admission/bulk-throttle.ts';
+import { creditOf } from '../../admission/client-credit.ts';
+import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
 import { Pipelines } from '../../admission/pipelines.ts';
-import { ReadingTurns } from '../../admission/read-throttle.ts';
-import { Turns } from '../../admission/tick-queue.ts';
+import { ReadThrottle } from '../../admission/read-throttle.ts';
+import { TickQueue } from '../../admission/tick-queue.ts';
 import { continueOnceRead, UnreadBodies } from '../../admission/unread-bodies.ts';
 import {
   followCertificates,
@@ -28,15 +28,15 @@ import {
   type ListenerTls,
 } from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
-import type { GrpcDoor } from '../grpc/grpc-api.ts';
+import type { GrpcApi } from '../grpc/grpc-api.ts';
 import { HttpError } from '../http/http-error.ts';
-import { rawAnswer } from '../http/raw-response.ts';
+import { rawResponse } from '../http/raw-response.ts';
 import type { LiveSockets } from '../live/live-sockets.ts';
-import type { NativeDoor } from '../native/native-api.ts';
-import { MAX_GOODBYES, Reception } from './acceptor.ts';
+import type { NativeApi } from '../native/native-api.ts';
+import { MAX_REJECTING, Acceptor } from './acceptor.ts';
 import { ClientRequest } from './client-request.ts';
 import { createHealthServer } from './health-server.ts';
-import { handToHttp, hearFirstBytes } from './protocol-sniffer.ts';
+import { handToHttp, sniffProtocol } from './protocol-sniffer.ts';
 
 export interface ClientListenerOptions {
   readonly host: string;
@@ -44,11 +44,11 @@ export interface ClientListenerOptions {
   readonly port: number;
   /** `bindings.incoming`: the request as Node has it, which a `fetch` of Hono takes as its environment. */
   readonly fetch: (request: Request, bindings: HttpBindings) => Response | Promise<Response>;
-  readonly native: NativeDoor;
+  readonly native: NativeApi;
   /** Takes the WebSockets of live pages. Default: there are none. */
   readonly live?: LiveSockets | undefined;
   /** Takes who speaks HTTP/2. Default: nobody does. */
-  readonly grpc?: GrpcDoor | undefined;
+  readonly grpc?: GrpcApi | undefined;
   /** Refuses requests before anything is done for them. Default: none. */
   readonly refuse?: (request: IncomingMessage) => HttpError | null;
   /** The same for requests for a WebSocket. */
@@ -60,7 +60,9 @@ export interface ClientListenerOptions {
   /** Default: the clock of this machine. */
   readonly clock?: Clock;
   /** Tells when the requests of busy connections have their turn. Default: they give way to nobody. */
-  readonly backlog?: Backlog;
+  readonly scheduler?: Scheduler;
+  /** @deprecated Use {@link ClientListenerOptions.scheduler}. */
+  readonly backlog?: Scheduler;
   /** Default: no encryption. */
   readonly tls?: ListenerTls | undefined;
 }
@@ -70,7 +72,7 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const MAX_HEADER_BYTES = 32_768;
 
 /** Where clients come in. */
-export interface ClientDoors {
+export interface ClientApis {
   /** Where it listens. */
   readonly address: { readonly host: string; readonly port: number };
   /** Open connections, where that is known. */
@@ -84,20 +86,20 @@ export interface ClientDoors {
 }
 
 /** The one port for clients: HTTP, and WebSockets for whoever upgrades. */
-export class ClientListener implements ClientDoors {
+export class ClientListener implements ClientApis {
   readonly #server: Server;
-  readonly #reception: Reception | null;
+  readonly #acceptor: Acceptor | null;
   readonly #health: Server | null;
-  readonly #grpc: GrpcDoor | null;
+  readonly #grpc: GrpcApi | null;
 
   constructor(
     server: Server,
-    reception: Reception | null = null,
+    acceptor: Acceptor | null = null,
     health: Server | null = null,
-    grpc: GrpcDoor | null = null,
+    grpc: GrpcApi | null = null,
   ) {
     this.#server = server;
-    this.#reception = reception;
+    this.#acceptor = acceptor;
     this.#health = health;
     this.#grpc = grpc;
   }
@@ -109,16 +111,21 @@ export class ClientListener implements ClientDoors {
   }
 
   get connections(): number {
-    return this.#reception?.places.taken ?? 0;
+    return this.#acceptor?.limiter.taken ?? 0;
   }
 
   /** The places of all connections of clients; null where nobody counts them. */
-  get places(): Places | null {
-    return this.#reception?.places ?? null;
+  get limiter(): ConnectionLimiter | null {
+    return this.#acceptor?.limiter ?? null;
+  }
+
+  /** @deprecated Use {@link ClientListener.limiter}. */
+  get places(): ConnectionLimiter | null {
+    return this.limiter;
   }
 
   get turnedAway(): number {
-    return this.#reception?.turnedAway ?? 0;
+    return this.#acceptor?.turnedAway ?? 0;
   }
 
   /** Takes no new connections and resolves when the open ones have had their answers, or at once with `now`. */
@@ -126,7 +133,7 @@ export class ClientListener implements ClientDoors {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
       this.#server.closeIdleConnections();
-      this.#reception?.dismissSilent();
+      this.#acceptor?.closeSilent();
       this.#grpc?.close();
     });
     this.#closeHealth();
@@ -135,7 +142,7 @@ export class ClientListener implements ClientDoors {
   /** Ends the connections that are still open. */
   closeNow(): void {
     this.#server.closeAllConnections();
-    this.#reception?.dismissSilent();
+    this.#acceptor?.closeSilent();
     this.#grpc?.closeNow();
     this.#closeHealth();
   }
@@ -148,28 +155,36 @@ export class ClientListener implements ClientDoors {
 
 /** Listens for clients. Fails as `net.Server` does, such as with `EADDRINUSE`. */
 export async function listenForClients(options: ClientListenerOptions): Promise<ClientListener> {
-  const { host, port, native, maxConnections, clock = systemClock, backlog = clock } = options;
-  const reception = new Reception(clock, maxConnections);
+  const {
+    host,
+    port,
+    native,
+    maxConnections,
+    clock = systemClock,
+    scheduler = options.backlog ?? clock,
+  } = options;
+  const acceptor = new Acceptor(clock, maxConnections);
   // Replacing the global Request and Response would be felt by the program that this server is embedded in.
   const listen = getRequestListener((request, bindings) => options.fetch(request, bindings as HttpBindings), {
     overrideGlobalObjects: false,
   });
-  const unreadBodies = new UnreadBodies(clock, backlog);
-  const readingTurns = new ReadingTurns(clock);
-  const turns = new Turns(clock, backlog);
-  const lightTurns = new Turns(clock);
-  const inTurn = (work: () => void): void => turns.take(work);
+  const unreadBodies = new UnreadBodies(clock, scheduler);
+  const readThrottle = new ReadThrottle(clock);
+  const bulkQueue = new TickQueue(clock, scheduler);
+  const lightQueue = new TickQueue(clock);
+  const enqueue = (work: () => void): void => bulkQueue.take(work);
   const pipelines = new Pipelines();
   const answer = (request: IncomingMessage, response: ServerResponse): void =>
     pipelines.take(request.socket, response, () => handle(request, response));
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
-    reception.asked(request.socket, response);
-    readingTurns.begins(request, response);
+    acceptor.onRequest(request.socket, response);
+    readThrottle.begins(request, response);
     unreadBodies.expect(request, response);
     const refused = options.refuse?.(request) ?? null;
     if (refused !== null) answerAtOnce(response, refused);
     else if (isHealthCheck(request)) void listen(request, response);
-    else (usageOf(request.socket).isLight ? lightTurns : turns).take(() => void listen(request, response));
+    else
+      (creditOf(request.socket).isLight ? lightQueue : bulkQueue).take(() => void listen(request, response));
   };
   const server = createServerFor(options.tls, {
     headersTimeout: HEADERS_TIMEOUT_MS,
@@ -183,24 +198,24 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     continueOnceRead(request, response);
     answer(request, response);
   });
-  receiveAt(server, options, { clock, reception, readingTurns, inTurn });
+  acceptAt(server, options, { clock, acceptor, readThrottle, enqueue });
   if (options.tls !== undefined) followCertificates(server as Server & TlsServer, options.tls);
   if (options.tls?.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
-  server.maxConnections = maxConnections + MAX_GOODBYES;
+  server.maxConnections = maxConnections + MAX_REJECTING;
   // Node would drop those after the thousandth without a word, be it the session of a write. Their bytes are limited.
   server.maxHeadersCount = 0;
   server.on('upgrade', (request, socket, head) => {
-    const guest = reception.guestAt(socket);
-    readingTurns.leave(request.socket);
+    const tracked = acceptor.connectionAt(socket);
+    readThrottle.leave(request.socket);
     const refused = options.refuseUpgrade?.(request) ?? null;
-    if (refused !== null) return void socket.end(rawAnswer(refused), () => socket.destroy());
-    const door = options.live?.isFor(request) === true ? options.live : native;
-    inTurn(() => door.upgrade(request, socket, head, (connection) => guest?.becomes(connection)));
+    if (refused !== null) return void socket.end(rawResponse(refused), () => socket.destroy());
+    const api = options.live?.isFor(request) === true ? options.live : native;
+    enqueue(() => api.upgrade(request, socket, head, (connection) => tracked?.upgradeTo(connection)));
   });
   server.on('clientError', answerGarbage);
   await listenAt(server, { host, port });
   const { grpc = null } = options;
-  if (options.health === undefined) return new ClientListener(server, reception, null, grpc);
+  if (options.health === undefined) return new ClientListener(server, acceptor, null, grpc);
   const health = createHealthServer(options.fetch);
   try {
     await listenAt(health, options.health);
@@ -208,7 +223,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     server.close();
     throw error;
   }
-  return new ClientListener(server, reception, health, grpc);
+  return new ClientListener(server, acceptor, health, grpc);
 }
 
 function createServerFor(tls: ListenerTls | undefined, options: ServerOptions): Server {
@@ -229,18 +244,18 @@ async function listenAt(server: Server, { host, port }: Address): Promise<void> 
   });
 }
 
-interface Receiving {
+interface AcceptOptions {
   readonly clock: Clock;
-  readonly reception: Reception;
-  readonly readingTurns: ReadingTurns;
-  readonly inTurn: (work: () => void) => void;
+  readonly acceptor: Acceptor;
+  readonly readThrottle: ReadThrottle;
+  readonly enqueue: (work: () => void) => void;
 }
 
 /** Lets Node's server have only those connections that have a place, and a few at a time. */
-function receiveAt(
+function acceptAt(
   server: Server,
   { tls, grpc }: ClientListenerOptions,
-  { clock, reception, readingTurns, inTurn }: Receiving,
+  { clock, acceptor, readThrottle, enqueue }: AcceptOptions,
 ): void {
   const isEncrypted = tls !== undefined;
   const event = isEncrypted ? 'secureConnection' : 'connection';
@@ -252,28 +267,28 @@ function receiveAt(
     handToHttp(socket, () => {
       for (const listener of serve) listener.call(server, socket);
     });
-    readingTurns.join(socket);
+    readThrottle.join(socket);
   };
-  const serveGrpc = (socket: Socket, door: GrpcDoor): void => {
-    const guest = door.take(socket);
-    if (guest !== null) reception.guestAt(socket)?.becomes(guest);
+  const serveGrpc = (socket: Socket, api: GrpcApi): void => {
+    const tracked = api.take(socket);
+    if (tracked !== null) acceptor.connectionAt(socket)?.upgradeTo(tracked);
   };
   server.on(event, (socket: Socket | TLSSocket) => {
-    reception.receive(socket, () =>
-      inTurn(() => {
+    acceptor.receive(socket, () =>
+      enqueue(() => {
         if (grpc === undefined) return serveHttp(socket);
         if ('alpnProtocol' in socket)
           return socket.alpnProtocol === 'h2' ? serveGrpc(socket, grpc) : serveHttp(socket);
-        const heard = reception.listensTo(socket);
-        hearFirstBytes(socket, clock, (isHttp2) => {
-          heard();
+        const onFirstBytes = acceptor.trackSilent(socket);
+        sniffProtocol(socket, clock, (isHttp2) => {
+          onFirstBytes();
           if (isHttp2) serveGrpc(socket, grpc);
           else serveHttp(socket);
         });
       }),
     );
   });
-  server.on('drop', () => reception.turnedAway++);
+  server.on('drop', () => acceptor.turnedAway++);
 }
 
 /** Whoever asks whether the server lives, and hears nothing for a second, may start it again. */
@@ -296,5 +311,5 @@ function answerGarbage(error: NodeJS.ErrnoException, socket: Duplex): void {
   const late = error.code === 'ERR_HTTP_REQUEST_TIMEOUT';
   const large = error.code === 'HPE_HEADER_OVERFLOW';
   const status = late ? 408 : large ? 431 : 400;
-  socket.end(rawAnswer(new HttpError('invalid_request', `invalid HTTP: ${error.message}`, { status })));
+  socket.end(rawResponse(new HttpError('invalid_request', `invalid HTTP: ${error.message}`, { status })));
 }

@@ -14,22 +14,24 @@ import { addLeaseRoutes } from '../http/lease-routes.ts';
 import { addMemberRoutes, type ChangeMembers } from '../http/member-routes.ts';
 import { addMemberStatusRoute } from '../http/member-status-route.ts';
 import { addOperationsRoutes, type Operations } from '../http/operations-routes.ts';
-import { Api } from '../http/router.ts';
+import { Router } from '../http/router.ts';
 import { addSessionRoutes } from '../http/session-routes.ts';
 import { addStoreRoutes } from '../http/store-routes.ts';
 import { addWatchRoutes } from '../http/watch-routes.ts';
-import type { LiveFeed, Sight } from '../live/live-feed.ts';
+import type { LiveFeed, NodeProbe } from '../live/live-feed.ts';
 import { addLiveRoutes } from '../live/live-routes.ts';
-import type { Look } from '../live/node-probes.ts';
-import { Watchers } from '../shared/watch-feed.ts';
+import type { NodeReport } from '../live/node-probes.ts';
+import { WatchLimiter } from '../shared/watch-feed.ts';
 
-export interface HttpDoorOptions {
+export interface HttpApiOptions {
   readonly service: KvService;
   readonly operations: Operations;
   /** Shows and changes the members. Default: there are no such routes. */
   readonly changeMembers?: ChangeMembers;
   /** Tells how each member is. Default: there is no such route. */
-  readonly sights?: () => readonly Sight[];
+  readonly probes?: () => readonly NodeProbe[];
+  /** @deprecated Use {@link HttpApiOptions.probes}. */
+  readonly sights?: () => readonly NodeProbe[];
   /** Shows and changes who may do what. Default: there are no such routes. */
   readonly accounts?: Accounts;
   /** Lets the whole state be read. Default: there are no such routes. */
@@ -37,11 +39,11 @@ export interface HttpDoorOptions {
   /** Answers clients of etcd. Default: there are no such routes. */
   readonly etcd?: ReadonlyMap<string, Method>;
   /** Shows the cluster as it lives. Default: there is no such page. */
-  readonly live?: { readonly feed: LiveFeed; readonly look: (since: number) => Look };
+  readonly live?: { readonly feed: LiveFeed; readonly look: (since: number) => NodeReport };
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
   /** Counts who watches. Default: those of this door alone. */
-  readonly watchers?: Watchers;
+  readonly watchers?: WatchLimiter;
   /** Default: the clock of this machine. */
   readonly clock?: Clock;
 }
@@ -50,31 +52,32 @@ export interface HttpDoorOptions {
 const descriptions = new Map<string, string>();
 
 /** The HTTP door as a Hono application. */
-export function createHttpDoor({
+export function createHttpApi({
   service,
   operations,
   changeMembers,
   sights,
+  probes = sights,
   accounts,
   backups,
   etcd,
   live,
   onInternal,
-  watchers = new Watchers(),
+  watchers = new WatchLimiter(),
   clock = systemClock,
-}: HttpDoorOptions): OpenAPIHono {
-  const api = new Api();
-  addKvRoutes(api, service);
-  addStoreRoutes(api, service);
-  addLeaseRoutes(api, service);
-  addWatchRoutes(api, service, watchers, clock);
-  addSessionRoutes(api, service);
-  addOperationsRoutes(api, operations);
-  if (changeMembers !== undefined) addMemberRoutes(api, changeMembers, service);
-  if (sights !== undefined) addMemberStatusRoute(api, sights, operations);
-  if (accounts !== undefined) addAccessRoutes(api, accounts, service.memory);
-  if (backups !== undefined) addBackupRoutes(api, service, backups, operations);
-  api.add(
+}: HttpApiOptions): OpenAPIHono {
+  const router = new Router();
+  addKvRoutes(router, service);
+  addStoreRoutes(router, service);
+  addLeaseRoutes(router, service);
+  addWatchRoutes(router, service, watchers, clock);
+  addSessionRoutes(router, service);
+  addOperationsRoutes(router, operations);
+  if (changeMembers !== undefined) addMemberRoutes(router, changeMembers, service);
+  if (probes !== undefined) addMemberStatusRoute(router, probes, operations);
+  if (accounts !== undefined) addAccessRoutes(router, accounts, service.memory);
+  if (backups !== undefined) addBackupRoutes(router, service, backups, operations);
+  router.add(
     {
       method: 'get',
       path: '/openapi.json',
@@ -83,20 +86,20 @@ export function createHttpDoor({
     },
     () => {
       const routes = JSON.stringify(
-        [changeMembers, sights, accounts, backups].map((given) => given !== undefined),
+        [changeMembers, probes, accounts, backups].map((given) => given !== undefined),
       );
-      const description = descriptions.get(routes) ?? JSON.stringify(describe(api));
+      const description = descriptions.get(routes) ?? JSON.stringify(describe(router));
       descriptions.set(routes, description);
       return new Response(description, { headers: { 'content-type': 'application/json' } });
     },
   );
-  if (etcd !== undefined) addEtcdRoutes(api.app, { service, methods: etcd, onInternal });
-  if (live !== undefined) addLiveRoutes(api.app, live.feed, live.look);
-  api.finish(onInternal);
-  return api.app;
+  if (etcd !== undefined) addEtcdRoutes(router.app, { service, methods: etcd, onInternal });
+  if (live !== undefined) addLiveRoutes(router.app, live.feed, live.look);
+  router.finish(onInternal);
+  return router.app;
 }
 
-function describe({ app }: Api): unknown {
+function describe({ app }: Router): unknown {
   return app.getOpenAPI31Document({
     openapi: '3.1.0',
     info: { title: 'Seaworthy', version: VERSION, description: 'A linearizable key-value store on Raft.' },

@@ -3,49 +3,49 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-import { usageOf } from '../../admission/client-credit.ts';
-import type { Guest } from '../../admission/connection-limiter.ts';
+import { creditOf } from '../../admission/client-credit.ts';
+import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 
 /** A connection that speaks HTTP, until it becomes a WebSocket. */
-export class HttpGuest implements Guest {
+export class HttpConnection implements TrackedConnection {
   readonly #socket: Socket;
   readonly #clock: Clock;
-  #lastAsked: number | null = null;
+  #lastRequestAt: number | null = null;
   #waiting = 0;
-  #webSocket: Guest | null = null;
+  #webSocket: TrackedConnection | null = null;
 
   constructor(socket: Socket, clock: Clock) {
     this.#socket = socket;
     this.#clock = clock;
   }
 
-  get lastAsked(): number | null {
-    return this.#webSocket === null ? this.#lastAsked : this.#webSocket.lastAsked;
+  get lastRequestAt(): number | null {
+    return this.#webSocket === null ? this.#lastRequestAt : this.#webSocket.lastRequestAt;
   }
 
   get isWaiting(): boolean {
     return this.#waiting > 0 || this.#webSocket?.isWaiting === true;
   }
 
-  get isHeldUp(): boolean {
+  get isPaused(): boolean {
     return this.#socket.isPaused();
   }
 
   /** A request came, which `response` will answer. */
-  asks(response: ServerResponse): void {
+  onRequest(response: ServerResponse): void {
     this.#waiting++;
-    this.#lastAsked = this.#clock.monotonicNow();
-    const usage = usageOf(this.#socket);
-    usage.setOccupied(true, this.#lastAsked);
-    response.once('close', () => usage.setOccupied(--this.#waiting > 0, this.#clock.monotonicNow()));
+    this.#lastRequestAt = this.#clock.monotonicNow();
+    const credit = creditOf(this.#socket);
+    credit.setOccupied(true, this.#lastRequestAt);
+    response.once('close', () => credit.setOccupied(--this.#waiting > 0, this.#clock.monotonicNow()));
   }
 
-  becomes(webSocket: Guest): void {
+  upgradeTo(webSocket: TrackedConnection): void {
     this.#webSocket = webSocket;
   }
 
-  dismiss(): void {
+  evict(): void {
     if (this.#webSocket === null) this.#socket.destroySoon();
-    else this.#webSocket.dismiss();
+    else this.#webSocket.evict();
   }
 }

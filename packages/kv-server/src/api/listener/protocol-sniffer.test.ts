@@ -5,7 +5,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { handToHttp, hearFirstBytes } from './protocol-sniffer.ts';
+import { handToHttp, sniffProtocol } from './protocol-sniffer.ts';
 
 const open: { close(): void }[] = [];
 afterEach(() => open.splice(0).forEach((each) => each.close()));
@@ -27,7 +27,7 @@ describe('the first bytes of a connection', () => {
     ['PUT / HTTP/1.1\r\n', false],
   ])('tell what it speaks, and can be read again: %j', async (text, expected) => {
     const { client, server } = await pair();
-    const told = new Promise<boolean>((resolve) => hearFirstBytes(server, new VirtualClock(), resolve));
+    const told = new Promise<boolean>((resolve) => sniffProtocol(server, new VirtualClock(), resolve));
     client.write(text);
     expect(await told).toBe(expected);
     const [read] = (await once(server.resume(), 'data')) as [Buffer];
@@ -40,7 +40,7 @@ describe('the first bytes of a connection', () => {
     const body = Buffer.alloc(8 * 1_048_576, 'x');
     const head = `PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`;
     client.write(Buffer.concat([Buffer.from(head), body]));
-    hearFirstBytes(server, new VirtualClock(), () =>
+    sniffProtocol(server, new VirtualClock(), () =>
       handToHttp(server, () => http.emit('connection', server)),
     );
     const [request] = (await once(http, 'request')) as [IncomingMessage];
@@ -53,7 +53,7 @@ describe('the first bytes of a connection', () => {
     const clock = new VirtualClock();
     const told: boolean[] = [];
     const [silent, gone] = [await pair(), await pair()];
-    for (const { server } of [silent, gone]) hearFirstBytes(server, clock, (isHttp2) => told.push(isHttp2));
+    for (const { server } of [silent, gone]) sniffProtocol(server, clock, (isHttp2) => told.push(isHttp2));
     gone.client.end();
     await once(gone.server, 'close');
     clock.advance(3_000);

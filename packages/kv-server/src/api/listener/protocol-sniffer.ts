@@ -5,33 +5,33 @@ import type { Clock } from '@seaworthy/core';
 import { PREFACE } from '../grpc/http2/frames.ts';
 
 /** A method of HTTP/1.1 may begin with the first two as well. */
-const TELLING_BYTES = 3;
+const SNIFFED_BYTES = 3;
 /** Who speaks HTTP/2 does so at once. */
-const PATIENCE_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 
-/** Calls `tell` once, with whether a connection that is not encrypted speaks HTTP/2; what was read can be read again. */
-export function hearFirstBytes(socket: Socket, clock: Clock, tell: (isHttp2: boolean) => void): void {
-  let heard: Buffer = Buffer.alloc(0);
+/** Calls `onProtocol` once, with whether a connection that is not encrypted speaks HTTP/2; what was read can be read again. */
+export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2: boolean) => void): void {
+  let received: Buffer = Buffer.alloc(0);
   const finish = (isHttp2: boolean): void => {
     cancel();
-    socket.off('data', hear).off('end', leave).off('close', cancel);
+    socket.off('data', onData).off('end', leave).off('close', cancel);
     socket.pause();
-    if (heard.length > 0) socket.unshift(heard);
-    tell(isHttp2);
+    if (received.length > 0) socket.unshift(received);
+    onProtocol(isHttp2);
   };
-  const cancel = clock.schedule(PATIENCE_MS, () => finish(false));
-  const hear = (piece: Buffer): void => {
-    heard = heard.length === 0 ? piece : Buffer.concat([heard, piece]);
-    const length = Math.min(TELLING_BYTES, heard.length);
-    const mayBe = heard.subarray(0, length).equals(PREFACE.subarray(0, length));
-    if (!mayBe || length === TELLING_BYTES) finish(mayBe);
+  const cancel = clock.schedule(TIMEOUT_MS, () => finish(false));
+  const onData = (piece: Buffer): void => {
+    received = received.length === 0 ? piece : Buffer.concat([received, piece]);
+    const length = Math.min(SNIFFED_BYTES, received.length);
+    const mayBe = received.subarray(0, length).equals(PREFACE.subarray(0, length));
+    if (!mayBe || length === SNIFFED_BYTES) finish(mayBe);
   };
   // Whoever goes without a word is not handed on: nobody would hear of its end any more.
   const leave = (): void => {
     cancel();
     socket.destroy();
   };
-  socket.on('data', hear).on('end', leave).on('close', cancel);
+  socket.on('data', onData).on('end', leave).on('close', cancel);
   socket.resume();
 }
 

@@ -2,16 +2,16 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import { LiveFeed, type LiveLine } from './live-feed.ts';
-import type { Look } from './node-probes.ts';
+import type { NodeReport } from './node-probes.ts';
 
-const lookOf = (boot: number, numbers: readonly number[]): Look =>
-  ({ boot, events: numbers.map((number) => ({ number })), messages: [] }) as unknown as Look;
+const lookOf = (boot: number, numbers: readonly number[]): NodeReport =>
+  ({ boot, events: numbers.map((number) => ({ number })), messages: [] }) as unknown as NodeReport;
 
 const linesIn = (text = ''): LiveLine[] =>
   text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as LiveLine]));
 
 /** Lets promises settle. */
-const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const respond = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('the live feed', () => {
   it('sends all of a round in one piece, and does not wait for who is slow', async () => {
@@ -21,7 +21,7 @@ describe('the live feed', () => {
     const feed = new LiveFeed({
       clock,
       isOver: () => false,
-      sights: () => [
+      probes: () => [
         {
           node: 'quick',
           look: (since) => {
@@ -37,9 +37,9 @@ describe('the live feed', () => {
     const leave = feed.join({ send, end: () => undefined });
     for (let round = 0; round < 4; round++) {
       clock.advance(round === 0 ? 0 : 250);
-      await settle();
+      await respond();
       if (round === 1) answer();
-      await settle();
+      await respond();
     }
     expect(pieces).toEqual([
       [],
@@ -63,13 +63,13 @@ describe('the live feed', () => {
     const feed = new LiveFeed({
       clock,
       isOver: () => false,
-      sights: () => [
-        { node: 'n1', look: () => Promise.resolve({ ...lookOf(1, []), messages } as unknown as Look) },
+      probes: () => [
+        { node: 'n1', look: () => Promise.resolve({ ...lookOf(1, []), messages } as unknown as NodeReport) },
       ],
     });
     feed.join({ send: () => undefined, end: () => undefined });
     clock.advance(0);
-    await settle();
+    await respond();
     const told: string[] = [];
     feed.join({ send: (text) => told.push(text), end: () => undefined });
     const [vote, ...lastRound] = linesIn(told[0]);
@@ -80,12 +80,12 @@ describe('the live feed', () => {
   it('has a picture at once for those who were expected, if it is not old', async () => {
     const clock = new VirtualClock();
     let looks = 0;
-    const look = (): Promise<Look> => Promise.resolve(lookOf(++looks, []));
-    const feed = new LiveFeed({ clock, isOver: () => false, sights: () => [{ node: 'n1', look }] });
+    const look = (): Promise<NodeReport> => Promise.resolve(lookOf(++looks, []));
+    const feed = new LiveFeed({ clock, isOver: () => false, probes: () => [{ node: 'n1', look }] });
     const told: string[] = [];
     for (const laterMs of [100, 1_000]) {
       feed.prepare();
-      await settle();
+      await respond();
       clock.advance(laterMs);
       feed.join({ send: (text) => told.push(text), end: () => undefined })();
       // Nobody is left to look for.

@@ -2,19 +2,21 @@ import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { SeenEvent } from '../../health/event-ring.ts';
 import { isOfElection, type SeenMessage } from '../../health/message-ring.ts';
-import type { Look } from './node-probes.ts';
+import type { NodeReport } from './node-probes.ts';
 
 /** A node of the cluster, and how to look at it. */
-export interface Sight {
+export interface NodeProbe {
   readonly node: string;
   /** Rejects where it does not answer. */
-  readonly look: (since: number) => Promise<Look>;
+  readonly look: (since: number) => Promise<NodeReport>;
 }
 
 export interface LiveFeedOptions {
   readonly clock: Clock;
-  /** This node, and the others as far as they are known. */
-  readonly sights: () => readonly Sight[];
+  /** This node, and the others as far as they are known. Default: none. */
+  readonly probes?: () => readonly NodeProbe[];
+  /** @deprecated Use {@link LiveFeedOptions.probes}. */
+  readonly sights?: () => readonly NodeProbe[];
   /** Whether the server stops, so that nobody can watch any longer. */
   readonly isOver: () => boolean;
 }
@@ -25,11 +27,11 @@ const TICK_MS = 250;
 const FRESH_MS = 1_000;
 /** What is remembered for those who come later, of all nodes. */
 const KEPT_EVENTS = 4_000;
-const KEPT_DEEDS = 500;
+const KEPT_NOTES = 500;
 const KEPT_VOTES = 500;
 
 /** A node without what happened there. */
-export type State = Omit<Look, 'events' | 'messages'>;
+export type State = Omit<NodeReport, 'events' | 'messages'>;
 
 /** What viewers are sent, a line of JSON each. */
 export type LiveLine =
@@ -61,7 +63,7 @@ export class LiveFeed {
   readonly #seen = new Map<string, { boot: number; number: number }>();
   readonly #open = new Set<string>();
   #events: { readonly node: string; readonly seen: SeenEvent }[] = [];
-  #deeds: LiveLine[] = [];
+  #notes: LiveLine[] = [];
   /** Messages that decided who leads. */
   #votes: LiveLine[] = [];
   #cancel: Cancel | null = null;
@@ -88,7 +90,7 @@ export class LiveFeed {
     const { clock } = this.#options;
     const isFresh = this.#last !== null && clock.monotonicNow() - this.#last.at < FRESH_MS;
     viewer.send(
-      linesOf([...events, ...this.#deeds, ...this.#votes]) + (isFresh ? (this.#last?.text ?? '') : ''),
+      linesOf([...events, ...this.#notes, ...this.#votes]) + (isFresh ? (this.#last?.text ?? '') : ''),
     );
     this.#viewers.add(viewer);
     // A round that was begun for this viewer goes on.
@@ -103,10 +105,10 @@ export class LiveFeed {
 
   /** Tells that something was done to the cluster. */
   note(text: string): void {
-    const deed: LiveLine = { kind: 'deed', at: this.#options.clock.wallNow(), text };
-    this.#deeds = [...this.#deeds, deed].slice(-KEPT_DEEDS);
+    const note: LiveLine = { kind: 'deed', at: this.#options.clock.wallNow(), text };
+    this.#notes = [...this.#notes, note].slice(-KEPT_NOTES);
     // Whoever comes later is told of it then.
-    if (this.#viewers.size > 0) this.#unsent.push(deed);
+    if (this.#viewers.size > 0) this.#unsent.push(note);
   }
 
   #tick(): void {
@@ -119,10 +121,10 @@ export class LiveFeed {
   }
 
   #begin(): void {
-    const all = this.#options.sights();
+    const all = this.#options.probes?.() ?? this.#options.sights?.() ?? [];
     this.#round = all.map(({ node }) => node);
     // Whoever is slow is asked again when it has answered.
-    for (const sight of all) if (!this.#open.has(sight.node)) void this.#look(sight);
+    for (const probe of all) if (!this.#open.has(probe.node)) void this.#probe(probe);
   }
 
   /** Sends what was seen, with the moment that it belongs to. */
@@ -137,7 +139,7 @@ export class LiveFeed {
     for (const viewer of [...this.#viewers]) viewer.send(text);
   }
 
-  async #look({ node, look }: Sight): Promise<void> {
+  async #probe({ node, look }: NodeProbe): Promise<void> {
     const { clock } = this.#options;
     this.#open.add(node);
     const before = this.#seen.get(node);
@@ -153,8 +155,8 @@ export class LiveFeed {
       this.#unsent.push({ kind: 'node', node, at: clock.wallNow(), look: state });
       // What came before the restart was counted by another process: all is asked for again.
       if (isRestarted) return;
-      if (events.length > 0) this.#tell(node, events);
-      if (messages.length > 0) this.#hear(node, messages);
+      if (events.length > 0) this.#addEvents(node, events);
+      if (messages.length > 0) this.#addMessages(node, messages);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       this.#unsent.push({ kind: 'silent', node, at: clock.wallNow(), why });
@@ -164,14 +166,14 @@ export class LiveFeed {
     }
   }
 
-  #hear(node: string, messages: readonly SeenMessage[]): void {
+  #addMessages(node: string, messages: readonly SeenMessage[]): void {
     this.#unsent.push({ kind: 'messages', node, messages });
     const votes = messages.filter(isOfElection);
     if (votes.length > 0)
       this.#votes = [...this.#votes, { kind: 'messages' as const, node, messages: votes }].slice(-KEPT_VOTES);
   }
 
-  #tell(node: string, events: readonly SeenEvent[]): void {
+  #addEvents(node: string, events: readonly SeenEvent[]): void {
     this.#events = [...this.#events, ...events.map((seen) => ({ node, seen }))].slice(-KEPT_EVENTS);
     this.#unsent.push({ kind: 'events', node, events });
   }

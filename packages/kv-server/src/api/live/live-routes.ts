@@ -3,11 +3,15 @@ import type { Context, Hono } from 'hono';
 import { HttpError } from '../http/http-error.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 import { livePage } from './live-page.ts';
-import type { Look } from './node-probes.ts';
+import type { NodeReport } from './node-probes.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
 
 /** The live page, what it shows as it happens, and how this server describes itself. */
-export function addLiveRoutes(app: Pick<Hono, 'get'>, feed: LiveFeed, look: (since: number) => Look): void {
+export function addLiveRoutes(
+  app: Pick<Hono, 'get'>,
+  feed: LiveFeed,
+  look: (since: number) => NodeReport,
+): void {
   const { html, headers } = livePage({ pageScript, pageScriptHash, pageStyle, pageStyleHash });
   app.get('/', () => {
     feed.prepare();

@@ -18,7 +18,7 @@ describe('live pages over WebSockets', () => {
 
   beforeEach(async () => {
     isOver = false;
-    feed = new LiveFeed({ clock, sights: () => [], isOver: () => isOver });
+    feed = new LiveFeed({ clock, probes: () => [], isOver: () => isOver });
     const sockets = new LiveSockets(feed, clock);
     server = createServer().listen(0, '127.0.0.1');
     server.on('upgrade', (request, socket, head) => {

@@ -4,10 +4,10 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '@seaworthy/core';
 import { WebSocketServer, type WebSocket } from 'ws';
 
-import type { Guest } from '../../admission/connection-limiter.ts';
-import { isForeign } from '../http/browsers.ts';
+import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
-import { rawAnswer } from '../http/raw-response.ts';
+import { rawResponse } from '../http/raw-response.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 
 const PATH = '/v1/live';
@@ -43,22 +43,22 @@ export class LiveSockets {
     request: IncomingMessage,
     socket: Duplex,
     head: Buffer,
-    onOpen: (guest: Guest) => void = () => undefined,
+    onOpen: (tracked: TrackedConnection) => void = () => undefined,
   ): void {
     socket.on('error', () => socket.destroy());
     const refused = this.#whyRefused(request);
-    if (refused !== null) return void socket.end(rawAnswer(refused));
+    if (refused !== null) return void socket.end(rawResponse(refused));
     this.#server.handleUpgrade(request, socket, head, (webSocket) => onOpen(this.#serve(webSocket)));
   }
 
   #whyRefused(request: IncomingMessage): HttpError | null {
-    if (isForeign(request))
+    if (isCrossOrigin(request))
       return new HttpError('invalid_request', 'pages of other origins may not look', { status: 403 });
     if (this.#feed.viewers < MAX_VIEWERS) return null;
     return new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
   }
 
-  #serve(webSocket: WebSocket): Guest {
+  #serve(webSocket: WebSocket): TrackedConnection {
     const end = (): void => {
       leave();
       webSocket.close(GOING_AWAY);
@@ -73,6 +73,6 @@ export class LiveSockets {
     webSocket.on('error', () => undefined);
     const leave = this.#feed.join({ send, end });
     webSocket.once('close', leave);
-    return { lastAsked: this.#clock.monotonicNow(), isWaiting: true, isHeldUp: false, dismiss: end };
+    return { lastRequestAt: this.#clock.monotonicNow(), isWaiting: true, isPaused: false, evict: end };
   }
 }

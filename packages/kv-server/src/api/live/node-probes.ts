@@ -3,17 +3,17 @@ import type { NodeId, RaftNode } from '@seaworthy/core';
 import type { Condition } from '../../health/conditions.ts';
 import type { SeenEvent } from '../../health/event-ring.ts';
 import type { SeenMessage } from '../../health/message-ring.ts';
-import type { Observer } from '../../health/node-monitor.ts';
+import type { NodeMonitor } from '../../health/node-monitor.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { membersOf } from '../../members/member-reconciler.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import type { WritesDone } from '../../service/proposer.ts';
 import { HttpError } from '../http/http-error.ts';
 import type { ServerStatus } from '../http/schemas.ts';
-import type { Sight } from './live-feed.ts';
+import type { NodeProbe } from './live-feed.ts';
 
 /** A node as it is now, and what happened there since somebody looked last. */
-export interface Look {
+export interface NodeReport {
   /** Another one after each start. */
   readonly boot: number;
   readonly status: ServerStatus;
@@ -40,60 +40,64 @@ export interface Look {
 }
 
 /** What a node knows of itself. */
-export interface LookOptions {
-  readonly observer: Observer;
+export interface NodeReportSources {
+  readonly monitor: NodeMonitor;
   readonly service: KvService;
   readonly machine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes' | 'store'>;
 }
 
 /** This node, and what happened after the event `since`. Throws while it recovers. */
-export function lookAround({ observer, service, machine }: LookOptions, since: number): Look {
-  const { node } = observer;
-  const status = observer.status(false);
-  if (node === null || status === null) throw new HttpError('not_ready', `this node ${observer.whatItDoes}`);
+export function reportNode({ monitor, service, machine }: NodeReportSources, since: number): NodeReport {
+  const { node } = monitor;
+  const status = monitor.status(false);
+  if (node === null || status === null) throw new HttpError('not_ready', `this node ${monitor.activity}`);
   const seen = node.inspect();
   let requests = 0;
   for (const count of service.requests.values()) requests += count;
   return {
-    boot: observer.boot,
+    boot: monitor.boot,
     status,
     learners: seen.view.configuration.learners,
     terms: termsOf(seen),
     impatience: seen.view.impatience,
     requests,
     writes: { ...service.writesDone },
-    connections: observer.connections(),
+    connections: monitor.connections(),
     liveBytes: machine.liveBytes,
     quotaUsedBytes: machine.store.quotaUsedBytes,
     quotaBytes: machine.quotaBytes,
-    conditions: observer.conditions?.all.filter(({ ok }) => !ok) ?? [],
-    events: observer.events.after(since),
-    messages: observer.messages.after(since),
+    conditions: monitor.conditions?.all.filter(({ ok }) => !ok) ?? [],
+    events: monitor.events.after(since),
+    messages: monitor.messages.after(since),
   };
 }
 
 /** This node and the other members, as it can look at them. */
-export function sightsFrom(options: LookOptions): readonly Sight[] {
-  const { node, membership } = options.observer;
+export function probesFrom(options: NodeReportSources): readonly NodeProbe[] {
+  const { node, membership } = options.monitor;
   if (node === null) return [];
-  const self = (since: number): Promise<Look> =>
-    new Promise((resolve) => resolve(lookAround(options, since)));
+  const self = (since: number): Promise<NodeReport> =>
+    new Promise((resolve) => resolve(reportNode(options, since)));
   return membersOf(node.status().configuration).map((id) => ({
     node: id,
-    look: (since) => (id === node.id ? self(since) : askForLook(membership, id, since)),
+    look: (since) => (id === node.id ? self(since) : requestReport(membership, id, since)),
   }));
 }
 
-async function askForLook(membership: Observer['membership'], member: NodeId, since: number): Promise<Look> {
+async function requestReport(
+  membership: NodeMonitor['membership'],
+  member: NodeId,
+  since: number,
+): Promise<NodeReport> {
   if (membership === null) throw new Error('this server cannot ask the others');
-  return (await membership.lookAt(member, since)) as Look;
+  return (await membership.requestReport(member, since)) as NodeReport;
 }
 
 /** More are not shown apart. */
 const MAX_STRETCHES = 40;
 
 /** Finds the newest stretches of the log without reading all of it: terms only grow. */
-function termsOf(seen: ReturnType<RaftNode<unknown>['inspect']>): Look['terms'] {
+function termsOf(seen: ReturnType<RaftNode<unknown>['inspect']>): NodeReport['terms'] {
   const { view } = seen;
   const stretches: [number, number][] = [];
   const oldest = view.snapshot + 1;

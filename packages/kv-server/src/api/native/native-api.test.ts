@@ -26,8 +26,8 @@ import { KvService } from '../../service/kv-service.ts';
 import type { FindUrl } from '../../service/refusals.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
 import { listenForClients, type ClientListener } from '../listener/client-listener.ts';
-import { createHttpDoor } from '../listener/http-api.ts';
-import { NativeDoor, type Offence } from './native-api.ts';
+import { createHttpApi } from '../listener/http-api.ts';
+import { NativeApi, type ProtocolViolation } from './native-api.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const put = (key: string, value: string): Request => ({ op: 'put', key: text(key), value: text(value) });
@@ -53,12 +53,12 @@ async function serve(limits = LIMITS, findUrl: FindUrl = () => null) {
     findUrl,
   });
   service.attach(node);
-  const offences: Offence[] = [];
-  const native = new NativeDoor({
+  const violations: ProtocolViolation[] = [];
+  const native = new NativeApi({
     service,
     clock: systemClock,
     welcome: () => ({ node: 'n1', cluster: 'test', leader: service.leader }),
-    onOffence: (offence) => offences.push(offence),
+    onViolation: (violation) => violations.push(violation),
   });
   const operations = {
     status: () => null,
@@ -66,7 +66,7 @@ async function serve(limits = LIMITS, findUrl: FindUrl = () => null) {
     readiness: () => [],
     metrics: () => Promise.resolve(''),
   };
-  const app = createHttpDoor({ service, operations, onInternal: () => undefined });
+  const app = createHttpApi({ service, operations, onInternal: () => undefined });
   const listener = await listenForClients({
     host: '127.0.0.1',
     port: 0,
@@ -79,7 +79,7 @@ async function serve(limits = LIMITS, findUrl: FindUrl = () => null) {
     listener.closeNow();
     await listener.close();
   });
-  return { machine, node, service, native, listener, offences };
+  return { machine, node, service, native, listener, violations };
 }
 
 /** A client that collects whole frames. */
@@ -306,13 +306,13 @@ describe('hostile frames', () => {
       /beyond/,
     ],
   ])('%s ends the connection with a reason', async (_name, frame, code, reason) => {
-    const { listener, offences } = await serve();
+    const { listener, violations } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.socket.send(frame);
     const closed = await peer.ended();
     expect(closed.code).toBe(code);
     expect(closed.reason).toMatch(reason);
-    expect(offences).toMatchObject([{ code }]);
+    expect(violations).toMatchObject([{ code }]);
     const next = await new Peer(listener).welcomed();
     next.send([1, put('a', '1')]);
     await next.until(() => next.replies.size === 1);

@@ -5,31 +5,33 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { NATIVE_PATH, NATIVE_PROTOCOL, type Welcome } from '@seaworthy/client/wire';
 import { WebSocketServer } from 'ws';
 
-import { usageOf } from '../../admission/client-credit.ts';
-import { Pace } from '../../admission/tick-budget.ts';
-import { visitorOf, type Visitor } from '../../service/auth/caller.ts';
+import { creditOf } from '../../admission/client-credit.ts';
+import { TickBudget } from '../../admission/tick-budget.ts';
+import { callerOf, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { isForeign } from '../http/browsers.ts';
+import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
-import { rawAnswer } from '../http/raw-response.ts';
+import { rawResponse } from '../http/raw-response.ts';
 import type { ClientSocket } from './client-socket.ts';
-import { CLOSE, NativeConnection, REQUESTS_PER_TURN } from './native-connection.ts';
-import { SentAway } from './recent-redirects.ts';
+import { CLOSE, NativeConnection, REQUESTS_PER_TICK } from './native-connection.ts';
+import { RecentRedirects } from './recent-redirects.ts';
 import { webClientSocket } from './web-client-socket.ts';
 
 const CHECK_MS = 10_000;
 const CLOSE_MS = 1000;
 
-export interface NativeDoorOptions {
+export interface NativeApiOptions {
   readonly service: KvService;
   readonly clock: Clock;
   /** What a client is told first. */
   readonly welcome: () => Omit<Welcome, 'limits' | 'leaderUrl'>;
   /** Called when a connection was ended for what came over it. */
-  readonly onOffence?: (offence: Offence) => void;
+  readonly onViolation?: (violation: ProtocolViolation) => void;
+  /** @deprecated Use {@link NativeApiOptions.onViolation}. */
+  readonly onOffence?: (violation: ProtocolViolation) => void;
 }
 
-export interface Offence {
+export interface ProtocolViolation {
   readonly remote: string;
   /** WebSocket close code. */
   readonly code: number;
@@ -37,22 +39,22 @@ export interface Offence {
 }
 
 /** The native protocol: WebSockets with many requests in flight, in binary frames. */
-export class NativeDoor {
-  readonly #options: NativeDoorOptions;
+export class NativeApi {
+  readonly #options: NativeApiOptions;
   readonly #server: WebSocketServer;
   readonly #connections = new Map<ClientSocket, NativeConnection>();
-  readonly #sentAway: SentAway;
-  readonly #pace: Pace;
-  readonly #modestPace: Pace;
+  readonly #redirects: RecentRedirects;
+  readonly #budget: TickBudget;
+  readonly #lightBudget: TickBudget;
   #cancelCheck: Cancel = () => undefined;
   #whenEmpty: (() => void)[] = [];
   #closing = false;
 
-  constructor(options: NativeDoorOptions) {
+  constructor(options: NativeApiOptions) {
     this.#options = options;
-    this.#sentAway = new SentAway(options.clock);
-    this.#pace = new Pace(options.service.rightOfWay, REQUESTS_PER_TURN);
-    this.#modestPace = new Pace(options.clock, REQUESTS_PER_TURN);
+    this.#redirects = new RecentRedirects(options.clock);
+    this.#budget = new TickBudget(options.service.bulkThrottle, REQUESTS_PER_TICK);
+    this.#lightBudget = new TickBudget(options.clock, REQUESTS_PER_TICK);
     this.#server = new WebSocketServer({
       noServer: true,
       clientTracking: false,
@@ -88,40 +90,40 @@ export class NativeDoor {
         stream: socket,
         remote: `${remoteAddress}:${remotePort}`,
         memory: this.#options.service.memory,
-        backlog: this.#options.service.rightOfWay,
+        scheduler: this.#options.service.bulkThrottle,
         maxFrameBytes: this.#options.service.limits.frameBytes,
       });
-      onOpen(this.#serve(client, isOutside ? remoteAddress : null, visitorOf(request, 'websocket')));
+      onOpen(this.#serve(client, isOutside ? remoteAddress : null, callerOf(request, 'websocket')));
     });
   }
 
   /**
    * Serves a client whose connection stands. `outside`: where it comes from, if it does not use the address that this server
-   * advertises, so that those of the other servers may be of no use to it either. `visitor`: default somebody unknown.
+   * advertises, so that those of the other servers may be of no use to it either. `caller`: default somebody unknown.
    */
   accept(
     socket: ClientSocket,
     outside: string | null = null,
-    visitor: Visitor = { door: 'websocket', from: socket.remote, usage: usageOf(socket) },
+    caller: Caller = { door: 'websocket', from: socket.remote, credit: creditOf(socket) },
   ): void {
-    this.#serve(socket, outside, visitor);
+    this.#serve(socket, outside, caller);
   }
 
-  #serve(socket: ClientSocket, outside: string | null, visitor: Visitor): NativeConnection {
-    const { service, clock, welcome, onOffence } = this.#options;
+  #serve(socket: ClientSocket, outside: string | null, caller: Caller): NativeConnection {
+    const { service, clock, welcome, onViolation = this.#options.onOffence } = this.#options;
     const connection = new NativeConnection({
       socket,
       service,
-      visitor,
+      caller,
       clock,
-      pace: this.#pace,
-      modestPace: this.#modestPace,
+      budget: this.#budget,
+      lightBudget: this.#lightBudget,
       welcome: { ...welcome(), leaderUrl: service.leaderUrl, limits: service.limits },
-      passOn: outside !== null && this.#sentAway.has(outside),
-      onSentAway: () => {
-        if (outside !== null) this.#sentAway.add(outside);
+      forwardWrites: outside !== null && this.#redirects.has(outside),
+      onRedirect: () => {
+        if (outside !== null) this.#redirects.add(outside);
       },
-      onOffence: (code, reason) => onOffence?.({ remote: socket.remote, code, reason }),
+      onViolation: (code, reason) => onViolation?.({ remote: socket.remote, code, reason }),
       onClose: () => {
         this.#connections.delete(socket);
         if (this.#connections.size === 0) for (const resolve of this.#whenEmpty.splice(0)) resolve();
@@ -147,7 +149,7 @@ export class NativeDoor {
     const protocols = (request.headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
     if (path !== NATIVE_PATH) return [404, `expected a WebSocket at ${NATIVE_PATH}, not at ${path}`];
     if (!protocols.includes(NATIVE_PROTOCOL)) return [400, `expected the sub-protocol ${NATIVE_PROTOCOL}`];
-    if (isForeign(request)) return [403, 'connections from web pages of other origins are refused'];
+    if (isCrossOrigin(request)) return [403, 'connections from web pages of other origins are refused'];
     if (this.#closing) return [503, 'this server is stopping'];
     return null;
   }
@@ -155,7 +157,7 @@ export class NativeDoor {
   #scheduleCheck(): void {
     this.#cancelCheck = this.#options.clock.schedule(CHECK_MS, () => {
       for (const connection of this.#connections.values()) connection.check();
-      this.#sentAway.forget();
+      this.#redirects.forget();
       this.#scheduleCheck();
     });
   }
@@ -163,5 +165,5 @@ export class NativeDoor {
 
 function refuseUpgrade(socket: Duplex, status: number, message: string): void {
   const code = status === 503 ? 'shutting_down' : 'invalid_request';
-  socket.end(rawAnswer(new HttpError(code, message, { status })));
+  socket.end(rawResponse(new HttpError(code, message, { status })));
 }

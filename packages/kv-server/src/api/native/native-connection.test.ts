@@ -11,7 +11,7 @@ import {
 } from '@seaworthy/client/wire';
 import { expect, it, vi } from 'vitest';
 
-import { Pace } from '../../admission/tick-budget.ts';
+import { TickBudget } from '../../admission/tick-budget.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
@@ -85,14 +85,14 @@ function connect(): { clock: VirtualClock; socket: LazySocket } {
   new NativeConnection({
     socket,
     service,
-    visitor: { door: 'websocket', from: '127.0.0.1:1' },
+    caller: { door: 'websocket', from: '127.0.0.1:1' },
     clock,
-    pace: new Pace(clock, 1_000),
-    modestPace: new Pace(clock, 1_000),
+    budget: new TickBudget(clock, 1_000),
+    lightBudget: new TickBudget(clock, 1_000),
     welcome: { node: 'n1', cluster: 'test', leader: 'n1', limits: DEFAULT_LIMITS },
-    passOn: false,
-    onSentAway: () => undefined,
-    onOffence: () => undefined,
+    forwardWrites: false,
+    onRedirect: () => undefined,
+    onViolation: () => undefined,
     onClose: () => undefined,
   });
   return { clock, socket };

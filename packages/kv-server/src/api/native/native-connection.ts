@@ -20,12 +20,12 @@ import {
   type Welcome,
 } from '@seaworthy/client/wire';
 
-import { QueryTurns } from '../../admission/reply-backpressure.ts';
-import type { Pace } from '../../admission/tick-budget.ts';
-import type { Visitor } from '../../service/auth/caller.ts';
+import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
+import type { TickBudget } from '../../admission/tick-budget.ts';
+import type { Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, tooFast } from '../../service/refusals.ts';
-import type { Settle } from '../../service/service-options.ts';
+import type { ReplyCallback } from '../../service/service-options.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
@@ -53,23 +53,23 @@ const SLOW_READER_MS = 30_000;
 const SILENCE_MS = 45_000;
 const CLOSE_MS = 2000;
 /** Of an idle client whose place somebody else has already. */
-const DISMISSED_CLOSE_MS = 100;
+const EVICTED_CLOSE_MS = 100;
 /** Requests that are taken in one turn of the event loop. */
-export const REQUESTS_PER_TURN = 1_024;
+export const REQUESTS_PER_TICK = 1_024;
 /** The memory of requests up to this size is not counted, which would cost reads a tenth: that so few may wait bounds it. */
 const UNCOUNTED_BYTES = 256;
 /** A connection with no more requests in flight does not keep others waiting. */
-const MODEST_REQUESTS = 32;
+const LIGHT_CLIENT_REQUESTS = 32;
 /**
  * Clients are told that they may have no more in flight, though more is taken: what is still with them when its time is over has
  * certainly not happened, and more than this makes nothing faster.
  */
-const TOLD_IN_FLIGHT = 1_024;
+const ADVERTISED_IN_FLIGHT = 1_024;
 /** Who is refused so often in one turn is not read from for a while: what would come is refused, too, and others need the time. */
 const MANY_REFUSALS = 256;
 const REST_MS = 100;
 /** What one connection is sent in a turn. */
-const REPLY_BYTES_PER_TURN = 1_048_576;
+const REPLY_BYTES_PER_TICK = 1_048_576;
 /**
  * Frames have no more, unless a single reply does. Memory for longer ones comes from the kernel and goes back to it each time, page by
  * page, which takes longer than all else that a read costs.
@@ -82,19 +82,19 @@ const MAX_TRACES = 1_024;
 export interface NativeConnectionOptions {
   readonly socket: ClientSocket;
   readonly service: KvService;
-  readonly visitor: Visitor;
+  readonly caller: Caller;
   readonly clock: Clock;
   /** Counts the requests of all connections that are taken in one turn of the event loop. */
-  readonly pace: Pace;
+  readonly budget: TickBudget;
   /** The same for those of connections that have little under way: they do not wait behind thousands of others. */
-  readonly modestPace: Pace;
+  readonly lightBudget: TickBudget;
   readonly welcome: Welcome;
   /** Whether writes are passed on to the leader without being asked for it, as {@link FRAME_PASS_ON} does. */
-  readonly passOn: boolean;
+  readonly forwardWrites: boolean;
   /** Called when the client was sent to the leader. */
-  readonly onSentAway: () => void;
+  readonly onRedirect: () => void;
   /** Called when this side ends the connection because of what the client did, or because it cannot answer. */
-  readonly onOffence: (code: number, reason: string) => void;
+  readonly onViolation: (code: number, reason: string) => void;
   readonly onClose: () => void;
 }
 
@@ -102,10 +102,10 @@ export interface NativeConnectionOptions {
 export class NativeConnection {
   readonly #options: NativeConnectionOptions;
   readonly #refusals = new EncodedRefusals();
-  readonly #queries = new QueryTurns(() => this.#unsentBytes() < PAUSE_BYTES);
+  readonly #backpressure = new ReplyBackpressure(() => this.#unsentBytes() < PAUSE_BYTES);
   readonly #watches = new OpenWatches();
   /** Its address without the port. */
-  readonly #caller: string;
+  readonly #address: string;
   readonly #traces = new Map<number, TraceContext>();
   #outgoing: OutgoingReply[] = [];
   #outgoingBytes = 0;
@@ -116,10 +116,10 @@ export class NativeConnection {
   /** Bytes of the requests in flight. */
   #requestBytes = 0;
   /** The leader to which writes are passed on; null: to none. The next one may be within the client's reach. */
-  #passOnTo: string | null;
+  #forwardTo: string | null;
   #closing = false;
-  #lastHeard: number;
-  #lastAsked: number | null = null;
+  #lastAliveAt: number;
+  #lastRequestAt: number | null = null;
   #pausedSince: number | null = null;
   /** Parts of frames that wait for their turn. */
   #partsBehind = 0;
@@ -129,23 +129,23 @@ export class NativeConnection {
 
   constructor(options: NativeConnectionOptions) {
     this.#options = options;
-    this.#lastHeard = options.clock.monotonicNow();
-    const { socket, welcome, passOn, onClose } = options;
-    this.#caller = socket.remote.slice(0, Math.max(0, socket.remote.lastIndexOf(':')));
-    this.#passOnTo = passOn ? welcome.leader : null;
+    this.#lastAliveAt = options.clock.monotonicNow();
+    const { socket, welcome, forwardWrites, onClose } = options;
+    this.#address = socket.remote.slice(0, Math.max(0, socket.remote.lastIndexOf(':')));
+    this.#forwardTo = forwardWrites ? welcome.leader : null;
     socket.listen({
       onMessage: (data, isBinary) => this.#onMessage(data, isBinary),
-      onAlive: () => this.#heard(),
-      onError: (error) => this.#offence(CLOSE.protocolError, error.message),
+      onAlive: () => this.#markAlive(),
+      onError: (error) => this.#closeForViolation(CLOSE.protocolError, error.message),
       onDrain: () => this.#resumeIfDrained(),
       onClose: () => {
         this.#closing = true;
-        this.#queries.close();
+        this.#backpressure.close();
         this.#watches.close();
         onClose();
       },
     });
-    const inFlight = Math.min(welcome.limits.inFlight, TOLD_IN_FLIGHT);
+    const inFlight = Math.min(welcome.limits.inFlight, ADVERTISED_IN_FLIGHT);
     socket.send(encodeWelcome({ ...welcome, limits: { ...welcome.limits, inFlight } }));
   }
 
@@ -158,13 +158,13 @@ export class NativeConnection {
     return this.#inFlight > 0;
   }
 
-  get isHeldUp(): boolean {
+  get isPaused(): boolean {
     return this.#pausedSince !== null || this.#partsBehind > 0 || this.#isResting;
   }
 
   /** When the last requests came; null if none ever did. */
-  get lastAsked(): number | null {
-    return this.#lastAsked;
+  get lastRequestAt(): number | null {
+    return this.#lastRequestAt;
   }
 
   /** Asks for a sign of life, and ends a connection that gave none for too long or does not take its replies. */
@@ -173,22 +173,18 @@ export class NativeConnection {
     if (this.#closing) return;
     if (this.#pausedSince !== null) {
       if (now - this.#pausedSince > SLOW_READER_MS)
-        this.#offence(CLOSE.policy, `the client did not read its replies for ${SLOW_READER_MS} ms`);
-    } else if (now - this.#lastHeard > SILENCE_MS) {
-      this.#offence(CLOSE.policy, `no response to pings for ${SILENCE_MS} ms`);
+        this.#closeForViolation(CLOSE.policy, `the client did not read its replies for ${SLOW_READER_MS} ms`);
+    } else if (now - this.#lastAliveAt > SILENCE_MS) {
+      this.#closeForViolation(CLOSE.policy, `no response to pings for ${SILENCE_MS} ms`);
     } else {
       this.#options.socket.ping();
     }
   }
 
   /** Ends the connection, on which nothing is under way, to make room for another. */
-  dismiss(): void {
+  evict(): void {
     this.#flush(Infinity);
-    this.#end(
-      CLOSE.tryAgainLater,
-      'busy: idle connection closed to make room for others',
-      DISMISSED_CLOSE_MS,
-    );
+    this.#end(CLOSE.tryAgainLater, 'busy: idle connection closed to make room for others', EVICTED_CLOSE_MS);
   }
 
   /** Sends what is ready and says good-bye. */
@@ -199,17 +195,17 @@ export class NativeConnection {
 
   #onMessage(data: Uint8Array, isBinary: boolean): void {
     if (this.#closing) return;
-    this.#heard();
-    this.#lastAsked = this.#lastHeard;
-    if (!isBinary) return this.#offence(CLOSE.unsupported, 'a frame must be binary');
+    this.#markAlive();
+    this.#lastRequestAt = this.#lastAliveAt;
+    if (!isBinary) return this.#closeForViolation(CLOSE.unsupported, 'a frame must be binary');
     if (data[0] === FRAME_PASS_ON && data.length === 1) {
-      this.#passOnTo = this.#options.service.leader;
+      this.#forwardTo = this.#options.service.leader;
       return;
     }
     if (data[0] === FRAME_TRACES) return this.#onTraces(data);
     if (data[0] !== FRAME_REQUESTS) {
       const kind = data[0] === undefined ? 'nothing' : `0x${data[0].toString(16)}`;
-      return this.#offence(
+      return this.#closeForViolation(
         CLOSE.protocolError,
         `expected a request frame (0x0${FRAME_REQUESTS.toString(16)}), found kind ${kind}`,
       );
@@ -218,21 +214,21 @@ export class NativeConnection {
       const most = Math.max(MAX_REQUESTS_PER_FRAME, this.#options.service.limits.inFlight);
       const [first, ...others] = partsOf(data, most);
       const items = decodeItems(first);
-      this.#takeInTurn(items.length, () => items);
-      for (const part of others) this.#takeInTurn(REQUESTS_PER_PART, () => decodeItems(part));
+      this.#takeWithinBudget(items.length, () => items);
+      for (const part of others) this.#takeWithinBudget(REQUESTS_PER_PART, () => decodeItems(part));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      this.#offence(CLOSE.protocolError, error.message);
+      this.#closeForViolation(CLOSE.protocolError, error.message);
     }
   }
 
-  #takeInTurn(count: number, items: () => readonly Item[]): void {
-    const { socket, modestPace } = this.#options;
-    const isModest = this.#partsBehind === 0 && this.#inFlight + count <= MODEST_REQUESTS;
-    const pace = isModest ? modestPace : this.#options.pace;
-    if (pace.passes(count)) return this.#take(items());
+  #takeWithinBudget(count: number, items: () => readonly Item[]): void {
+    const { socket, lightBudget } = this.#options;
+    const isLightClient = this.#partsBehind === 0 && this.#inFlight + count <= LIGHT_CLIENT_REQUESTS;
+    const budget = isLightClient ? lightBudget : this.#options.budget;
+    if (budget.passes(count)) return this.#take(items());
     if (this.#partsBehind++ === 0) socket.pause();
-    pace.later(count, () => {
+    budget.later(count, () => {
       this.#take(items());
       if (--this.#partsBehind === 0) this.#readOn();
     });
@@ -242,13 +238,13 @@ export class NativeConnection {
     if (this.#closing) return;
     const { service, socket } = this.#options;
     this.#bufferedBytes = socket.bufferedAmount;
-    const passOn = this.#passOnTo !== null && this.#passOnTo === service.leader;
+    const forwardWrites = this.#forwardTo !== null && this.#forwardTo === service.leader;
     service.together(() => {
-      for (const item of items) this.#onRequest(item, passOn);
+      for (const item of items) this.#onRequest(item, forwardWrites);
     });
   }
 
-  #onRequest({ id, bytes }: Item, passOn: boolean): void {
+  #onRequest({ id, bytes }: Item, forwardWrites: boolean): void {
     const { service } = this.#options;
     const op = peekOperation(bytes);
     if (op === 'watch' && this.#watches.end(id)) return;
@@ -257,16 +253,16 @@ export class NativeConnection {
     if (this.#unsentBytes() > BUSY_BYTES && op === 'get')
       return this.#refuseBusy(id, 'the client reads its replies too slowly');
     const { rates } = service;
-    const waitMs = rates === null ? 0 : rates.take(this.#caller, bytes.length);
+    const waitMs = rates === null ? 0 : rates.take(this.#address, bytes.length);
     if (waitMs > 0) return this.#refuse(id, tooFast(waitMs));
     if (op === 'watch') return this.#onWatch(id, bytes);
-    if (bytes.length > UNCOUNTED_BYTES) return this.#onCounted(id, bytes, passOn);
+    if (bytes.length > UNCOUNTED_BYTES) return this.#onCounted(id, bytes, forwardWrites);
     this.#inFlight++;
-    const settle = (reply: Reply): void => {
+    const respond = (reply: Reply): void => {
       this.#inFlight--;
       this.#reply(id, reply);
     };
-    this.#hand(id, bytes, settle, passOn);
+    this.#dispatch(id, bytes, respond, forwardWrites);
   }
 
   #onWatch(id: number, bytes: Uint8Array): void {
@@ -274,21 +270,21 @@ export class NativeConnection {
     this.#watches.begin(id, (onEnd) =>
       this.#options.service.watch(
         bytes,
-        (reply, goesOn) => {
-          if (!goesOn) {
+        (reply, hasMore) => {
+          if (!hasMore) {
             this.#inFlight--;
             onEnd();
           }
           this.#reply(id, reply);
         },
-        this.#queries.take,
-        this.#options.visitor,
+        this.#backpressure.take,
+        this.#options.caller,
       ),
     );
   }
 
   /** A request whose memory counts. */
-  #onCounted(id: number, bytes: Uint8Array, passOn: boolean): void {
+  #onCounted(id: number, bytes: Uint8Array, forwardWrites: boolean): void {
     const { service } = this.#options;
     const { memory } = service;
     const { length } = bytes;
@@ -300,13 +296,13 @@ export class NativeConnection {
     if (!memory.take(length)) return this.#refuseBusy(id, 'the memory for requests is used up');
     this.#inFlight++;
     this.#requestBytes += length;
-    const settle = (reply: Reply): void => {
+    const respond = (reply: Reply): void => {
       this.#inFlight--;
       this.#requestBytes -= length;
       memory.give(length);
       this.#reply(id, reply);
     };
-    this.#hand(id, bytes, settle, passOn);
+    this.#dispatch(id, bytes, respond, forwardWrites);
   }
 
   /** They are for requests of the next frame. */
@@ -321,23 +317,30 @@ export class NativeConnection {
       });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      this.#offence(CLOSE.protocolError, error.message);
+      this.#closeForViolation(CLOSE.protocolError, error.message);
     }
   }
 
   /** Who sends a request, and where that belongs in a trace. */
-  #visitorFor(id: number): Visitor {
-    const { visitor } = this.#options;
+  #callerFor(id: number): Caller {
+    const { caller } = this.#options;
     const trace = this.#traces.get(id);
-    if (trace === undefined) return visitor;
+    if (trace === undefined) return caller;
     this.#traces.delete(id);
-    return { ...visitor, trace };
+    return { ...caller, trace };
   }
 
-  #hand(id: number, bytes: Uint8Array, settle: Settle, passOn: boolean): void {
+  #dispatch(id: number, bytes: Uint8Array, respond: ReplyCallback, forwardWrites: boolean): void {
     const { service } = this.#options;
-    const visitor = this.#traces.size === 0 ? this.#options.visitor : this.#visitorFor(id);
-    service.handle(bytes, settle, passOn, this.#inFlight <= MODEST_REQUESTS, this.#queries.take, visitor);
+    const caller = this.#traces.size === 0 ? this.#options.caller : this.#callerFor(id);
+    service.handle(
+      bytes,
+      respond,
+      forwardWrites,
+      this.#inFlight <= LIGHT_CLIENT_REQUESTS,
+      this.#backpressure.take,
+      caller,
+    );
   }
 
   #refuseBusy(id: number, message: string): void {
@@ -351,14 +354,17 @@ export class NativeConnection {
   #reply(id: number, reply: Reply): void {
     if (this.#closing) return;
     if (!reply.ok && reply.refusal.code === 'busy') this.#refusedNow++;
-    if (!reply.ok && reply.refusal.leader !== null) this.#options.onSentAway();
+    if (!reply.ok && reply.refusal.leader !== null) this.#options.onRedirect();
     const outgoing: OutgoingReply = reply.ok
       ? { id, answer: reply.answer }
       : { id, answer: null, refusal: this.#refusals.encode(reply.refusal) };
     this.#outgoing.push(outgoing);
     this.#outgoingBytes += replyBytes(outgoing);
     if (this.#unsentBytes() > ABANDON_BYTES)
-      return this.#offence(CLOSE.policy, `more than ${ABANDON_BYTES} bytes of replies were not read`);
+      return this.#closeForViolation(
+        CLOSE.policy,
+        `more than ${ABANDON_BYTES} bytes of replies were not read`,
+      );
     this.#flushSoon();
   }
 
@@ -369,7 +375,7 @@ export class NativeConnection {
       this.#flushScheduled = false;
       if (this.#refusedNow >= MANY_REFUSALS) this.#rest();
       this.#refusedNow = 0;
-      this.#flush(REPLY_BYTES_PER_TURN);
+      this.#flush(REPLY_BYTES_PER_TICK);
     });
   }
 
@@ -392,7 +398,7 @@ export class NativeConnection {
     this.#outgoingBytes = this.#outgoing.length === 0 ? 0 : this.#outgoingBytes - bytes;
     if (this.#closing) return;
     this.#bufferedBytes = socket.bufferedAmount;
-    this.#queries.goOn();
+    this.#backpressure.resume();
     if (this.#bufferedBytes <= PAUSE_BYTES) {
       if (this.#outgoing.length > 0) this.#flushSoon();
     } else if (this.#pausedSince === null) {
@@ -408,17 +414,17 @@ export class NativeConnection {
       if (socket.sendReplies === undefined) socket.send(encodeReplies(replies));
       else socket.sendReplies(replies);
     } catch (error) {
-      this.#offence(CLOSE.internalError, `replies could not be sent: ${String(error)}`);
+      this.#closeForViolation(CLOSE.internalError, `replies could not be sent: ${String(error)}`);
     }
   }
 
   #resumeIfDrained(): void {
     const { socket } = this.#options;
     this.#bufferedBytes = socket.bufferedAmount;
-    this.#queries.goOn();
+    this.#backpressure.resume();
     if (this.#pausedSince === null || socket.bufferedAmount > RESUME_BYTES) return;
     this.#pausedSince = null;
-    this.#heard();
+    this.#markAlive();
     if (this.#outgoing.length > 0) this.#flushSoon();
     this.#readOn();
   }
@@ -442,13 +448,13 @@ export class NativeConnection {
     return this.#outgoingBytes + this.#bufferedBytes;
   }
 
-  #heard(): void {
-    this.#lastHeard = this.#options.clock.monotonicNow();
+  #markAlive(): void {
+    this.#lastAliveAt = this.#options.clock.monotonicNow();
   }
 
-  #offence(code: number, reason: string): void {
+  #closeForViolation(code: number, reason: string): void {
     if (this.#closing) return;
-    this.#options.onOffence(code, reason);
+    this.#options.onViolation(code, reason);
     this.#end(code, reason);
   }
 

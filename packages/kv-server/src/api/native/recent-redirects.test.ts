@@ -1,11 +1,11 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 
-import { SentAway } from './recent-redirects.ts';
+import { RecentRedirects } from './recent-redirects.ts';
 
 it('who was sent away a moment ago is remembered, and then forgotten', () => {
   const clock = new VirtualClock();
-  const sentAway = new SentAway(clock);
+  const sentAway = new RecentRedirects(clock);
   expect(sentAway.has('a')).toBe(false);
   sentAway.add('a');
   clock.advance(9_000);

@@ -7,7 +7,7 @@ const BACK_WITHIN_MS = 10_000;
  * Where the clients came from that were sent to the leader a moment ago. Those of the first release do not ask for their writes
  * to be passed on; but who comes back could not go where it was sent.
  */
-export class SentAway {
+export class RecentRedirects {
   readonly #clock: Clock;
   readonly #since = new Map<string, number>();
 

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { encodeReplies } from '@seaworthy/client/wire';
 import type { WebSocket } from 'ws';
 
-import type { Backlog } from '../../admission/bulk-throttle.ts';
+import type { Scheduler } from '../../admission/bulk-throttle.ts';
 import { FrameMemory } from '../../admission/frame-memory.ts';
 import type { RequestMemory } from '../../admission/request-memory.ts';
 import type { ClientSocket, ClientSocketHandlers } from './client-socket.ts';
@@ -21,14 +21,14 @@ export interface WebClient {
   readonly stream: Duplex;
   readonly remote: string;
   readonly memory: RequestMemory;
-  readonly backlog: Backlog;
+  readonly scheduler: Scheduler;
   readonly maxFrameBytes: number;
 }
 
 /** A {@link ClientSocket} over `ws`. */
 export function webClientSocket(
   webSocket: WebSocket,
-  { stream, remote, memory, backlog, maxFrameBytes }: WebClient,
+  { stream, remote, memory, scheduler, maxFrameBytes }: WebClient,
 ): ClientSocket {
   const pauses = new Pauses(webSocket);
   const frames = new FrameMemory(stream, memory, maxFrameBytes, {
@@ -39,7 +39,7 @@ export function webClientSocket(
   });
   for (const event of ['ping', 'pong'])
     webSocket.on(event, (data: Buffer) => frames.passOver(CONTROL_HEADER_BYTES + data.length));
-  answerPings(webSocket, pauses, backlog);
+  answerPings(webSocket, pauses, scheduler);
   return {
     remote,
     get bufferedAmount() {
@@ -72,7 +72,7 @@ export function webClientSocket(
 }
 
 /** Of pings that come in a row, the first and the latest are answered (RFC 6455 §5.5.3), and the connection waits for its turn. */
-function answerPings(webSocket: WebSocket, pauses: Pauses, backlog: Backlog): void {
+function answerPings(webSocket: WebSocket, pauses: Pauses, scheduler: Scheduler): void {
   let isInRow = false;
   let latest: Buffer | null = null;
   webSocket.on('ping', (data: Buffer) => {
@@ -83,7 +83,7 @@ function answerPings(webSocket: WebSocket, pauses: Pauses, backlog: Backlog): vo
     }
     isInRow = true;
     webSocket.pong(data);
-    backlog.defer(() => {
+    scheduler.defer(() => {
       isInRow = false;
       if (latest === null) return;
       webSocket.pong(latest);

@@ -2,7 +2,7 @@ import { encodeCommand, encodeTransaction, type Transaction } from '@seaworthy/c
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { bytesOf, encodeCommandInTurns, encodeTransactionInTurns } from './encode-in-steps.ts';
+import { bytesOf, encodeCommandInSteps, encodeTransactionInSteps } from './encode-in-steps.ts';
 
 const MARK = { session: 7, sequence: 3, floor: 2 };
 const now = (): Promise<void> => Promise.resolve();
@@ -36,11 +36,11 @@ it('gives the same bytes as if it was done in one piece', async () => {
   await fc.assert(
     fc.asyncProperty(transaction, async (each) => {
       const body = encodeTransaction(each);
-      const same = await encodeTransactionInTurns(each, now);
+      const same = await encodeTransactionInSteps(each, now);
       expect(Buffer.compare(same, body)).toBe(0);
       const request = { op: 'txn', body } as const;
       expect(
-        Buffer.compare(await encodeCommandInTurns(request, MARK, now), encodeCommand(request, MARK)),
+        Buffer.compare(await encodeCommandInSteps(request, MARK, now), encodeCommand(request, MARK)),
       ).toBe(0);
       expect(bytesOf(each)).toBeLessThanOrEqual(body.length);
     }),

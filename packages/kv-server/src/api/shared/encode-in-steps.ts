@@ -12,7 +12,7 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import type { TakeTurn } from './work.ts';
+import type { Throttle } from './work.ts';
 
 /** Memory that was not used before takes a millisecond or more for so many bytes. */
 const PIECE_BYTES = 262_144;
@@ -21,25 +21,25 @@ const NO_PARTS: Transaction = { if: [], then: [], else: [] };
 const LISTS = ['if', 'then', 'else'] as const;
 
 /** Encodes a command as `encodeCommand` does, one with a long body piece by piece. */
-export async function encodeCommandInTurns(
+export async function encodeCommandInSteps(
   request: Request,
-  mark: SessionMark,
-  turn: TakeTurn,
+  idempotencyKey: SessionMark,
+  throttle: Throttle,
 ): Promise<Uint8Array> {
   if (!('body' in request) || request.body.length <= PIECE_BYTES) {
-    if ('value' in request) await turn(request.value.length);
-    return encodeCommand(request, mark);
+    if ('value' in request) await throttle(request.value.length);
+    return encodeCommand(request, idempotencyKey);
   }
   const head = new Uint8Array(COMMAND_HEADER_BYTES);
   writeCommand({ ...request, body: NOTHING }, head);
-  stampSession(head, mark);
-  return await joinInTurns([head, request.body], turn);
+  stampSession(head, idempotencyKey);
+  return await joinInSteps([head, request.body], throttle);
 }
 
 /** Encodes a transaction as `encodeTransaction` does, a long one piece by piece. */
-export async function encodeTransactionInTurns(
+export async function encodeTransactionInSteps(
   transaction: Transaction,
-  turn: TakeTurn,
+  throttle: Throttle,
 ): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   for (const [at, name] of LISTS.entries()) {
@@ -51,13 +51,13 @@ export async function encodeTransactionInTurns(
       // Alone, an item stands between the lengths of the lists, which have a byte each.
       const alone = encodeTransaction({ ...NO_PARTS, [name]: [item] });
       parts.push(alone.subarray(at + 1, alone.length - (LISTS.length - 1 - at)));
-      await turn(alone.length);
+      await throttle(alone.length);
     }
   }
-  return await joinInTurns(parts, turn);
+  return await joinInSteps(parts, throttle);
 }
 
-async function joinInTurns(parts: readonly Uint8Array[], turn: TakeTurn): Promise<Uint8Array> {
+async function joinInSteps(parts: readonly Uint8Array[], throttle: Throttle): Promise<Uint8Array> {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   const joined = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
   let to = 0;
@@ -66,7 +66,7 @@ async function joinInTurns(parts: readonly Uint8Array[], turn: TakeTurn): Promis
       const piece = part.subarray(start, start + PIECE_BYTES);
       joined.set(piece, to);
       to += piece.length;
-      await turn(piece.length);
+      await throttle(piece.length);
     }
   return joined;
 }

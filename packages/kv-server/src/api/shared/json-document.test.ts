@@ -83,8 +83,8 @@ describe('a large document', () => {
     ['half of a surrogate pair', `{"value":"\\ud83d${'x'.repeat(LONG)}"}`, /unpaired surrogate/],
   ])('with %s is refused after little work', async (_, json, message) => {
     let worked = 0;
-    const turn = async (bytes: number): Promise<void> => void (worked += bytes);
-    await expect(readDocument(Buffer.from(json), turn)).rejects.toThrow(message);
+    const throttle = async (bytes: number): Promise<void> => void (worked += bytes);
+    await expect(readDocument(Buffer.from(json), throttle)).rejects.toThrow(message);
     expect(worked).toBeLessThan(2_000_000);
   });
 

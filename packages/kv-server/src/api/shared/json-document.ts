@@ -1,7 +1,7 @@
 import { parseJson } from '../http/read-body.ts';
 import { invalid, JsonReader, PIECE_BYTES } from './json-reader.ts';
 import { fromLongBase64, noBase64, toBytes, type Encoding } from './values.ts';
-import { inTurns, type TakeTurn, type Work } from './work.ts';
+import { runInSteps, type Throttle, type Work } from './work.ts';
 
 /** `JSON.parse` is done with as many bytes in a moment, whatever they are. */
 const SMALL_BYTES = 16_384;
@@ -10,7 +10,7 @@ const SHORT_BYTES = 64;
 /** More than the largest transaction has. */
 const MAX_VALUES = 16_384;
 const MAX_DEPTH = 32;
-const VALUES_PER_TURN = 1_024;
+const VALUES_PER_TICK = 1_024;
 /** Begins what stands for a long string in {@link JsonDocument.root}: half a character, which no text has. */
 const ASIDE = '\ud800';
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf] as const;
@@ -46,16 +46,16 @@ export class JsonDocument {
  * Reads JSON of any shape, a large one in turns; `body` is of no use afterwards. Strings are base64 only in an object that says so in
  * `encoding` or `keyEncoding`. Throws {@link HttpError}.
  */
-export async function readDocument(body: Uint8Array, turn: TakeTurn): Promise<JsonDocument> {
+export async function readDocument(body: Uint8Array, throttle: Throttle): Promise<JsonDocument> {
   if (body.length <= SMALL_BYTES) return new JsonDocument(parseJson(body));
   const reader = new DocumentReader(body, false);
-  const root = await inTurns(reader.read(), turn);
+  const root = await runInSteps(reader.read(), throttle);
   const { encoding, keyEncoding } = (root ?? {}) as Record<string, unknown>;
   const isBase64 = encoding === 'base64' || keyEncoding === 'base64';
   const long: LongString[] = [];
   for (const utf8 of reader.long) {
     // Of two kinds of strings, only one may be base64.
-    const bytes = isBase64 ? await fromLongBase64('', utf8, turn).catch(() => null) : null;
+    const bytes = isBase64 ? await fromLongBase64('', utf8, throttle).catch(() => null) : null;
     long.push({ utf8, bytes });
   }
   return new JsonDocument(root, long);
@@ -65,10 +65,10 @@ export async function readDocument(body: Uint8Array, turn: TakeTurn): Promise<Js
  * Reads JSON with the same limits, for protobuf's JSON mapping: strings stay whole, and whole numbers of 16 digits or more become
  * strings, so that ids of 64 bits are exact. `body` is of no use afterwards. Throws {@link HttpError}.
  */
-export async function readExactJson(body: Uint8Array, turn: TakeTurn): Promise<unknown> {
+export async function readExactJson(body: Uint8Array, throttle: Throttle): Promise<unknown> {
   const hasMark = BYTE_ORDER_MARK.every((byte, at) => body[at] === byte);
   const json = hasMark ? body.subarray(BYTE_ORDER_MARK.length) : body;
-  return await inTurns(new DocumentReader(json, true).read(), turn);
+  return await runInSteps(new DocumentReader(json, true).read(), throttle);
 }
 
 class DocumentReader {
@@ -77,7 +77,7 @@ class DocumentReader {
   readonly #isExact: boolean;
   #count = 0;
   /** How far it was at the last turn. */
-  #turnAt = 0;
+  #yieldedAt = 0;
 
   constructor(body: Uint8Array, isExact: boolean) {
     this.#isExact = isExact;
@@ -94,8 +94,8 @@ class DocumentReader {
     if (++this.#count > MAX_VALUES) throw invalid(`it has more than ${MAX_VALUES} values`);
     if (depth > MAX_DEPTH) throw invalid(`it is nested deeper than ${MAX_DEPTH}`);
     const { at } = this.#reader;
-    if (at - this.#turnAt > PIECE_BYTES || this.#count % VALUES_PER_TURN === 0) {
-      this.#turnAt = at;
+    if (at - this.#yieldedAt > PIECE_BYTES || this.#count % VALUES_PER_TICK === 0) {
+      this.#yieldedAt = at;
       yield PIECE_BYTES;
     }
     switch (this.#reader.next()) {

@@ -34,12 +34,12 @@ it('writes bytes that are no text in base64, and all of them if asked to', async
 
 it('gives others a turn between chunks', async () => {
   let turns = 0;
-  const turn = async (): Promise<void> => void turns++;
+  const throttle = async (): Promise<void> => void turns++;
   const items = Array.from({ length: 20_000 }, (_, number) => ({ number }));
   let length = 0;
   for await (const chunk of chunksOf(
     listText(items, (item) => item),
-    turn,
+    throttle,
   ))
     length += chunk.length;
   expect(length).toBe(JSON.stringify(items).length);

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 
 import { fromBytes, type Encoding } from './values.ts';
-import type { TakeTurn } from './work.ts';
+import type { Throttle } from './work.ts';
 
 /** JSON that is written piece by piece, so that others have their turn in between. */
 export type JsonText = Generator<string, void, undefined>;
@@ -80,7 +80,7 @@ function holdsText(value: unknown): value is object {
 }
 
 /** The same text in chunks that are worth sending, each made in a turn of its own if there are many. */
-export async function* chunksOf(text: Iterable<string>, turn: TakeTurn): AsyncGenerator<string, void> {
+export async function* chunksOf(text: Iterable<string>, throttle: Throttle): AsyncGenerator<string, void> {
   let chunk = '';
   for (const piece of text) {
     chunk += piece;
@@ -88,7 +88,7 @@ export async function* chunksOf(text: Iterable<string>, turn: TakeTurn): AsyncGe
     yield chunk;
     chunk = '';
     // To write text takes longer than to read it.
-    await turn(4 * CHUNK_CHARACTERS);
+    await throttle(4 * CHUNK_CHARACTERS);
   }
   if (chunk !== '') yield chunk;
 }
@@ -98,7 +98,7 @@ const encoder = new TextEncoder();
 /** An answer of JSON, made by {@link textOf}. Of a long one, only so much is written as the client takes. */
 export function jsonResponse(
   value: unknown,
-  turn: TakeTurn,
+  throttle: Throttle,
   { status = 200, headers = {} }: { status?: number; headers?: Readonly<Record<string, string>> } = {},
 ): Response {
   const init = { status, headers: { 'content-type': 'application/json', ...headers } };
@@ -109,7 +109,7 @@ export function jsonResponse(
     if (piece.done === true) return new Response(first, init);
     first += piece.value;
   }
-  const rest = chunksOf(text, turn);
+  const rest = chunksOf(text, throttle);
   const body = new ReadableStream<Uint8Array>(
     {
       start: (controller) => controller.enqueue(encoder.encode(first)),

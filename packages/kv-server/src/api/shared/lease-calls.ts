@@ -1,26 +1,31 @@
 import { HttpError } from '../http/http-error.ts';
 import { keysMembers, type Form, type Members } from './outcome-text.ts';
-import { firstOf, only, query, transact, type Ask } from './store-calls.ts';
+import { firstOf, only, query, transact, type Execute } from './store-calls.ts';
 
 /** Begins a lease; the store chooses its number where `lease` is 0. */
-export async function grantLease(ask: Ask, ttlMs: number, lease: number): Promise<Members> {
-  const done = await transact(ask, only({ do: 'grant', lease, ttlMs }));
+export async function grantLease(execute: Execute, ttlMs: number, lease: number): Promise<Members> {
+  const done = await transact(execute, only({ do: 'grant', lease, ttlMs }));
   return { ...timesOf(firstOf(done, 'lease')), revision: done.revision };
 }
 
-export async function renewLease(ask: Ask, lease: number): Promise<Members> {
-  const done = await transact(ask, only({ do: 'renew', lease }));
+export async function renewLease(execute: Execute, lease: number): Promise<Members> {
+  const done = await transact(execute, only({ do: 'renew', lease }));
   return { ...timesOf(firstOf(done, 'lease')), revision: done.revision };
 }
 
 /** Ends a lease, and with it its keys. */
-export async function revokeLease(ask: Ask, lease: number): Promise<Members> {
-  const done = await transact(ask, only({ do: 'revoke', lease }));
+export async function revokeLease(execute: Execute, lease: number): Promise<Members> {
+  const done = await transact(execute, only({ do: 'revoke', lease }));
   return { succeeded: true, revision: done.revision, deleted: firstOf(done, 'lease').keys.length };
 }
 
-export async function showLease(ask: Ask, lease: number, keys: boolean, form: Form): Promise<Members> {
-  const done = await query(ask, only({ do: 'lease', lease, keys }));
+export async function showLease(
+  execute: Execute,
+  lease: number,
+  keys: boolean,
+  form: Form,
+): Promise<Members> {
+  const done = await query(execute, only({ do: 'lease', lease, keys }));
   const outcome = firstOf(done, 'lease');
   return {
     ...timesOf(outcome),
@@ -29,8 +34,8 @@ export async function showLease(ask: Ask, lease: number, keys: boolean, form: Fo
   };
 }
 
-export async function listLeases(ask: Ask): Promise<Members> {
-  const done = await query(ask, only({ do: 'leases' }));
+export async function listLeases(execute: Execute): Promise<Members> {
+  const done = await query(execute, only({ do: 'leases' }));
   return { leases: firstOf(done, 'leases').leases, revision: done.revision };
 }
 

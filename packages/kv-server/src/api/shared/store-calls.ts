@@ -13,29 +13,33 @@ import {
 
 import { HttpError } from '../http/http-error.ts';
 import type { Done } from '../http/preconditions.ts';
-import { bytesOf, encodeTransactionInTurns } from './encode-in-steps.ts';
+import { bytesOf, encodeTransactionInSteps } from './encode-in-steps.ts';
 import type { Members } from './outcome-text.ts';
 import { fromBytes } from './values.ts';
-import type { TakeTurn } from './work.ts';
+import type { Throttle } from './work.ts';
 
 /** Carries out one operation. Fails with an `HttpError` if it was refused. */
-export type Ask = (operation: Request) => Promise<Answer>;
+export type Execute = (operation: Request) => Promise<Answer>;
 
 /** Longer transactions are encoded in turns. */
 const LARGE_BYTES = 262_144;
 
-/** Carries out a transaction that may change something. `turn` is for those that may be long. */
-export async function transact(ask: Ask, transaction: Transaction, turn?: TakeTurn): Promise<Done> {
+/** Carries out a transaction that may change something. `throttle` is for those that may be long. */
+export async function transact(
+  execute: Execute,
+  transaction: Transaction,
+  throttle?: Throttle,
+): Promise<Done> {
   const body =
-    turn === undefined || bytesOf(transaction) <= LARGE_BYTES
+    throttle === undefined || bytesOf(transaction) <= LARGE_BYTES
       ? encodeTransaction(transaction)
-      : await encodeTransactionInTurns(transaction, turn);
-  return doneOf(await ask({ op: 'txn', body }));
+      : await encodeTransactionInSteps(transaction, throttle);
+  return doneOf(await execute({ op: 'txn', body }));
 }
 
 /** Carries out one that changes nothing. */
-export async function query(ask: Ask, transaction: Transaction, serializable = false): Promise<Done> {
-  return doneOf(await ask({ op: 'query', body: encodeTransaction(transaction), serializable }));
+export async function query(execute: Execute, transaction: Transaction, serializable = false): Promise<Done> {
+  return doneOf(await execute({ op: 'query', body: encodeTransaction(transaction), serializable }));
 }
 
 function doneOf({ succeeded, revision, result }: Answer): Done {
@@ -58,15 +62,18 @@ export function firstOf<Did extends Outcome['did']>(
 
 /** A key as it is, or was at `revision`. Fails with `key_not_found` if it does not exist. */
 export async function readKey(
-  ask: Ask,
+  execute: Execute,
   key: Uint8Array,
   revision: number | undefined,
   serializable: boolean,
 ): Promise<{ readonly current: KeyState; readonly revision: number }> {
   const found =
     revision === undefined
-      ? await ask({ op: 'get', key, serializable })
-      : { current: stateIn(await query(ask, only({ ...readOf(key), revision }), serializable)), revision };
+      ? await execute({ op: 'get', key, serializable })
+      : {
+          current: stateIn(await query(execute, only({ ...readOf(key), revision }), serializable)),
+          revision,
+        };
   const { current } = found;
   if (current !== null) return { current, revision: found.revision };
   throw new HttpError('key_not_found', `key not found: ${JSON.stringify(fromBytes(key, 'utf8').value)}`, {
@@ -84,16 +91,16 @@ export function stateIn(done: Done): KeyState | null {
   return firstOf(done, 'get').items[0] ?? null;
 }
 
-export async function increment(ask: Ask, key: Uint8Array, amount: number): Promise<Members> {
-  return sumIn(await transact(ask, only({ do: 'add', key, amount })));
+export async function increment(execute: Execute, key: Uint8Array, amount: number): Promise<Members> {
+  return sumIn(await transact(execute, only({ do: 'add', key, amount })));
 }
 
 export function sumIn(done: Done): Members {
   return { succeeded: true, revision: done.revision, value: firstOf(done, 'add').value };
 }
 
-export async function compact(ask: Ask, since: number): Promise<Members> {
-  const { revision } = await transact(ask, only({ do: 'compact', revision: since }));
+export async function compact(execute: Execute, since: number): Promise<Members> {
+  const { revision } = await transact(execute, only({ do: 'compact', revision: since }));
   return { succeeded: true, revision, since };
 }
 
@@ -117,28 +124,28 @@ export interface Page {
   readonly next: Uint8Array | null;
 }
 
-export async function readPage(ask: Ask, request: PageRequest): Promise<Page> {
+export async function readPage(execute: Execute, request: PageRequest): Promise<Page> {
   const { range, limit, revision, reverse, keysOnly, serializable } = request;
   const want = keysOnly ? 'keys' : 'values';
-  const done = await query(ask, only({ do: 'get', range, limit, revision, reverse, want }), serializable);
+  const done = await query(execute, only({ do: 'get', range, limit, revision, reverse, want }), serializable);
   const { items, next } = firstOf(done, 'get');
   return { revision: revision === 0 ? done.revision : revision, items, next };
 }
 
 /** To look at as many keys as a query does takes about as long as to read so many bytes. */
-const TURN_BYTES = 262_144;
+const STEP_BYTES = 262_144;
 
 /** Counts the keys of a range, all at one revision, however many there are. */
 export async function countKeys(
-  ask: Ask,
+  execute: Execute,
   request: Pick<PageRequest, 'range' | 'revision' | 'serializable'>,
-  turn: TakeTurn,
+  throttle: Throttle,
 ): Promise<{ readonly count: number; readonly revision: number }> {
   let { range, revision, serializable } = request;
   let sum = 0;
   for (;;) {
     const page = { do: 'get', range, limit: 0, revision, reverse: false, want: 'count' } as const;
-    const done = await query(ask, only(page), serializable);
+    const done = await query(execute, only(page), serializable);
     const { count, next } = firstOf(done, 'get');
     sum += count;
     if (revision === 0) ({ revision } = done);
@@ -146,6 +153,6 @@ export async function countKeys(
     range = { key: next, end: range.end };
     // This node has that revision now.
     serializable = true;
-    await turn(TURN_BYTES);
+    await throttle(STEP_BYTES);
   }
 }

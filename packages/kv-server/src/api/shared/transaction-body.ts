@@ -127,7 +127,7 @@ export function* readTransaction(
 const NOTHING = new Uint8Array(0);
 /** To check a part of a transaction takes about as long as to read so many bytes. */
 const PART_BYTES = 1_024;
-const PARTS_PER_TURN = 128;
+const PARTS_PER_TICK = 128;
 
 class Checker {
   #count = 0;
@@ -173,7 +173,7 @@ class Checker {
         'transaction_too_large',
         `a transaction has at most ${MAX_ACTIONS} conditions and actions`,
       );
-    if (this.#count % PARTS_PER_TURN === 0) yield PARTS_PER_TURN * PART_BYTES;
+    if (this.#count % PARTS_PER_TICK === 0) yield PARTS_PER_TICK * PART_BYTES;
   }
 }
 

@@ -1,5 +1,5 @@
 import { HttpError } from '../http/http-error.ts';
-import type { TakeTurn } from './work.ts';
+import type { Throttle } from './work.ts';
 
 /** How the bytes of a value are written in JSON. */
 export type Encoding = 'utf8' | 'base64';
@@ -31,7 +31,11 @@ function fromBase64(name: string, text: string): Uint8Array {
 }
 
 /** The bytes that a long text in base64 stands for, made in pieces. */
-export async function fromLongBase64(name: string, text: Uint8Array, turn: TakeTurn): Promise<Uint8Array> {
+export async function fromLongBase64(
+  name: string,
+  text: Uint8Array,
+  throttle: Throttle,
+): Promise<Uint8Array> {
   const ascii = Buffer.from(text.buffer, text.byteOffset, text.length);
   const padding = paddingOf(ascii.toString('latin1', Math.max(0, ascii.length - 2)));
   if (ascii.length % 4 !== 0 || ascii.includes('-') || ascii.includes('_')) throw noBase64(name);
@@ -41,7 +45,7 @@ export async function fromLongBase64(name: string, text: Uint8Array, turn: TakeT
     to += bytes.write(ascii.toString('latin1', at, at + PIECE_BYTES), to, 'base64');
     // Anything else than base64 makes a piece shorter.
     if (to !== Math.min(bytes.length, ((at + PIECE_BYTES) / 4) * 3)) throw noBase64(name);
-    await turn(PIECE_BYTES);
+    await throttle(PIECE_BYTES);
   }
   return bytes;
 }

@@ -28,7 +28,7 @@ const LOCAL = ['localhost', '127.0.0.1', '::1'];
 /** A mistake in the arguments, or in the files that are there. */
 class Mistake extends Error {}
 
-interface Wishes {
+interface RestoreOptions {
   readonly directory: string;
   readonly subjects: readonly Subject[];
   readonly days: number;
@@ -64,7 +64,7 @@ export function certs(argv: readonly string[]): number {
   }
 }
 
-function readArguments(argv: readonly string[]): Wishes {
+function readArguments(argv: readonly string[]): RestoreOptions {
   const options = {
     client: { type: 'string', multiple: true },
     days: { type: 'string', default: '398' },

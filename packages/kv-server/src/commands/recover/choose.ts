@@ -1,19 +1,19 @@
 import type { LogPosition, NodeId } from '@seaworthy/core';
 
 import { EXIT } from '../exit-codes.ts';
-import { Refusal } from './recovery-error.ts';
+import { RecoveryError } from './recovery-error.ts';
 import type { Survivor } from './survivor.ts';
 
-/** Fails with a {@link Refusal} unless all of them can have belonged to one cluster. */
+/** Fails with a {@link RecoveryError} unless all of them can have belonged to one cluster. */
 export function assertOneCluster(survivors: readonly Survivor[]): void {
-  const told = survivors.filter(({ identity }) => identity !== null);
-  const kinds = new Set(told.map(({ cluster, identity }) => `${cluster} ${identity}`));
+  const formatted = survivors.filter(({ identity }) => identity !== null);
+  const kinds = new Set(formatted.map(({ cluster, identity }) => `${cluster} ${identity}`));
   if (kinds.size < 2 && new Set(survivors.map(({ cluster }) => cluster)).size < 2) return;
   const list = survivors.map(
     ({ directory, member, cluster, identity, members }) =>
       `${directory} holds ${member} of cluster ${cluster}, identity ${identity || 'none'}, voters ${members?.voters.join(', ') ?? 'unknown'}`,
   );
-  throw new Refusal(
+  throw new RecoveryError(
     EXIT.data,
     `these directories belong to different clusters; list those of one:\n  ${list.join('\n  ')}`,
   );

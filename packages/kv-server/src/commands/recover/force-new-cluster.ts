@@ -15,7 +15,7 @@ import { stampChecked } from '@seaworthy/client/wire';
 import type { Storage } from '@seaworthy/storage-fs';
 import { encodeAccess } from '../../machine/access/changes.ts';
 import { encodeSuccession, floorAbove, successionIn } from '../../machine/entries/succession.ts';
-import { drawLife, laterId } from '../../members/member-id.ts';
+import { randomId, laterId } from '../../members/member-id.ts';
 import { encodeRecord, newRecord } from '../../members/member-record.ts';
 
 /** Who begins a new cluster with its data. */
@@ -50,7 +50,7 @@ export interface NewCluster {
  * has no vote by its log, cannot do anything alone. The other way round, a node of the old cluster would hold an entry of a term
  * in which others may have made a different one at the same place, and to Raft the two would be the same.
  */
-export async function beginAnew(
+export async function forceNewCluster(
   { logStore, snapshotStore, note }: Storage,
   founder: Founder,
   random: Random,
@@ -67,9 +67,9 @@ export async function beginAnew(
     await logStore.reset(kept);
   }
 
-  const life = drawLife(random);
+  const life = randomId(random);
   const member = laterId(founder.name, life);
-  const identity = drawLife(random);
+  const identity = randomId(random);
   const index = logIndex(kept.index + 2);
   const place = {
     id: member,

@@ -14,13 +14,13 @@ import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { describe, expect, it } from 'vitest';
 import { encodeSuccession } from '../../machine/entries/succession.ts';
 
-import { decodeRecord, encodeRecord, newRecord, type Place } from '../../members/member-record.ts';
-import { lookAtAll, recoverBest } from './recover-best.ts';
+import { decodeRecord, encodeRecord, newRecord, type MemberIdentity } from '../../members/member-record.ts';
+import { inspectSurvivors, recoverBest } from './recover-best.ts';
 
 const IDENTITY = 'a'.repeat(32);
 const NOW_MS = 1_800_000_000_000;
 const CLOCK = { wallNow: () => NOW_MS };
-const CHOSEN: Omit<Place, 'id'> = {
+const CHOSEN: Omit<MemberIdentity, 'id'> = {
   identity: IDENTITY,
   founders: { n1: 'b'.repeat(32), n2: 'c'.repeat(32), n3: 'd'.repeat(32) },
   addresses: { n1: '10.0.0.1:7500', n2: '10.0.0.2:7500', n3: '10.0.0.3:7500' },
@@ -46,7 +46,7 @@ async function node(
   disk: SimulatedFileSystem,
   name: string,
   terms: readonly number[],
-  more: Partial<Place> = {},
+  more: Partial<MemberIdentity> = {},
 ): Promise<void> {
   const storage = await open(disk, name);
   await storage.logStore.load();
@@ -62,7 +62,7 @@ async function node(
 
 interface Contents {
   readonly log: StoredLog;
-  readonly place: Place | null;
+  readonly place: MemberIdentity | null;
 }
 
 async function contentsOf(disk: SimulatedFileSystem, name: string): Promise<Contents> {
@@ -95,8 +95,8 @@ describe('the choice of what to go on with', () => {
     await node(disk, 'n1', [1, 1, 1, 1]);
     await node(disk, 'n2', [1, 1, 3]);
     await node(disk, 'n3', [1, 1, 3, 3]);
-    expect((await lookAtAll(['/n1', '/n2'], disk)).best).toBe('/n2');
-    expect((await lookAtAll(['/n3', '/n1', '/n2', '/n3'], disk)).best).toBe('/n3');
+    expect((await inspectSurvivors(['/n1', '/n2'], disk)).best).toBe('/n2');
+    expect((await inspectSurvivors(['/n3', '/n1', '/n2', '/n3'], disk)).best).toBe('/n3');
   });
 
   it('falls on a damaged one last, and tells when more can be read there', async () => {
@@ -104,13 +104,13 @@ describe('the choice of what to go on with', () => {
     await node(disk, 'n1', [1, 1]);
     await node(disk, 'n2', [1, 1, 1, 1, 1]);
     spoil(disk, 'n2', 'entry 5');
-    const report = await lookAtAll(['/n1', '/n2'], disk);
+    const report = await inspectSurvivors(['/n1', '/n2'], disk);
     expect(report.best).toBe('/n1');
     expect(report.why).toContain('/n2, which is damaged, is later');
     expect(report.survivors[1]).toMatchObject({ position: { index: 4, term: 1 } });
     // Together they may have everything.
     expect(report.next[0]?.what).toContain('repair the damage of each other');
-    const alone = await lookAtAll(['/n2'], disk);
+    const alone = await inspectSurvivors(['/n2'], disk);
     expect(alone.missing).toContain('everything after the damage');
     expect(alone.next).toHaveLength(1);
   });
@@ -122,7 +122,7 @@ describe('the choice of what to go on with', () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await node(disk, 'n2', [1], more);
-    await expect(lookAtAll(['/n1', '/n2'], disk)).rejects.toThrow('different clusters');
+    await expect(inspectSurvivors(['/n1', '/n2'], disk)).rejects.toThrow('different clusters');
     await expect(recoverBest(['/n1', '/n2'], disk, new SeededRandom(1), CLOCK)).rejects.toThrow(
       'different clusters',
     );
@@ -131,10 +131,10 @@ describe('the choice of what to go on with', () => {
   it('says that a majority needs none of this, and what each number of voters can have lost', async () => {
     const disk = new SimulatedFileSystem();
     for (const name of ['n1', 'n2']) await node(disk, name, [1]);
-    const two = await lookAtAll(['/n1', '/n2'], disk);
+    const two = await inspectSurvivors(['/n1', '/n2'], disk);
     expect(two.missing).toMatch(/^No acknowledged write is missing/);
     expect(two.next[0]?.what).toContain('a majority of the voters');
-    const one = await lookAtAll(['/n2'], disk);
+    const one = await inspectSurvivors(['/n2'], disk);
     expect(one.missing).toContain('stored by 2 of the 3 voters, possibly by n1, n3');
     expect(one.next).toHaveLength(1);
   });
@@ -194,7 +194,7 @@ describe('a recovery', () => {
         expect(place?.removed).toBe(false);
         seen[hasVote ? 'done' : isNew ? 'between' : 'untouched'] += 1;
         if (isNew && !hasVote) {
-          const [half] = (await lookAtAll(['/n1', '/n2'], disk)).survivors;
+          const [half] = (await inspectSurvivors(['/n1', '/n2'], disk)).survivors;
           expect(half).toMatchObject({ isHalfDone: true, member: 'n1' });
         }
 
@@ -220,7 +220,7 @@ describe('a recovery', () => {
     const segment = segmentOf(other, 'n1');
     const third = Buffer.from(other.contents(segment)).indexOf('entry 3');
     other.flipBit(segment, third - 45, 0);
-    expect((await lookAtAll(['/n1'], other)).survivors[0]?.position.index).toBe(2);
+    expect((await inspectSurvivors(['/n1'], other)).survivors[0]?.position.index).toBe(2);
     await recoverBest(['/n1'], other, new SeededRandom(1), CLOCK);
     const { log } = await contentsOf(other, 'n1');
     expect(positionsOf(log)).toBe('1:1 2:1 3:1 4:1 5:1 6:3 7:3*');
@@ -238,7 +238,7 @@ describe('a recovery', () => {
     }
     await storage.snapshotStore.write({ ...position, id: 's', configuration: members }, state());
     await storage.close();
-    expect((await lookAtAll(['/n1'], disk)).survivors[0]).toMatchObject({ position, members });
+    expect((await inspectSurvivors(['/n1'], disk)).survivors[0]).toMatchObject({ position, members });
     expect((await recoverBest(['/n1'], disk, new SeededRandom(1), CLOCK)).recovered?.kept).toEqual(position);
     const { log } = await contentsOf(disk, 'n1');
     expect(log.base).toEqual(position);

@@ -14,12 +14,12 @@ import { readRevision } from '../../machine/snapshot/read-snapshot.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
 import { nameOf } from '../../members/member-id.ts';
 import { assertOneCluster, isAlone, ranked } from './choose.ts';
-import { beginAnew, type Founder, type NewCluster } from './force-new-cluster.ts';
+import { forceNewCluster, type Founder, type NewCluster } from './force-new-cluster.ts';
 import { reportOn, type Report } from './report.ts';
-import { lookAt, type Survivor } from './survivor.ts';
+import { inspectSurvivor, type Survivor } from './survivor.ts';
 
 /** Says what there is and what can be done. Changes nothing. */
-export async function lookAtAll(
+export async function inspectSurvivors(
   directories: readonly string[],
   fileSystem: FileSystem,
   disablesAccess = false,
@@ -42,8 +42,8 @@ export async function recoverBest(
     if (isAlone(best) && !disablesAccess) return reportOn(survivors, null);
     await locks.get(resolve(best.directory))?.release();
     locks.delete(resolve(best.directory));
-    const wishes = { floor: floorAt(clock.wallNow()), disablesAccess };
-    return reportOn(survivors, await change(best, survivors, fileSystem, random, wishes), disablesAccess);
+    const settings = { floor: floorAt(clock.wallNow()), disablesAccess };
+    return reportOn(survivors, await change(best, survivors, fileSystem, random, settings), disablesAccess);
   } finally {
     for (const lock of locks.values()) await lock.release();
   }
@@ -58,7 +58,7 @@ async function survivorsIn(
   for (const directory of directories) {
     if (paths.has(resolve(directory))) continue;
     paths.add(resolve(directory));
-    survivors.push(await lookAt(directory, fileSystem));
+    survivors.push(await inspectSurvivor(directory, fileSystem));
   }
   assertOneCluster(survivors);
   return survivors;
@@ -101,7 +101,7 @@ async function change(
   survivors: readonly Survivor[],
   fileSystem: FileSystem,
   random: Random,
-  wishes: Pick<Founder, 'floor' | 'disablesAccess'>,
+  settings: Pick<Founder, 'floor' | 'disablesAccess'>,
 ): Promise<NewCluster> {
   const { voters = [], learners = [], outgoing = [] } = members ?? {};
   const known = [...voters, ...learners, ...outgoing].map(nameOf);
@@ -111,7 +111,11 @@ async function change(
   const storage = await openStorage({ ...options, repair: true });
   try {
     const committed = await committedRevision(storage.snapshotStore);
-    return await beginAnew(storage, { name, member, names: [...names], committed, ...wishes }, random);
+    return await forceNewCluster(
+      storage,
+      { name, member, names: [...names], committed, ...settings },
+      random,
+    );
   } finally {
     await storage.close();
   }

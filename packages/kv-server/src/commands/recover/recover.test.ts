@@ -29,25 +29,25 @@ afterEach(async () => {
 
 /** Runs the command in this process. */
 async function run(...argv: readonly string[]): Promise<{ code: number; out: string; errors: string }> {
-  const told = { out: '', errors: '' };
+  const formatted = { out: '', errors: '' };
   const listen = (stream: NodeJS.WriteStream, name: 'out' | 'errors'): (() => void) => {
     const spy = vi.spyOn(stream, 'write').mockImplementation((text) => {
-      told[name] += String(text);
+      formatted[name] += String(text);
       return true;
     });
     return () => spy.mockRestore();
   };
   const ends = [listen(process.stdout, 'out'), listen(process.stderr, 'errors')];
   try {
-    return { code: await recover(argv), ...told };
+    return { code: await recover(argv), ...formatted };
   } finally {
     for (const end of ends) end();
   }
 }
 
-async function eventually<Value>(look: () => Value | undefined | Promise<Value | undefined>): Promise<Value> {
+async function eventually<Value>(poll: () => Value | undefined | Promise<Value | undefined>): Promise<Value> {
   for (;;) {
-    const found = await look();
+    const found = await poll();
     if (found !== undefined) return found;
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -255,9 +255,9 @@ describe('what cannot be recovered', () => {
     await mkdir(join(directory, 'empty'));
     const argv = words.map((word) => (word.startsWith('-') ? word : join(directory, word)));
     for (const flags of [[], ['--yes'], ['--json']]) {
-      const told = await run(...argv, ...flags);
-      expect(told).toMatchObject({ code, out: '' });
-      expect(told.errors).toContain(message);
+      const formatted = await run(...argv, ...flags);
+      expect(formatted).toMatchObject({ code, out: '' });
+      expect(formatted.errors).toContain(message);
     }
   });
 
@@ -280,8 +280,8 @@ describe('what cannot be recovered', () => {
       await put(server, 'a', '1');
       await halt(server);
     }
-    const told = await run(join(directory, 'n1'), join(directory, 'n2'));
-    expect(told.code).toBe(EXIT.data);
-    expect(told.errors).toContain('belong to different clusters');
+    const formatted = await run(join(directory, 'n1'), join(directory, 'n2'));
+    expect(formatted.code).toBe(EXIT.data);
+    expect(formatted.errors).toContain('belong to different clusters');
   });
 });

@@ -4,8 +4,8 @@ import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
 import { describeReport } from './describe.ts';
-import { lookAtAll, recoverBest } from './recover-best.ts';
-import { Refusal } from './recovery-error.ts';
+import { inspectSurvivors, recoverBest } from './recover-best.ts';
+import { RecoveryError } from './recovery-error.ts';
 
 const USAGE = `Usage: seaworthy-server recover DIR [DIR…] [--yes] [--disable-access] [--json]
 
@@ -33,7 +33,7 @@ export async function recover(argv: readonly string[]): Promise<number> {
     const disablesAccess = argv.includes('--disable-access');
     const report = argv.includes('--yes')
       ? await recoverBest(directories, new NodeFileSystem(), systemRandom, systemClock, disablesAccess)
-      : await lookAtAll(directories, new NodeFileSystem(), disablesAccess);
+      : await inspectSurvivors(directories, new NodeFileSystem(), disablesAccess);
     if (report.recovered?.isAheadOfClock === true)
       process.stderr.write(`seaworthy-server recover: ${AHEAD_OF_CLOCK}\n`);
     process.stdout.write(
@@ -41,8 +41,8 @@ export async function recover(argv: readonly string[]): Promise<number> {
     );
     return EXIT.ok;
   } catch (error) {
-    if (!(error instanceof Refusal || error instanceof StorageError)) throw error;
+    if (!(error instanceof RecoveryError || error instanceof StorageError)) throw error;
     process.stderr.write(`seaworthy-server recover: ${error.message}\n`);
-    return error instanceof Refusal ? error.exitCode : exitCodeOf(error);
+    return error instanceof RecoveryError ? error.exitCode : exitCodeOf(error);
   }
 }

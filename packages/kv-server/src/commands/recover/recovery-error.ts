@@ -1,5 +1,5 @@
 /** Why nothing can be recovered, in a sentence that names the way out, and the exit code that goes with it. */
-export class Refusal extends Error {
+export class RecoveryError extends Error {
   override readonly name = 'Refusal';
   readonly exitCode: number;
 

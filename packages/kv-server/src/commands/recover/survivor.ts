@@ -1,9 +1,9 @@
 import { configuration, nodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
 import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
 
-import { decodeRecord, isHalfRecovered, type Place } from '../../members/member-record.ts';
+import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../../members/member-record.ts';
 import { EXIT } from '../exit-codes.ts';
-import { Refusal } from './recovery-error.ts';
+import { RecoveryError } from './recovery-error.ts';
 
 /** What is left of a node: its data directory, as a new cluster would go on with it. */
 export interface Survivor {
@@ -17,7 +17,7 @@ export interface Survivor {
   /** Null where flags alone told who the members are. */
   readonly members: Configuration | null;
   /** What else the directory knows of its place in the cluster. */
-  readonly place: Place | null;
+  readonly place: MemberIdentity | null;
   readonly term: number;
   /** Where its log ends, or its newest snapshot where that reaches further. */
   readonly position: LogPosition;
@@ -28,26 +28,26 @@ export interface Survivor {
   readonly isHalfDone: boolean;
 }
 
-/** Looks at a data directory and changes nothing. Fails with a {@link Refusal} or a `StorageError`. */
-export async function lookAt(directory: string, fileSystem: FileSystem): Promise<Survivor> {
+/** Looks at a data directory and changes nothing. Fails with a {@link RecoveryError} or a `StorageError`. */
+export async function inspectSurvivor(directory: string, fileSystem: FileSystem): Promise<Survivor> {
   const inspection = await inspectStorage(directory, fileSystem);
   const { identity, watermark, log, problems } = inspection;
   const newer = problems.find(({ code }) => code === 'unknown_format');
-  if (newer !== undefined) throw new Refusal(EXIT.data, newer.message);
+  if (newer !== undefined) throw new RecoveryError(EXIT.data, newer.message);
   // A new note is written in any case.
   const damage = problems.filter(({ code }) => code !== 'corrupt_note').map(({ message }) => message);
   if (identity === null)
-    throw new Refusal(EXIT.data, `${directory} is not the data directory of a node: ${damage[0]}`);
+    throw new RecoveryError(EXIT.data, `${directory} is not the data directory of a node: ${damage[0]}`);
   const { position, snapshot } = positionsIn(inspection);
   if (position === null && damage.length === 0)
-    throw new Refusal(
+    throw new RecoveryError(
       EXIT.data,
       `${directory} contains nothing to recover: ${identity.nodeId} never had any data. Leave it out`,
     );
   if (position === null || watermark === null)
-    throw new Refusal(EXIT.data, `${directory} cannot be used, leave it out: ${damage.join('; ')}`);
+    throw new RecoveryError(EXIT.data, `${directory} cannot be used, leave it out: ${damage.join('; ')}`);
   if (log?.lost) damage.push('lost entries to damage earlier and has not recovered them yet');
-  const place = placeIn(inspection);
+  const place = identityIn(inspection);
   const isHalfDone = place !== null && isHalfRecovered(place, position.index, inspection.configuration);
   const isTold = !isHalfDone && !problems.some(({ code }) => code === 'corrupt_note');
   return {
@@ -80,16 +80,16 @@ function positionsIn({ log, remains, snapshots }: Inspection): {
   return { position: holdsSnapshot ? last : snapshot, snapshot };
 }
 
-function placeIn({ path, note }: Inspection): Place | null {
+function identityIn({ path, note }: Inspection): MemberIdentity | null {
   if (note === null) return null;
   try {
     return decodeRecord(Buffer.from(note.text)).place;
   } catch {
-    throw new Refusal(EXIT.data, `${path}/note has an unknown format; use the version that wrote it`);
+    throw new RecoveryError(EXIT.data, `${path}/note has an unknown format; use the version that wrote it`);
   }
 }
 
-function foundersIn(place: Place | null): Configuration | null {
+function foundersIn(place: MemberIdentity | null): Configuration | null {
   const founders = Object.keys(place?.founders ?? {});
   return founders.length === 0 ? null : configuration(founders.map(nodeId));
 }

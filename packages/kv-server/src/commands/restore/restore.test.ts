@@ -53,17 +53,17 @@ async function call(
   }
 }
 
-async function run(...argv: readonly string[]): Promise<{ code: number; told: string }> {
-  let told = '';
+async function run(...argv: readonly string[]): Promise<{ code: number; formatted: string }> {
+  let formatted = '';
   const spies = [process.stdout, process.stderr].map((stream) =>
     vi.spyOn(stream, 'write').mockImplementation((text) => {
-      told += String(text);
+      formatted += String(text);
       return true;
     }),
   );
   const code = await restore(argv);
   for (const spy of spies) spy.mockRestore();
-  return { code, told };
+  return { code, formatted };
 }
 
 it('makes a new cluster of a backup, with everything that was there at its revision', async () => {
@@ -105,11 +105,11 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   const made = await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'));
   expect(made).toMatchObject({ code: EXIT.ok });
   expect(await readdir(join(directory, 'volume'))).toContain('identity');
-  expect(made.told).toMatch(/2 keys at revision 4/);
+  expect(made.formatted).toMatch(/2 keys at revision 4/);
   expect(await run(file, '--node-id', 'new', '--data-dir', join(directory, 'new'))).toMatchObject({
     code: EXIT.configuration,
   });
-  const floor = Number(/go on at (\d+)/.exec(made.told)?.[1]);
+  const floor = Number(/go on at (\d+)/.exec(made.formatted)?.[1]);
   expect(floor).toBeGreaterThanOrEqual(earliest);
   const renewed = await start('new');
   expect(await call(renewed, 'GET', 'kv/a')).toMatchObject({
@@ -139,7 +139,7 @@ it('writes nothing of a backup that is not whole', async () => {
   }
   expect(await run(file)).toMatchObject({
     code: EXIT.configuration,
-    told: expect.stringMatching(/--node-id/) as string,
+    formatted: expect.stringMatching(/--node-id/) as string,
   });
   expect(await readdir(directory)).toEqual(['backup']);
 });

@@ -47,7 +47,7 @@ const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found']);
 
 class Mistake extends Error {}
 
-interface Wishes {
+interface RestoreOptions {
   readonly file: string;
   readonly key: Uint8Array | null;
   readonly skip: number;
@@ -63,17 +63,17 @@ export async function restore(argv: readonly string[]): Promise<number> {
     return EXIT.ok;
   }
   try {
-    const wishes = readArguments(argv);
-    const { header, machine } = await load(wishes);
+    const settings = readArguments(argv);
+    const { header, machine } = await load(settings);
     const stale = header.possiblyStale === true ? ' (possibly stale: it may lack acknowledged writes)' : '';
     const what = `${machine.keys} keys at revision ${header.revision} of the cluster ${header.cluster}${stale}`;
-    if (wishes.node === null) {
-      process.stdout.write(`${wishes.file} can be restored: ${what}\n`);
+    if (settings.node === null) {
+      process.stdout.write(`${settings.file} can be restored: ${what}\n`);
       return EXIT.ok;
     }
-    const { name, directory, cluster } = wishes.node;
-    const { keepsAccess, skip } = wishes;
-    const { floor, isAheadOfClock } = await createNode(wishes.node, (storage) =>
+    const { name, directory, cluster } = settings.node;
+    const { keepsAccess, skip } = settings;
+    const { floor, isAheadOfClock } = await createNode(settings.node, (storage) =>
       writeSuccessor(storage, machine, { name, keepsAccess, skip, random: systemRandom, clock: systemClock }),
     );
     if (isAheadOfClock) process.stderr.write(`seaworthy-server restore: ${AHEAD_OF_CLOCK}\n`);
@@ -98,7 +98,7 @@ function codeOf(error: unknown): number | null {
   return isOfFiles ? exitCodeOf(error) : null;
 }
 
-function readArguments(argv: readonly string[]): Wishes {
+function readArguments(argv: readonly string[]): RestoreOptions {
   let given;
   try {
     given = parseArgs({ args: [...argv], options: OPTIONS, allowPositionals: true });
@@ -113,22 +113,26 @@ function readArguments(argv: readonly string[]): Wishes {
   if (!Number.isSafeInteger(skip) || skip < 0 || skip > 2 ** 50)
     throw new Mistake(`expected --skip-revisions to be a whole number, got ${values['skip-revisions']}`);
   const keyFile = values['key-file'];
-  const wishes = {
+  const settings = {
     file,
     skip,
     keepsAccess: !values['drop-access'],
     key: keyFile === undefined ? null : readFileSync(keyFile),
   };
-  if (values.verify) return { ...wishes, node: null };
+  if (values.verify) return { ...settings, node: null };
   const name = values['node-id'];
   if (name === undefined || !isNodeId(name))
     throw new Mistake('expected --node-id with the name of the first node');
   const directory = values['data-dir'] ?? `./data/${name}`;
-  return { ...wishes, node: { name, directory, cluster: values['cluster-id'] } };
+  return { ...settings, node: { name, directory, cluster: values['cluster-id'] } };
 }
 
 /** Reads all of it, so that nothing is written of a backup that is damaged at its end. */
-async function load({ file, key, skip }: Wishes): Promise<{ header: BackupHeader; machine: KvStateMachine }> {
+async function load({
+  file,
+  key,
+  skip,
+}: RestoreOptions): Promise<{ header: BackupHeader; machine: KvStateMachine }> {
   const { header, chunks } = await openBackup(file, key);
   const machine = new KvStateMachine([systemRandom.uint32(), systemRandom.uint32()]);
   await machine.restore(chunks);
@@ -143,7 +147,7 @@ async function load({ file, key, skip }: Wishes): Promise<{ header: BackupHeader
 }
 
 async function createNode(
-  { name, directory, cluster }: NonNullable<Wishes['node']>,
+  { name, directory, cluster }: NonNullable<RestoreOptions['node']>,
   fill: (storage: Storage) => Promise<Successor>,
 ): Promise<Successor> {
   if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))

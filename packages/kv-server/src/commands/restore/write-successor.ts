@@ -3,7 +3,7 @@ import type { Storage } from '@seaworthy/storage-fs';
 
 import { floorAbove, floorAt } from '../../machine/entries/succession.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { beginAnew } from '../recover/force-new-cluster.ts';
+import { forceNewCluster } from '../recover/force-new-cluster.ts';
 
 export interface SuccessorOptions {
   /** Of the first node. */
@@ -37,6 +37,6 @@ export async function writeSuccessor(
   const member = nodeId(name);
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
-  await beginAnew(storage, { name, member, names: [name], floor, committed: null }, random);
+  await forceNewCluster(storage, { name, member, names: [name], floor, committed: null }, random);
   return { floor, isAheadOfClock: floor > byClock };
 }

@@ -21,7 +21,7 @@ export function tuneHeap(): void {
 }
 
 const MIB = 1_048_576;
-const LOOK_MS = 2_000;
+const CHECK_MS = 2_000;
 /** A collection keeps the process for some 30 ms, so it must be worth it. */
 const WORTHWHILE_BYTES = 32 * MIB;
 /** What comes and goes between two looks while there is little to do. */
@@ -33,7 +33,7 @@ const QUIET_BYTES = 4 * MIB;
  */
 export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collectGarbage): Cancel {
   let [kept, before] = [used(), Infinity];
-  return every(clock, LOOK_MS, () => {
+  return every(clock, CHECK_MS, () => {
     const now = used();
     const isQuiet = Math.abs(now - before) < QUIET_BYTES;
     before = now;
@@ -45,7 +45,7 @@ export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collect
   });
 }
 
-const PRESSURE_LOOK_MS = 20;
+const PRESSURE_CHECK_MS = 20;
 /** With less than this share of the memory resident, V8 decides when to collect. */
 const PRESSURE_SHARE = 0.6;
 /** With more room than this, the process cannot run out before the next slow look. */
@@ -69,10 +69,10 @@ const HEAP: Heap = { resident: () => process.memoryUsage.rss(), used: usedBytes,
  */
 export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Heap = HEAP): Cancel {
   let kept = 0;
-  const look = (): void => {
+  const check = (): void => {
     const resident = heap.resident();
     const left = limitBytes - resident;
-    cancel = clock.schedule(left > AMPLE_BYTES ? LOOK_MS / 4 : PRESSURE_LOOK_MS, look);
+    cancel = clock.schedule(left > AMPLE_BYTES ? CHECK_MS / 4 : PRESSURE_CHECK_MS, check);
     if (resident < limitBytes * PRESSURE_SHARE) return;
     const used = heap.used();
     // Buffers are freed some time after a collection.
@@ -81,7 +81,7 @@ export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Hea
     heap.collect();
     kept = heap.used();
   };
-  let cancel = clock.schedule(PRESSURE_LOOK_MS, look);
+  let cancel = clock.schedule(PRESSURE_CHECK_MS, check);
   return () => cancel();
 }
 

@@ -4,7 +4,7 @@ import { writeSync } from 'node:fs';
 export type Write = (bytes: Uint8Array) => number;
 
 /** How often, and for how many milliseconds each time, a reader is waited for that is slow. */
-const PATIENCE = 10;
+const MAX_ATTEMPTS = 10;
 const PAUSE_MS = 10;
 
 /**
@@ -45,14 +45,14 @@ export class LogOutput {
   #writeAll(bytes: Uint8Array): void {
     let rest = bytes;
     // Each pause holds up everything else; whoever was too slow once is not waited for again until lines get through.
-    const patience = this.#dropped === 0 ? PATIENCE : 0;
+    const maxAttempts = this.#dropped === 0 ? MAX_ATTEMPTS : 0;
     for (let attempt = 1; rest.length > 0; attempt++) {
       try {
         rest = rest.subarray(this.#write(rest));
         this.#isBroken = rest.length > 0;
       } catch (error) {
         const isSlow = error instanceof Error && 'code' in error && error.code === 'EAGAIN';
-        if (!isSlow || attempt > patience) throw error;
+        if (!isSlow || attempt > maxAttempts) throw error;
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
       }
     }

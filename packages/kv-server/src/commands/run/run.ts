@@ -20,7 +20,7 @@ import { createLogger, logEvent } from './logger.ts';
 /** Docker kills a container 10 s after it asked it to stop. */
 const STOP_MS = 8000;
 /** A little more than members of a cluster wait between two attempts to reach one that they lack. */
-const KNOCK_MS = 1200;
+const PEER_DETECTION_MS = 1200;
 /** Ends that an operator can do something about: a port in use, a directory without permission. */
 const OPERATORS: ReadonlySet<number> = new Set([EXIT.configuration, EXIT.data, EXIT.address, EXIT.directory]);
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
@@ -114,7 +114,7 @@ class Daemon {
       ...(repair === null ? {} : { repair }),
       settings,
       limits,
-      knockMs: KNOCK_MS,
+      peerDetectionMs: PEER_DETECTION_MS,
       clock: systemClock,
       onEvent: (event) => logEvent(this.#logger, systemClock, event),
       onWarning: (warning) => this.#warn(warning),

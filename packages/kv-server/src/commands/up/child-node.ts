@@ -6,7 +6,7 @@ import type { Clock } from '@seaworthy/core';
 import type { ServerStatus } from '../../api/http/schemas.ts';
 import { readFrom } from './log-file.ts';
 
-const ASK_MS = 500;
+const REQUEST_TIMEOUT_MS = 500;
 const TAIL_LINES = 5;
 
 export interface ChildNodeOptions {
@@ -20,7 +20,7 @@ export interface ChildNodeOptions {
 }
 
 /** What is known about a node at one moment. */
-export type Sight =
+export type NodeState =
   | { readonly kind: 'status'; readonly status: ServerStatus }
   /** It has not served anybody yet. */
   | { readonly kind: 'starting' }
@@ -91,12 +91,12 @@ export class ChildNode {
   /** Resolves with true when it serves, or with false when it has ended. */
   async serves(): Promise<boolean> {
     // It tells over the channel: at its address, some other program might answer.
-    const told = new Promise<true>((resolve) => this.#process.once('message', () => resolve(true)));
-    return this.#isServing || (await Promise.race([told, this.ended.then(() => false)]));
+    const formatted = new Promise<true>((resolve) => this.#process.once('message', () => resolve(true)));
+    return this.#isServing || (await Promise.race([formatted, this.ended.then(() => false)]));
   }
 
-  async look(): Promise<Sight> {
-    const answer = this.hasEnded || !this.#isServing ? null : await this.#ask('/v1/status');
+  async poll(): Promise<NodeState> {
+    const answer = this.hasEnded || !this.#isServing ? null : await this.#request('/v1/status');
     if (this.#exitCode !== undefined) return { kind: 'ended', exitCode: this.#exitCode };
     if (this.#isStopping) return { kind: 'stopping' };
     if (!this.#isServing) return { kind: 'starting' };
@@ -104,11 +104,11 @@ export class ChildNode {
     return answer.ok ? { kind: 'status', status: answer.body as ServerStatus } : { kind: 'waiting' };
   }
 
-  /** Asks it to stop, and resolves with its exit code; kills it when it takes longer than `patienceMs`. */
-  async stop(patienceMs: number): Promise<number | null> {
+  /** Asks it to stop, and resolves with its exit code; kills it when it takes longer than `timeoutMs`. */
+  async stop(timeoutMs: number): Promise<number | null> {
     this.#isStopping = true;
     if (!this.hasEnded) this.#process.kill('SIGTERM');
-    const cancel = this.#options.clock.schedule(patienceMs, () => this.kill());
+    const cancel = this.#options.clock.schedule(timeoutMs, () => this.kill());
     const exitCode = await this.ended;
     cancel();
     return exitCode;
@@ -125,9 +125,9 @@ export class ChildNode {
     return text.split('\n').slice(-TAIL_LINES).join('\n');
   }
 
-  async #ask(path: string): Promise<{ readonly ok: boolean; readonly body: unknown } | null> {
+  async #request(path: string): Promise<{ readonly ok: boolean; readonly body: unknown } | null> {
     try {
-      const response = await fetch(this.url + path, { signal: AbortSignal.timeout(ASK_MS) });
+      const response = await fetch(this.url + path, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
       return { ok: response.ok, body: await response.json() };
     } catch {
       return null;

@@ -60,7 +60,7 @@ describe('formatTable', () => {
     [{ kind: 'stopping' }, 'stops'],
     [{ kind: 'ended', exitCode: 0 }, 'stopped'],
     [{ kind: 'ended', exitCode: null }, 'killed'],
-  ] as const)('says of %o that it %s', (sight, expected) => {
-    expect(formatTable([row('n1', sight)], 80)[1]).toBe(`n1    ${expected}`);
+  ] as const)('says of %o that it %s', (state, expected) => {
+    expect(formatTable([row('n1', state)], 80)[1]).toBe(`n1    ${expected}`);
   });
 });

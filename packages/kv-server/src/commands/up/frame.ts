@@ -70,7 +70,7 @@ function layOutTable({ rows, chosen }: View, columns: number, room: number): Lin
   const lines = texts.map((text, position): Line => {
     const row = rows[position];
     if (row?.id === chosen) return styled('chosen', MARK + text);
-    const leads = row?.sight.kind === 'status' && row.sight.status === leader;
+    const leads = row?.state.kind === 'status' && row.state.status === leader;
     return styled(leads ? 'bold' : 'plain', INDENT + text);
   });
   const position = rows.findIndex(({ id }) => id === chosen);

@@ -4,22 +4,22 @@ import type { Clock } from '@seaworthy/core';
 
 import { EXIT } from '../exit-codes.ts';
 import type { ChildNode } from './child-node.ts';
-import { News } from './cluster-logs.ts';
+import { ClusterLogs } from './cluster-logs.ts';
 import { Display } from './display.ts';
 import type { Action } from './keys.ts';
 import { LocalCluster } from './local-cluster.ts';
-import { Teller } from './log-formatter.ts';
+import { LogFormatter } from './log-formatter.ts';
 import { Screen } from './screen.ts';
 import { describe, leaderAmong, type Row } from './table.ts';
 import { Terminal } from './terminal.ts';
-import type { Site } from './topology.ts';
+import type { Topology } from './topology.ts';
 
 const TERMINAL_MS = 250;
 const LINES_MS = 1000;
 const INTERRUPTED = 130;
 
 export interface LiveClusterOptions {
-  readonly site: Site;
+  readonly topology: Topology;
   /** So many nodes are added as soon as somebody leads. */
   readonly missing: number;
   readonly directory: string;
@@ -31,7 +31,7 @@ export interface LiveClusterOptions {
 export class LiveCluster {
   readonly #options: LiveClusterOptions;
   readonly #cluster: LocalCluster;
-  readonly #news = new News();
+  readonly #logs = new ClusterLogs();
   readonly #screen: Screen | null;
   readonly #display = new Display((text) => process.stdout.write(text));
   #missing: number;
@@ -70,7 +70,7 @@ export class LiveCluster {
     if (!stdout.isTTY || env['TERM'] === 'dumb' || isInBackground()) return null;
     return new Screen({
       terminal: new Terminal(stdout, stdin),
-      news: this.#news,
+      logs: this.#logs,
       hasKeys: stdin.isTTY,
       perform: (action, node) => this.#perform(action, node),
       describe: (node) => this.#describe(node),
@@ -80,34 +80,34 @@ export class LiveCluster {
   /** Shows the cluster until somebody asks to stop, or nothing is left to show. */
   async #watch(): Promise<number> {
     while (!this.#interrupted) {
-      const rows = await this.#look();
-      if (!this.#hasBegun && rows.some(({ sight }) => sight.kind === 'status')) {
+      const rows = await this.#poll();
+      if (!this.#hasBegun && rows.some(({ state }) => state.kind === 'status')) {
         this.#hasBegun = true;
         this.#cluster.remember();
         const url = rows[0]?.url ?? '';
         this.#say(this.#failed === null ? `In a browser: ${url}` : whyEnded(this.#failed));
       }
       if (leaderAmong(rows) !== null) await this.#addMissing();
-      const isIdle = rows.every(({ sight }) => sight.kind === 'ended' || sight.kind === 'waiting');
+      const isIdle = rows.every(({ state }) => state.kind === 'ended' || state.kind === 'waiting');
       if (this.#failed !== null && !this.#hasBegun && isIdle) return this.#giveUp(this.#failed);
-      if (this.#screen === null && rows.every(({ sight }) => sight.kind === 'ended')) return EXIT.internal;
+      if (this.#screen === null && rows.every(({ state }) => state.kind === 'ended')) return EXIT.internal;
       await this.#pause();
     }
     return EXIT.ok;
   }
 
-  async #look(): Promise<readonly Row[]> {
-    const rows = await this.#cluster.look();
-    this.#readNews();
+  async #poll(): Promise<readonly Row[]> {
+    const rows = await this.#cluster.poll();
+    this.#readLogs();
     (this.#screen ?? this.#display).show(rows);
     return rows;
   }
 
-  #readNews(): void {
+  #readLogs(): void {
     if (this.#screen === null) return;
     for (const name of this.#cluster.names) {
       const child = this.#cluster.child(name);
-      if (child !== undefined) this.#news.follow(name, this.#cluster.logFile(name), child.logStart);
+      if (child !== undefined) this.#logs.follow(name, this.#cluster.logFile(name), child.logStart);
     }
   }
 
@@ -131,7 +131,7 @@ export class LiveCluster {
       this.#wake();
     });
     while (this.#screen !== null && !isOver) {
-      await this.#look();
+      await this.#poll();
       await this.#pause();
     }
     const isOrderly = await stopped;
@@ -215,8 +215,8 @@ function whyEnded(child: ChildNode): string {
   // Somebody else asked it to.
   if (exitCode === null || exitCode === 0) return end;
   const tail = child.logTail();
-  const told = new Teller().tell(id, tail.split('\n').at(-1) ?? '');
-  return told === null ? `${end}; its log ends with\n${tail}` : `${end}: ${told.text}`;
+  const formatted = new LogFormatter().format(id, tail.split('\n').at(-1) ?? '');
+  return formatted === null ? `${end}; its log ends with\n${tail}` : `${end}: ${formatted.text}`;
 }
 
 /** Whoever sets up a terminal from its background is stopped by the system. */

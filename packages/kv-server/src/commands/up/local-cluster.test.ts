@@ -25,7 +25,7 @@ beforeEach(async () => {
   await (bundleServer as (outfile: string) => Promise<void>)(program);
   const basePort = await freeBasePort(4, PEER_PORT_OFFSET);
   cluster = new LocalCluster({
-    site: { nodes: 3, basePort, joined: [], removed: [] },
+    topology: { nodes: 3, basePort, joined: [], removed: [] },
     directory,
     program: [program],
     clock: systemClock,
@@ -43,7 +43,7 @@ afterEach(async ({ task }) => {
 /** Looks on until the table of the nodes is as wanted. */
 async function until(isWanted: (table: string, rows: readonly Row[]) => boolean): Promise<readonly Row[]> {
   for (;;) {
-    const rows = await cluster.look();
+    const rows = await cluster.poll();
     lastTable = formatTable(rows, 200).join('\n');
     if (isWanted(lastTable, rows)) return rows;
     for (const child of cluster.names.flatMap((name) => cluster.child(name) ?? []))
@@ -57,10 +57,10 @@ async function until(isWanted: (table: string, rows: readonly Row[]) => boolean)
 const allVote = (count: number) => (_: string, rows: readonly Row[]) => {
   const leader = leaderAmong(rows);
   const voters = rows.filter(
-    ({ sight }) =>
-      sight.kind === 'status' &&
-      sight.status.leader === leader?.node &&
-      leader?.voters.includes(sight.status.node),
+    ({ state }) =>
+      state.kind === 'status' &&
+      state.status.leader === leader?.node &&
+      leader?.voters.includes(state.status.node),
   );
   return leader?.voters.length === count && voters.length === count;
 };

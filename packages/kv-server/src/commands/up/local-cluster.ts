@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import type { Clock } from '@seaworthy/core';
 
 import { ChildNode } from './child-node.ts';
-import { askMembers, Refusal } from './members-client.ts';
+import { requestMemberChange, MemberChangeError } from './members-client.ts';
 import { leaderAmong, type Row } from './table.ts';
 import {
   clientAddress,
   flagsFor,
-  formatSite,
+  formatTopology,
   freeName,
   MAX_NODES,
   namesAt,
   withNode,
   withoutNode,
-  type Site,
+  type Topology,
 } from './topology.ts';
 
 /** A node stops within 8 s. */
@@ -24,7 +24,7 @@ const STOP_MS = 9000;
 const LEAVE_MS = 3000;
 
 export interface LocalClusterOptions {
-  readonly site: Site;
+  readonly topology: Topology;
   readonly directory: string;
   /** What runs a server, as words for Node.js. */
   readonly program: readonly string[];
@@ -39,17 +39,17 @@ export class LocalCluster {
   readonly #children = new Map<string, ChildNode>();
   /** What is being done to a node that takes its time. */
   readonly #busy = new Map<string, string>();
-  #site: Site;
+  #topology: Topology;
   #rows: readonly Row[] = [];
   #isEnding = false;
 
   constructor(options: LocalClusterOptions) {
     this.#options = options;
-    this.#site = options.site;
+    this.#topology = options.topology;
   }
 
   get names(): readonly string[] {
-    return namesAt(this.#site);
+    return namesAt(this.#topology);
   }
 
   child(name: string): ChildNode | undefined {
@@ -62,14 +62,14 @@ export class LocalCluster {
 
   /** Lets the next `up` find the same nodes. Before a cluster has begun, there is nothing to find. */
   remember(): void {
-    writeFileSync(join(this.#options.directory, 'cluster.json'), formatSite(this.#site));
+    writeFileSync(join(this.#options.directory, 'cluster.json'), formatTopology(this.#topology));
   }
 
   /** Looks at every node. */
-  async look(): Promise<readonly Row[]> {
+  async poll(): Promise<readonly Row[]> {
     const children = this.names.flatMap((name) => this.#children.get(name) ?? []);
     this.#rows = await Promise.all(
-      children.map(async (child) => ({ id: child.id, url: child.url, sight: await child.look() })),
+      children.map(async (child) => ({ id: child.id, url: child.url, state: await child.poll() })),
     );
     return this.#rows;
   }
@@ -79,10 +79,10 @@ export class LocalCluster {
     const { clock, program } = this.#options;
     const child = new ChildNode({
       id: name,
-      url: `http://${clientAddress(this.#site, name)}`,
+      url: `http://${clientAddress(this.#topology, name)}`,
       logFile: this.logFile(name),
       program,
-      flags: [...flagsFor(this.#site, name), '--data-dir', this.#directoryOf(name)],
+      flags: [...flagsFor(this.#topology, name), '--data-dir', this.#directoryOf(name)],
       clock,
     });
     this.#children.set(name, child);
@@ -115,10 +115,10 @@ export class LocalCluster {
   async add(): Promise<string> {
     if (leaderAmong(this.#rows) === null)
       throw new Error('adding a node requires a leader: start more nodes first');
-    const name = freeName(this.#site);
+    const name = freeName(this.#topology);
     if (name === null) throw new Error(`${MAX_NODES} nodes is the maximum for up`);
     this.#setAside(name);
-    this.#change(withNode(this.#site, name));
+    this.#change(withNode(this.#topology, name));
     this.start(name);
     return `${name} is joining the cluster`;
   }
@@ -129,12 +129,12 @@ export class LocalCluster {
     if (child === undefined || this.names.length === 1)
       throw new Error(`${name} is the only node; press q to stop it`);
     return await this.#during(name, 'is being removed', async () => {
-      await askMembers(this.#rows, 'DELETE', `/v1/members/${name}`).catch((error: unknown) => {
+      await requestMemberChange(this.#rows, 'DELETE', `/v1/members/${name}`).catch((error: unknown) => {
         // It has not joined yet, or somebody else removed it.
-        if (!(error instanceof Refusal && error.code === 'member_not_found')) throw error;
+        if (!(error instanceof MemberChangeError && error.code === 'member_not_found')) throw error;
       });
-      const patience = new Promise((resolve) => this.#options.clock.schedule(LEAVE_MS, () => resolve(null)));
-      await Promise.race([child.ended, patience]);
+      const timeout = new Promise((resolve) => this.#options.clock.schedule(LEAVE_MS, () => resolve(null)));
+      await Promise.race([child.ended, timeout]);
       await child.stop(STOP_MS);
       return this.forget(child);
     });
@@ -145,14 +145,14 @@ export class LocalCluster {
     const name = child.id;
     if (this.#children.get(name) === child) {
       this.#children.delete(name);
-      this.#change(withoutNode(this.#site, name));
+      this.#change(withoutNode(this.#topology, name));
       this.#setAside(name);
     }
     return `${name} was removed from the cluster; its data is kept in ${this.#keptOf(name)}`;
   }
 
   async lead(name: string): Promise<string> {
-    await askMembers(this.#rows, 'POST', '/v1/leader', { to: name });
+    await requestMemberChange(this.#rows, 'POST', '/v1/leader', { to: name });
     return `${name} leads`;
   }
 
@@ -171,8 +171,8 @@ export class LocalCluster {
 
   /** The others must have all that was acknowledged, and be able to take the node in again. */
   async #assertDispensable(name: string): Promise<void> {
-    const rows = (await this.look()).filter(({ id }) => id !== name);
-    const others = rows.flatMap(({ sight }) => (sight.kind === 'status' ? [sight.status] : []));
+    const rows = (await this.poll()).filter(({ id }) => id !== name);
+    const others = rows.flatMap(({ state }) => (state.kind === 'status' ? [state.status] : []));
     const voters = (leaderAmong(this.#rows) ?? others[0])?.voters ?? [];
     const needed = Math.max(2, Math.floor(voters.length / 2) + 1);
     if (others.filter(({ node }) => voters.includes(node)).length >= needed) return;
@@ -211,8 +211,8 @@ export class LocalCluster {
     if (what !== undefined) throw new Error(`${name} ${what}; wait until that is done`);
   }
 
-  #change(site: Site): void {
-    this.#site = site;
+  #change(topology: Topology): void {
+    this.#topology = topology;
     this.remember();
   }
 

@@ -1,13 +1,16 @@
 import { describe, expect, it } from 'vitest';
 
-import { Teller } from './log-formatter.ts';
+import { LogFormatter } from './log-formatter.ts';
 
 const VOTERS = { voters: ['n1', 'n2', 'n3'], learners: [], outgoing: [], target: null, addresses: {} };
 
-function told(...lines: readonly (readonly [node: string, fields: object])[]): string[] {
-  const teller = new Teller();
+function formatted(...lines: readonly (readonly [node: string, fields: object])[]): string[] {
+  const formatter = new LogFormatter();
   return lines.flatMap(([node, fields]) => {
-    const found = teller.tell(node, JSON.stringify({ level: 'info', time: 5, node, msg: 'raft', ...fields }));
+    const found = formatter.format(
+      node,
+      JSON.stringify({ level: 'info', time: 5, node, msg: 'raft', ...fields }),
+    );
     return found === null ? [] : [`${found.node} ${found.text}`];
   });
 }
@@ -19,7 +22,7 @@ describe('Teller', () => {
     const voted = (node: string, candidate: string) =>
       [node, { event: { type: 'voted', term: 2, candidate } }] as const;
     expect(
-      told(
+      formatted(
         role('n1', 'pre-candidate', 1),
         role('n1', 'candidate', 2),
         voted('n1', 'n1'),
@@ -49,7 +52,7 @@ describe('Teller', () => {
         { event: { type: 'configuration', index: 3, configuration: { ...VOTERS, ...configuration } } },
       ] as const;
     expect(
-      told(
+      formatted(
         ['n1', { event: { type: 'role', role: 'leader', term: 1, leader: 'n1' } }],
         change({ learners: ['n4'] }),
         change({ voters: ['n1', 'n2', 'n3', 'n4'], outgoing: ['n1', 'n2', 'n3'] }),
@@ -64,7 +67,7 @@ describe('Teller', () => {
     const waits =
       'waits for all initial members (n1, n2) to start the cluster: 127.0.0.1:7501 cannot be reached';
     expect(
-      told(
+      formatted(
         ['n1', { msg: 'starting' }],
         ['n1', { msg: 'serving' }],
         ['n1', { msg: waits }],
@@ -84,6 +87,6 @@ describe('Teller', () => {
   });
 
   it.each(['', 'Error: what?', '{"half', 'null', '{"msg":5}'])('says nothing about %j', (line) => {
-    expect(new Teller().tell('n1', line)).toBe(null);
+    expect(new LogFormatter().format('n1', line)).toBe(null);
   });
 });

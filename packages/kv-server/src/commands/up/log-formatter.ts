@@ -2,10 +2,10 @@ import { stripVTControlCharacters } from 'node:util';
 
 import type { NodeEvent } from '@seaworthy/core';
 
-import { EventTeller } from '../../page/event-formatter.ts';
+import { EventFormatter } from '../../page/event-formatter.ts';
 
 /** Something that happened, in plain words. */
-export interface Told {
+export interface FormattedEvent {
   /** Milliseconds since 1970. */
   readonly time: number;
   readonly node: string;
@@ -23,19 +23,19 @@ interface LogLine {
 }
 
 /** Links that come and go are no news where nodes do. */
-const CHATTER: ReadonlySet<string | undefined> = new Set(['peers', 'clients']);
+const NOISY_COMPONENTS: ReadonlySet<string | undefined> = new Set(['peers', 'clients']);
 const SILENT: ReadonlySet<string> = new Set(['serving', 'stopped']);
 
 /** Tells what the logs of the nodes say as people would: who stands for election, who votes for whom, who leads. */
-export class Teller {
-  readonly #events = new EventTeller();
+export class LogFormatter {
+  readonly #events = new EventFormatter();
   readonly #last = new Map<string, string>();
 
   /** Null for what is no news. */
-  tell(node: string, line: string): Told | null {
+  format(node: string, line: string): FormattedEvent | null {
     const parsed = parse(line);
     if (parsed === null) return null;
-    const text = parsed.event === undefined ? tellLine(parsed) : this.#events.tell(node, parsed.event);
+    const text = parsed.event === undefined ? formatLogLine(parsed) : this.#events.format(node, parsed.event);
     if (text === null || text === this.#last.get(node)) return null;
     this.#last.set(node, text);
     return { time: parsed.time, node, text: stripVTControlCharacters(text) };
@@ -51,10 +51,10 @@ function parse(line: string): LogLine | null {
   }
 }
 
-function tellLine({ level, msg, component, reason, err }: LogLine): string | null {
+function formatLogLine({ level, msg, component, reason, err }: LogLine): string | null {
   if (msg === 'starting') return 'starts';
   if (msg === 'stopping') return reason?.startsWith('SIG') === false ? `stops: ${reason}` : 'stops';
-  if (SILENT.has(msg) || (CHATTER.has(component) && level !== 'fatal')) return null;
+  if (SILENT.has(msg) || (NOISY_COMPONENTS.has(component) && level !== 'fatal')) return null;
   // What follows says of each node that it cannot be reached yet.
   if (msg.startsWith('waits for all initial members')) return msg.split(': ')[0] ?? msg;
   return err?.message === undefined ? msg : `${msg}: ${err.message}`;

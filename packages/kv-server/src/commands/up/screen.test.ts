@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
 
 import { row, running } from '../../testing/table-rows.ts';
-import { News } from './cluster-logs.ts';
+import { ClusterLogs } from './cluster-logs.ts';
 import { readKeys, type Action } from './keys.ts';
 import { Screen } from './screen.ts';
 import { Terminal, type Input, type Output } from './terminal.ts';
@@ -54,7 +54,7 @@ function open(perform: (action: Action, node: string) => Promise<string> = async
   const terminal = new FakeTerminal();
   const screen = new Screen({
     terminal: new Terminal(terminal, terminal),
-    news: new News(),
+    logs: new ClusterLogs(),
     hasKeys: true,
     perform,
     describe: (node) => `${node} is there`,

@@ -1,4 +1,4 @@
-import type { News } from './cluster-logs.ts';
+import type { ClusterLogs } from './cluster-logs.ts';
 import { layOut, layOutText, type View } from './frame.ts';
 import { ACTIONS, readKeys, type Action, type Pressed } from './keys.ts';
 import type { Row } from './table.ts';
@@ -6,7 +6,7 @@ import type { Terminal } from './terminal.ts';
 
 export interface ScreenOptions {
   readonly terminal: Terminal;
-  readonly news: News;
+  readonly logs: ClusterLogs;
   /** Whether there are keys. */
   readonly hasKeys: boolean;
   /** Does what a key asks for, to this node, and resolves with what came of it. */
@@ -104,7 +104,7 @@ export class Screen {
   }
 
   #draw(): void {
-    const { terminal, describe, news } = this.#options;
+    const { terminal, describe, logs } = this.#options;
     const { size } = terminal;
     if (this.#below === 'help') return terminal.draw(layOutText(HELP, size));
     const isLog = this.#below === 'log';
@@ -112,7 +112,7 @@ export class Screen {
       rows: this.#rows,
       chosen: this.#chosen,
       title: isLog ? `log of ${this.#chosen}` : 'events',
-      lines: isLog ? news.logOf(this.#chosen) : news.events,
+      lines: isLog ? logs.logOf(this.#chosen) : logs.events,
       note: this.#note || describe(this.#chosen),
       hints: this.#hints,
     };

@@ -1,12 +1,12 @@
 import type { ServerStatus } from '../../api/http/schemas.ts';
 import { nameOf } from '../../members/member-id.ts';
-import type { Sight } from './child-node.ts';
+import type { NodeState } from './child-node.ts';
 
 /** One node as it was seen. */
 export interface Row {
   readonly id: string;
   readonly url: string;
-  readonly sight: Sight;
+  readonly state: NodeState;
 }
 
 interface Column {
@@ -37,18 +37,18 @@ export function formatTable(rows: readonly Row[], width: number): string[] {
   const columns = COLUMNS.map(({ heading, isNumber, cell }) =>
     columnOf(isNumber, [
       heading,
-      ...rows.map((row) => (row.sight.kind === 'status' ? String(cell(row.sight.status, row, leader)) : '')),
+      ...rows.map((row) => (row.state.kind === 'status' ? String(cell(row.state.status, row, leader)) : '')),
     ]),
   );
   let room = width - (names[0]?.length ?? 0);
   const end = columns.findIndex(([heading = '']) => (room -= GAP.length + heading.length) < 0);
   const shown = end === -1 ? columns : columns.slice(0, end);
   return names.map((name, line) => {
-    const sight = rows[line - 1]?.sight;
+    const state = rows[line - 1]?.state;
     const cells =
-      sight === undefined || sight.kind === 'status'
+      state === undefined || state.kind === 'status'
         ? shown.map((column) => column[line] ?? '')
-        : [describe(sight)];
+        : [describe(state)];
     return [name, ...cells].join(GAP).trimEnd().slice(0, width);
   });
 }
@@ -57,18 +57,18 @@ export function formatTable(rows: readonly Row[], width: number): string[] {
 export function formatLine(rows: readonly Row[]): string {
   const leader = leaderAmong(rows);
   return rows
-    .map(({ id, sight }) => {
-      if (sight.kind !== 'status') return `${id} ${describe(sight)}`;
-      const { term, last, commit, applied } = sight.status;
-      return `${id} ${roleOf(sight.status, leader)} term=${term} last=${last} commit=${commit} applied=${applied}`;
+    .map(({ id, state }) => {
+      if (state.kind !== 'status') return `${id} ${describe(state)}`;
+      const { term, last, commit, applied } = state.status;
+      return `${id} ${roleOf(state.status, leader)} term=${term} last=${last} commit=${commit} applied=${applied}`;
     })
     .join(' | ');
 }
 
 /** Who leads, as far as can be seen: one who was left behind may still think that it does. */
 export function leaderAmong(rows: readonly Row[]): ServerStatus | null {
-  const leaders = rows.flatMap(({ sight }) =>
-    sight.kind === 'status' && sight.status.role === 'leader' ? [sight.status] : [],
+  const leaders = rows.flatMap(({ state }) =>
+    state.kind === 'status' && state.status.role === 'leader' ? [state.status] : [],
   );
   return leaders.sort((a, b) => b.term - a.term)[0] ?? null;
 }
@@ -82,8 +82,8 @@ function roleOf({ node, role }: ServerStatus, leader: ServerStatus | null): stri
   return `learner ${Math.floor((100 * peer.match) / Math.max(1, leader.last))} %`;
 }
 
-export function describe(sight: Exclude<Sight, { kind: 'status' }>): string {
-  switch (sight.kind) {
+export function describe(state: Exclude<NodeState, { kind: 'status' }>): string {
+  switch (state.kind) {
     case 'starting':
       return 'starts';
     case 'waiting':
@@ -93,8 +93,8 @@ export function describe(sight: Exclude<Sight, { kind: 'status' }>): string {
     case 'stopping':
       return 'stops';
     case 'ended':
-      if (sight.exitCode === null) return 'killed';
-      return sight.exitCode === 0 ? 'stopped' : `exited with code ${sight.exitCode}`;
+      if (state.exitCode === null) return 'killed';
+      return state.exitCode === 0 ? 'stopped' : `exited with code ${state.exitCode}`;
   }
 }
 

@@ -2,18 +2,18 @@ import { describe, expect, it } from 'vitest';
 
 import {
   flagsFor,
-  formatSite,
+  formatTopology,
   freeName,
   namesAt,
-  parseSite,
+  parseTopology,
   planFor,
   withNode,
   withoutNode,
 } from './topology.ts';
 
 const RELEASED = '{"nodes":3,"basePort":7400}\n';
-const found = parseSite(RELEASED);
-const site = found ?? expect.fail('the site of a release is no site');
+const found = parseTopology(RELEASED);
+const topology = found ?? expect.fail('the site of a release is no site');
 const nothing = { nodes: false, basePort: false };
 
 function flag(name: string, flags: readonly string[]): string | undefined {
@@ -22,30 +22,30 @@ function flag(name: string, flags: readonly string[]): string | undefined {
 
 describe('a site', () => {
   it('is what a release wrote as long as the nodes are the same', () => {
-    expect(formatSite(site)).toBe(RELEASED);
-    const changed = withoutNode(withNode(site, 'n4'), 'n1');
-    expect(parseSite(formatSite(changed))).toEqual(changed);
+    expect(formatTopology(topology)).toBe(RELEASED);
+    const changed = withoutNode(withNode(topology, 'n4'), 'n1');
+    expect(parseTopology(formatTopology(changed))).toEqual(changed);
     expect(namesAt(changed)).toEqual(['n2', 'n3', 'n4']);
     for (const text of ['', '{}', '{"nodes":3}', '{"nodes":3,"basePort":7400,"joined":["../n1"]}'])
-      expect(parseSite(text)).toBe(null);
+      expect(parseTopology(text)).toBe(null);
   });
 
   it('gives names again that are free', () => {
-    expect(freeName(site)).toBe('n4');
-    const without = withoutNode(site, 'n2');
+    expect(freeName(topology)).toBe('n4');
+    const without = withoutNode(topology, 'n2');
     expect(freeName(without)).toBe('n2');
     expect(namesAt(withNode(without, 'n2'))).toEqual(['n1', 'n2', 'n3']);
     expect(namesAt(withoutNode(withNode(without, 'n2'), 'n2'))).toEqual(['n1', 'n3']);
-    expect(freeName({ ...site, nodes: 15 })).toBe(null);
+    expect(freeName({ ...topology, nodes: 15 })).toBe(null);
   });
 
   it('tells those who begin a cluster the same, and leads others to it', () => {
     const list = 'n1=127.0.0.1:7500,n2=127.0.0.1:7501,n3=127.0.0.1:7502';
-    for (const name of namesAt(site)) {
-      expect(flag('--cluster', flagsFor(site, name))).toBe(list);
-      expect(flag('--join', flagsFor(site, name))).toBe(undefined);
+    for (const name of namesAt(topology)) {
+      expect(flag('--cluster', flagsFor(topology, name))).toBe(list);
+      expect(flag('--join', flagsFor(topology, name))).toBe(undefined);
     }
-    const grown = withNode(site, 'n4');
+    const grown = withNode(topology, 'n4');
     expect(flag('--cluster', flagsFor(grown, 'n4'))).toBe(`${list},n4=127.0.0.1:7503`);
     expect(flag('--join', flagsFor(grown, 'n4'))).toBe('127.0.0.1:7500,127.0.0.1:7501,127.0.0.1:7502');
     expect(flag('--join', flagsFor(grown, 'n1'))).toBe('127.0.0.1:7501,127.0.0.1:7502,127.0.0.1:7503');
@@ -57,27 +57,27 @@ describe('planFor', () => {
   it('begins what was asked for where there is nothing', () => {
     expect(planFor(null, { nodes: 5, basePort: 9000, asked: nothing })).toEqual({
       ok: true,
-      site: { nodes: 5, basePort: 9000, joined: [], removed: [] },
+      topology: { nodes: 5, basePort: 9000, joined: [], removed: [] },
       missing: 0,
     });
   });
 
   it('takes what there is, unless somebody asked for more or for other ports', () => {
     const asked = { nodes: true, basePort: true };
-    expect(planFor(site, { nodes: 5, basePort: 9000, asked: nothing })).toEqual({
+    expect(planFor(topology, { nodes: 5, basePort: 9000, asked: nothing })).toEqual({
       ok: true,
-      site,
+      topology,
       missing: 0,
     });
-    expect(planFor(site, { nodes: 5, basePort: 9000, asked })).toEqual({
+    expect(planFor(topology, { nodes: 5, basePort: 9000, asked })).toEqual({
       ok: true,
-      site: { ...site, basePort: 9000 },
+      topology: { ...topology, basePort: 9000 },
       missing: 2,
     });
   });
 
   it('removes nobody unasked, and says how to', () => {
-    const plan = planFor(withNode(site, 'n4'), {
+    const plan = planFor(withNode(topology, 'n4'), {
       nodes: 3,
       basePort: 7400,
       asked: { ...nothing, nodes: true },

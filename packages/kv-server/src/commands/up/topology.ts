@@ -8,7 +8,7 @@ export const MAX_NODES = 15;
 const HOST = '127.0.0.1';
 
 /** The nodes of a local cluster and where they are: what `cluster.json` in its directory remembers. */
-export interface Site {
+export interface Topology {
   /** So many began the cluster: n1, n2 and so on. */
   readonly nodes: number;
   /** The port of n1 for clients; n2 has the next one. */
@@ -28,7 +28,7 @@ const schema = z.strictObject({
 });
 
 /** Null if it is no site. */
-export function parseSite(text: string): Site | null {
+export function parseTopology(text: string): Topology | null {
   try {
     return schema.parse(JSON.parse(text));
   } catch {
@@ -37,39 +37,39 @@ export function parseSite(text: string): Site | null {
 }
 
 /** As release 0.1.0 writes it, as long as the nodes are those of the beginning. */
-export function formatSite({ nodes, basePort, joined, removed }: Site): string {
+export function formatTopology({ nodes, basePort, joined, removed }: Topology): string {
   const isChanged = joined.length > 0 || removed.length > 0;
   return `${JSON.stringify({ nodes, basePort, ...(isChanged ? { joined, removed } : {}) })}\n`;
 }
 
 /** Everybody who is there now, in order. */
-export function namesAt({ nodes, joined, removed }: Site): readonly string[] {
+export function namesAt({ nodes, joined, removed }: Topology): readonly string[] {
   const founders = namesOf(nodes).filter((name) => !removed.includes(name));
   return [...founders, ...joined].sort((a, b) => numberOf(a) - numberOf(b));
 }
 
-export function withNode(site: Site, name: string): Site {
-  return { ...site, joined: [...site.joined, name] };
+export function withNode(topology: Topology, name: string): Topology {
+  return { ...topology, joined: [...topology.joined, name] };
 }
 
-export function withoutNode(site: Site, name: string): Site {
-  const joined = site.joined.filter((other) => other !== name);
-  if (joined.length < site.joined.length) return { ...site, joined };
-  return { ...site, removed: [...site.removed, name] };
+export function withoutNode(topology: Topology, name: string): Topology {
+  const joined = topology.joined.filter((other) => other !== name);
+  if (joined.length < topology.joined.length) return { ...topology, joined };
+  return { ...topology, removed: [...topology.removed, name] };
 }
 
 /** A name that nobody has; null when there are as many nodes as there may be. */
-export function freeName(site: Site): string | null {
-  const taken = namesAt(site);
+export function freeName(topology: Topology): string | null {
+  const taken = namesAt(topology);
   return namesOf(MAX_NODES).find((name) => !taken.includes(name)) ?? null;
 }
 
 /** Where clients reach a node. */
-export function clientAddress({ basePort }: Site, name: string): string {
+export function clientAddress({ basePort }: Topology, name: string): string {
   return `${HOST}:${basePort + numberOf(name) - 1}`;
 }
 
-function peerAddress({ basePort }: Site, name: string): string {
+function peerAddress({ basePort }: Topology, name: string): string {
   return `${HOST}:${basePort + PEER_PORT_OFFSET + numberOf(name) - 1}`;
 }
 
@@ -77,16 +77,18 @@ function peerAddress({ basePort }: Site, name: string): string {
  * What a node is started with. Those who begin a cluster must all be told the same; once there is one, the data of a node say
  * more, and whoever has none is taken in by the others.
  */
-export function flagsFor(site: Site, name: string): readonly string[] {
-  const listed = [...new Set([...namesOf(site.nodes), name])].map((it) => `${it}=${peerAddress(site, it)}`);
-  const others = namesAt(site).filter((other) => other !== name);
-  const isChanged = site.joined.length > 0 || site.removed.length > 0;
+export function flagsFor(topology: Topology, name: string): readonly string[] {
+  const listed = [...new Set([...namesOf(topology.nodes), name])].map(
+    (it) => `${it}=${peerAddress(topology, it)}`,
+  );
+  const others = namesAt(topology).filter((other) => other !== name);
+  const isChanged = topology.joined.length > 0 || topology.removed.length > 0;
   return [
     ...['--node-id', name, '--cluster-id', 'local', '--cluster', listed.join(',')],
     ...(isChanged && others.length > 0
-      ? ['--join', others.map((it) => peerAddress(site, it)).join(',')]
+      ? ['--join', others.map((it) => peerAddress(topology, it)).join(',')]
       : []),
-    ...['--listen-clients', clientAddress(site, name), '--listen-peers', peerAddress(site, name)],
+    ...['--listen-clients', clientAddress(topology, name), '--listen-peers', peerAddress(topology, name)],
   ];
 }
 
@@ -94,21 +96,21 @@ export function flagsFor(site: Site, name: string): readonly string[] {
 export type Plan =
   | {
       readonly ok: true;
-      readonly site: Site;
+      readonly topology: Topology;
       /** So many are added to the cluster. */ readonly missing: number;
     }
   | { readonly ok: false; readonly why: string };
 
 /** Nodes that are missing can be added without harm. Nobody removes one who did not say which. */
 export function planFor(
-  found: Site | null,
+  found: Topology | null,
   { nodes, basePort, asked }: Pick<UpOptions, 'nodes' | 'basePort' | 'asked'>,
 ): Plan {
-  if (found === null) return { ok: true, site: { nodes, basePort, joined: [], removed: [] }, missing: 0 };
+  if (found === null) return { ok: true, topology: { nodes, basePort, joined: [], removed: [] }, missing: 0 };
   const there = namesAt(found);
-  const site = asked.basePort ? { ...found, basePort } : found;
-  if (!asked.nodes) return { ok: true, site, missing: 0 };
-  if (nodes >= there.length) return { ok: true, site, missing: nodes - there.length };
+  const topology = asked.basePort ? { ...found, basePort } : found;
+  if (!asked.nodes) return { ok: true, topology, missing: 0 };
+  if (nodes >= there.length) return { ok: true, topology, missing: nodes - there.length };
   return {
     ok: false,
     why:

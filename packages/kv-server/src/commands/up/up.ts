@@ -6,7 +6,7 @@ import { systemClock } from '@seaworthy/core';
 
 import { EXIT } from '../exit-codes.ts';
 import { LiveCluster } from './live-cluster.ts';
-import { parseSite, planFor, type Plan } from './topology.ts';
+import { parseTopology, planFor, type Plan } from './topology.ts';
 import { readUpOptions, upHelp, type UpOptions } from './up-options.ts';
 
 /** `seaworthy-server up`: a local cluster of processes, shown live. Resolves with an exit code. */
@@ -51,7 +51,7 @@ function prepareDirectory({ ephemeral, dataDirectory }: UpOptions): string {
 function planIn(directory: string, options: UpOptions): Plan {
   const file = join(directory, 'cluster.json');
   const text = tryRead(file);
-  const found = text === null ? null : parseSite(text);
+  const found = text === null ? null : parseTopology(text);
   if (text !== null && found === null)
     return {
       ok: false,

@@ -126,7 +126,7 @@ export class Access {
 
   /** Makes a change at a log time, or throws {@link Refused}. */
   apply(change: Exclude<AccessChange, { do: 'open-session' }>, now: number, level: number): void {
-    if (level >= 4 && change.do === 'add-token') this.#makeRoomForToken(now, level);
+    if (level >= 4 && change.do === 'add-token') this.#evictTokens(now, level);
     if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
     this.#make(change, now);
     this.#dropExpired(now, level);
@@ -146,7 +146,7 @@ export class Access {
   }
 
   /** Programs that log in for each call must not lock everybody out: the oldest login ends. */
-  #makeRoomForToken(now: number, level: number): void {
+  #evictTokens(now: number, level: number): void {
     if (this.#tokens.size >= MAX_NAMES) this.#dropExpired(now, level);
     if (this.#tokens.size < MAX_NAMES) return;
     let oldest: { readonly id: string; readonly endsAt: number } | null = null;
@@ -218,7 +218,7 @@ export class Access {
       throw new Refused('user_not_found', `there is no user ${name}`);
     const unknown = roles?.find((role) => role !== ROOT && !this.#roles.has(role));
     if (unknown !== undefined) throw new Refused('role_not_found', `there is no role ${unknown}`);
-    checkRoom(this.#users, name);
+    checkCapacity(this.#users, name);
     const user: User = {
       password: password === undefined ? (before?.password ?? null) : password,
       roles: [...new Set(roles ?? before?.roles ?? [])].sort(),
@@ -235,7 +235,7 @@ export class Access {
     if (!this.#users.has(user)) throw new Refused('user_not_found', `there is no user ${user}`);
     if (password !== undefined && password !== this.#users.get(user)?.password)
       throw new Refused('unauthenticated', 'the password was changed a moment ago');
-    checkRoom(this.#tokens, id);
+    checkCapacity(this.#tokens, id);
     const token = { user, hash, endsAt: ttlMs === null ? null : now + ttlMs, note };
     this.#tokens.set(id, password === undefined ? token : { ...token, isLogin: true });
   }
@@ -252,7 +252,7 @@ export class Access {
       throw new Refused('already_exists', `the role ${name} exists already`);
     if (when === 'there' && !this.#roles.has(name))
       throw new Refused('role_not_found', `there is no role ${name}`);
-    checkRoom(this.#roles, name);
+    checkCapacity(this.#roles, name);
     this.#roles.set(name, permissions);
   }
 
@@ -263,7 +263,7 @@ export class Access {
   }
 }
 
-function checkRoom(names: ReadonlyMap<string, unknown>, name: string): void {
+function checkCapacity(names: ReadonlyMap<string, unknown>, name: string): void {
   if (names.size >= MAX_NAMES && !names.has(name))
     throw new Refused('quota_exceeded', `there are ${MAX_NAMES} already, which is the maximum`);
 }

@@ -64,11 +64,11 @@ export class Journal {
     if (at === this.#pieces.length * PIECE)
       this.#pieces.push({ revisions: new Float64Array(PIECE), words: new Float64Array(PIECE * WORDS) });
     const { revisions, words } = this.#pieceAt(this.#end);
-    const place = this.#placeOf(this.#end);
-    revisions[place] = revision;
-    words[place * WORDS + LOCATION] = location;
-    words[place * WORDS + PREVIOUS] = previous;
-    words[place * WORDS + BYTES] = bytes * 2 + (isDeletion ? 1 : 0);
+    const slot = this.#slotOf(this.#end);
+    revisions[slot] = revision;
+    words[slot * WORDS + LOCATION] = location;
+    words[slot * WORDS + PREVIOUS] = previous;
+    words[slot * WORDS + BYTES] = bytes * 2 + (isDeletion ? 1 : 0);
     this.#end++;
     this.#cost += ENTRY_COST + bytes;
   }
@@ -80,7 +80,7 @@ export class Journal {
   }
 
   revisionAt(position: number): number {
-    return this.#pieceAt(position).revisions[this.#placeOf(position)] as number;
+    return this.#pieceAt(position).revisions[this.#slotOf(position)] as number;
   }
 
   locationAt(position: number): RecordLocation {
@@ -100,7 +100,7 @@ export class Journal {
   }
 
   setPrevious(position: number, previous: number): void {
-    this.#pieceAt(position).words[this.#placeOf(position) * WORDS + PREVIOUS] = previous;
+    this.#pieceAt(position).words[this.#slotOf(position) * WORDS + PREVIOUS] = previous;
   }
 
   /** Nobody may ask for the oldest entry any more. Returns its revision. */
@@ -142,7 +142,7 @@ export class Journal {
   }
 
   #wordAt(position: number, word: number): number {
-    return this.#pieceAt(position).words[this.#placeOf(position) * WORDS + word] as number;
+    return this.#pieceAt(position).words[this.#slotOf(position) * WORDS + word] as number;
   }
 
   #pieceAt(position: number): Piece {
@@ -150,7 +150,7 @@ export class Journal {
   }
 
   /** The place of an entry in its piece. */
-  #placeOf(position: number): number {
+  #slotOf(position: number): number {
     return (position - this.#base) & (PIECE - 1);
   }
 }

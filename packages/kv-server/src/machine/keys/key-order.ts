@@ -87,19 +87,19 @@ export class KeyOrder {
       // Behind all others, which the last block has room for more often than not.
       if (at.block === 0) this.#blocks.push(newBlock());
       else at.block--;
-      at.place = (this.#blocks[at.block] as Block).length;
+      at.slot = (this.#blocks[at.block] as Block).length;
     }
     let block = this.#blocks[at.block] as Block;
     if (block.length === MAX_BLOCK) {
-      const kept = at.place === MAX_BLOCK ? FIRST_BLOCK : MAX_BLOCK / 2;
+      const kept = at.slot === MAX_BLOCK ? FIRST_BLOCK : MAX_BLOCK / 2;
       this.#split(at.block, kept);
-      if (at.place > kept) {
-        at.place -= kept;
+      if (at.slot > kept) {
+        at.slot -= kept;
         block = this.#blocks[at.block + 1] as Block;
       }
     }
-    block.numbers.copyWithin(at.place + 1, at.place, block.length);
-    block.numbers[at.place] = number;
+    block.numbers.copyWithin(at.slot + 1, at.slot, block.length);
+    block.numbers[at.slot] = number;
     block.length++;
     // A key that came while the others were sorted may be deleted already.
     if (this.#comparer.deletedAt(number) === Infinity) rearranged(block);
@@ -117,8 +117,8 @@ export class KeyOrder {
     const { compare } = this.#comparer;
     const at = this.#search((other) => compare(other, number) < 0);
     const block = this.#blocks[at.block];
-    if (block?.numbers[at.place] !== number) throw new RangeError(`key ${number} is not in its place`);
-    block.numbers.copyWithin(at.place, at.place + 1, block.length);
+    if (block?.numbers[at.slot] !== number) throw new RangeError(`key ${number} is not in its place`);
+    block.numbers.copyWithin(at.slot, at.slot + 1, block.length);
     block.length--;
     rearranged(block);
     if (block.length === 0) this.#blocks.splice(at.block, 1);
@@ -138,9 +138,9 @@ export class KeyOrder {
       const { numbers, length } = this.#blocks[at] as Block;
       const deletedAt = this.#deletionsIn(at, revision);
       if (deletedAt === null) continue;
-      const stop = at === end?.block ? end.place : length;
-      for (let place = at === start.block ? start.place : 0; place < stop; place++)
-        if ((deletedAt[place] as number) > revision) yield numbers[place] as number;
+      const stop = at === end?.block ? end.slot : length;
+      for (let slot = at === start.block ? start.slot : 0; slot < stop; slot++)
+        if ((deletedAt[slot] as number) > revision) yield numbers[slot] as number;
     }
   }
 
@@ -157,9 +157,9 @@ export class KeyOrder {
       const { numbers, length } = this.#blocks[at] as Block;
       const deletedAt = this.#deletionsIn(at, revision);
       if (deletedAt === null) continue;
-      const first = at === start.block ? start.place : 0;
-      for (let place = (at === end?.block ? end.place : length) - 1; place >= first; place--)
-        if ((deletedAt[place] as number) > revision) yield numbers[place] as number;
+      const first = at === start.block ? start.slot : 0;
+      for (let slot = (at === end?.block ? end.slot : length) - 1; slot >= first; slot--)
+        if ((deletedAt[slot] as number) > revision) yield numbers[slot] as number;
     }
   }
 
@@ -169,7 +169,7 @@ export class KeyOrder {
     const start = this.#search((other) => compareTo(other, from) < 0);
     const end = this.#search((other) => to === null || compareTo(other, to) < 0);
     if (end.block < start.block) return 0;
-    let count = end.place - start.place;
+    let count = end.slot - start.slot;
     for (let at = start.block; at < end.block && count < most; at++)
       count += (this.#blocks[at] as Block).length;
     return Math.max(0, Math.min(most, count));
@@ -181,9 +181,9 @@ export class KeyOrder {
     if (block.deletedAt === null) {
       const deletedAt = new Float64Array(block.length);
       let [first, last] = [Infinity, 0];
-      for (let place = 0; place < block.length; place++) {
-        const each = this.#comparer.deletedAt(block.numbers[place] as number);
-        deletedAt[place] = each;
+      for (let slot = 0; slot < block.length; slot++) {
+        const each = this.#comparer.deletedAt(block.numbers[slot] as number);
+        deletedAt[slot] = each;
         first = Math.min(first, each);
         last = Math.max(last, each);
       }
@@ -194,7 +194,7 @@ export class KeyOrder {
   }
 
   /** The place of the first key that does not come before what is looked for; behind all blocks if there is none. */
-  #search(isBefore: (number: KeyNumber) => boolean): { block: number; place: number } {
+  #search(isBefore: (number: KeyNumber) => boolean): { block: number; slot: number } {
     let low = 0;
     let high = this.#blocks.length;
     while (low < high) {
@@ -204,7 +204,7 @@ export class KeyOrder {
       else high = middle;
     }
     const block = this.#blocks[low];
-    if (block === undefined) return { block: low, place: 0 };
+    if (block === undefined) return { block: low, slot: 0 };
     let first = 0;
     let end = block.length;
     while (first < end) {
@@ -212,7 +212,7 @@ export class KeyOrder {
       if (isBefore(block.numbers[middle] as number)) first = middle + 1;
       else end = middle;
     }
-    return { block: low, place: first };
+    return { block: low, slot: first };
   }
 
   #split(at: number, kept: number): void {

@@ -83,9 +83,9 @@ describe('KeyValueStore', () => {
         const store = new KeyValueStore([3, 4], 0, new RecordPages(0));
         const model: Model = new Map();
         const readings: Reading[] = [];
-        for (const [place, each] of steps.entries()) {
+        for (const [offset, each] of steps.entries()) {
           const name = 'key' in each ? each.key.toString() : '';
-          const value = 'bytes' in each ? Buffer.alloc(each.bytes, fill + place) : Buffer.alloc(0);
+          const value = 'bytes' in each ? Buffer.alloc(each.bytes, fill + offset) : Buffer.alloc(0);
           if (each.act === 'capture') readings.push(new Reading(store, model));
           else if (each.act === 'read') readings.find(({ done }) => !done)?.read(each.records);
           else if (each.act === 'delete') {

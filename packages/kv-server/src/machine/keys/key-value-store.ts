@@ -18,7 +18,7 @@ import {
   type KeyHistory,
   type KeyRecord,
 } from './record-page.ts';
-import { placeOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
+import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 
 const NOTHING = new Uint8Array(0);
 
@@ -149,13 +149,13 @@ export class KeyValueStore {
     if (number === undefined) return null;
     const location = this.keys.locationOf(number);
     const page = this.#records.pageAt(location);
-    const place = placeOf(location);
-    const version = page.versionAt(place);
+    const offset = offsetOf(location);
+    const version = page.versionAt(offset);
     if (version === 0) return null;
     return {
-      value: page.valueAt(place),
-      createRevision: page.createRevisionAt(place),
-      modRevision: page.modRevisionAt(place),
+      value: page.valueAt(offset),
+      createRevision: page.createRevisionAt(offset),
+      modRevision: page.modRevisionAt(offset),
       version,
     };
   }
@@ -312,10 +312,10 @@ export class KeyValueStore {
     let location = this.keys.locationOf(number);
     for (;;) {
       const page = this.#records.pageAt(location);
-      const place = placeOf(location);
-      if (page.modRevisionAt(place) <= revision) return page.versionAt(place) === 0 ? null : location;
+      const offset = offsetOf(location);
+      if (page.modRevisionAt(offset) <= revision) return page.versionAt(offset) === 0 ? null : location;
       if (budget !== undefined) budget.versions--;
-      const previous = page.previousAt(place);
+      const previous = page.previousAt(offset);
       if (previous === 0) return null;
       location = previous - 1;
     }
@@ -324,27 +324,27 @@ export class KeyValueStore {
   /** A key as it is at `location`; byte fields are views. */
   itemAt(location: RecordLocation, withValue = true): KeyItem {
     const page = this.#records.pageAt(location);
-    const place = placeOf(location);
-    const value = withValue ? page.valueAt(place) : NOTHING;
-    const { createRevision, modRevision, version, lease } = page.historyAt(place);
-    return { key: page.keyAt(place), value, createRevision, modRevision, version, lease };
+    const offset = offsetOf(location);
+    const value = withValue ? page.valueAt(offset) : NOTHING;
+    const { createRevision, modRevision, version, lease } = page.historyAt(offset);
+    return { key: page.keyAt(offset), value, createRevision, modRevision, version, lease };
   }
 
   /** The same, written down with others. */
   addTo(items: ItemList, location: RecordLocation, withValue: boolean): void {
-    this.#records.pageAt(location).addTo(items, placeOf(location), withValue);
+    this.#records.pageAt(location).addTo(items, offsetOf(location), withValue);
   }
 
   /** Below 0 if that of the key at `location` is less than the operand. */
   compareAt(location: RecordLocation, { aspect, operand }: Comparison): number {
     const page = this.#records.pageAt(location);
-    const place = placeOf(location);
-    if (aspect === 'value') return page.compareValue(place, operand as Uint8Array);
-    return page.historyAt(place)[aspect] - (operand as number);
+    const offset = offsetOf(location);
+    if (aspect === 'value') return page.compareValue(offset, operand as Uint8Array);
+    return page.historyAt(offset)[aspect] - (operand as number);
   }
 
   contentBytesAt(location: RecordLocation): number {
-    return this.#records.pageAt(location).contentBytesAt(placeOf(location));
+    return this.#records.pageAt(location).contentBytesAt(offsetOf(location));
   }
 
   keyAt(location: RecordLocation): Uint8Array {
@@ -385,21 +385,21 @@ export class KeyValueStore {
     } else {
       const location = this.keys.locationOf(number);
       const page = this.#records.pageAt(location);
-      const place = placeOf(location);
-      if (page.modRevisionAt(place) === revision) return { changed: false, reason: 'twice' };
-      const version = page.versionAt(place);
+      const offset = offsetOf(location);
+      if (page.modRevisionAt(offset) === revision) return { changed: false, reason: 'twice' };
+      const version = page.versionAt(offset);
       if (version >= MAX_VERSION) return { changed: false, reason: 'last_version' };
       const history =
         version === 0
           ? bornAt(revision, lease)
           : {
-              createRevision: page.createRevisionAt(place),
+              createRevision: page.createRevisionAt(offset),
               modRevision: revision,
               version: version + 1,
-              lease: lease ?? page.leaseAt(place),
+              lease: lease ?? page.leaseAt(offset),
             };
-      const bytes = lengthOf(pieces) - (version === 0 ? 0 : page.contentBytesAt(place));
-      const overheadBefore = version === 0 ? 0 : keyOverhead(keyLength, page.leaseAt(place));
+      const bytes = lengthOf(pieces) - (version === 0 ? 0 : page.contentBytesAt(offset));
+      const overheadBefore = version === 0 ? 0 : keyOverhead(keyLength, page.leaseAt(offset));
       if (this.exceedsQuota(bytes, keyOverhead(keyLength, history.lease) - overheadBefore))
         return { changed: false, reason: 'full' };
       this.#replace(hash, number, keyLength, pieces, history);
@@ -436,18 +436,18 @@ export class KeyValueStore {
     const { modRevision, version, lease } = history;
     const before = this.keys.locationOf(number);
     const page = records.pageAt(before);
-    const place = placeOf(before);
-    const wasThere = page.versionAt(place) > 0;
-    const bytesBefore = wasThere ? page.contentBytesAt(place) : 0;
-    const leaseBefore = wasThere ? page.leaseAt(place) : 0;
-    page.end(place, modRevision);
+    const offset = offsetOf(before);
+    const wasThere = page.versionAt(offset) > 0;
+    const bytesBefore = wasThere ? page.contentBytesAt(offset) : 0;
+    const leaseBefore = wasThere ? page.leaseAt(offset) : 0;
+    page.end(offset, modRevision);
     const location = records.add(history, keyLength, pieces, this.#keepsHistory ? before + 1 : 0);
     this.keys.move(number, location, version === 0 || !wasThere);
     // Much the same as to count both, which would cost a put some per cent more.
     this.#size += (version > 0 ? 1 : 0) - (wasThere ? 1 : 0);
     this.#liveBytes += (version > 0 ? lengthOf(pieces) : 0) - bytesBefore;
-    if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.keyAt(place));
-    if (lease !== 0) this.#leases.attach(lease, page.keyAt(place));
+    if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.keyAt(offset));
+    if (lease !== 0) this.#leases.attach(lease, page.keyAt(offset));
     if (this.#keepsHistory) this.#journal.add(modRevision, location, before + 1, bytesBefore, version === 0);
     else records.release(before, recordBytes(bytesBefore, 0));
     if (this.#undo !== null) this.#noteUndo(hash, number, before + 1);
@@ -464,9 +464,9 @@ export class KeyValueStore {
       } else {
         this.#count(before - 1, 1);
         this.keys.move(number, before - 1, records.deletedAt(location) !== records.deletedAt(before - 1));
-        records.pageAt(before - 1).end(placeOf(before - 1), 0);
+        records.pageAt(before - 1).end(offsetOf(before - 1), 0);
       }
-      records.pageAt(location).undo(placeOf(location));
+      records.pageAt(location).undo(offsetOf(location));
       records.release(location);
     });
   }
@@ -474,14 +474,14 @@ export class KeyValueStore {
   /** Counts a record from now on, or, with `times` -1, no more. One that says that there is no key counts nothing. */
   #count(location: RecordLocation, times: 1 | -1): void {
     const page = this.#records.pageAt(location);
-    const place = placeOf(location);
-    if (page.versionAt(place) === 0) return;
+    const offset = offsetOf(location);
+    if (page.versionAt(offset) === 0) return;
     this.#size += times;
-    this.#liveBytes += times * page.contentBytesAt(place);
-    const lease = page.leaseAt(place);
+    this.#liveBytes += times * page.contentBytesAt(offset);
+    const lease = page.leaseAt(offset);
     if (lease !== 0) {
-      if (times === 1) this.#leases.attach(lease, page.keyAt(place));
-      else this.#leases.detach(lease, page.keyAt(place));
+      if (times === 1) this.#leases.attach(lease, page.keyAt(offset));
+      else this.#leases.detach(lease, page.keyAt(offset));
     }
   }
 
@@ -490,7 +490,7 @@ export class KeyValueStore {
     const location = this.keys.locationOf(number);
     this.#count(location, -1);
     this.keys.remove(hash, number);
-    this.#records.pageAt(location).end(placeOf(location), revision);
+    this.#records.pageAt(location).end(offsetOf(location), revision);
     this.#records.release(location);
   }
 

@@ -2,7 +2,7 @@ import type { Journal } from './journal.ts';
 import type { KeyDirectory } from './key-directory.ts';
 import type { KeyNumber } from './key-index.ts';
 import { recordBytes } from './record-page.ts';
-import { placeOf, type RecordLocation, type RecordPages } from './record-pages.ts';
+import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.ts';
 
 /** Changes that are forgotten with each revision, so that a long history is never forgotten in one go. */
 const FORGOTTEN_EACH = 64;
@@ -49,7 +49,7 @@ export function releaseOldest(
     const number = keys.find(hash, key);
     if (number !== undefined && keys.locationOf(number) === location) {
       keys.remove(hash, number);
-      records.pageAt(location).end(placeOf(location), forgotten);
+      records.pageAt(location).end(offsetOf(location), forgotten);
       records.release(location);
     }
   }
@@ -64,7 +64,7 @@ function followMove(
   from: RecordLocation,
   to: RecordLocation,
 ): void {
-  const ended = records.pageAt(to).endedAt(placeOf(to));
+  const ended = records.pageAt(to).endedAt(offsetOf(to));
   if (ended === 0) {
     const key = records.keyAt(to);
     keys.move(keys.find(keys.hashOf(key), key) as KeyNumber, to);
@@ -75,5 +75,5 @@ function followMove(
   while (journal.previousAt(at) !== from + 1) at++;
   journal.setPrevious(at, to + 1);
   const next = journal.locationAt(at);
-  records.pageAt(next).setPrevious(placeOf(next), to + 1);
+  records.pageAt(next).setPrevious(offsetOf(next), to + 1);
 }

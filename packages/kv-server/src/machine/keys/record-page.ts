@@ -119,22 +119,22 @@ export class RecordPage {
 
   /** Appends a record, for which there must be room. `pieces` are the key and the value, cut anywhere. Returns its place. */
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): number {
-    const place = this.#filled;
-    let end = place + HEADER_BYTES;
+    const offset = this.#filled;
+    let end = offset + HEADER_BYTES;
     for (let at = 0; at < pieces.length; at++) {
       const piece = pieces[at] as Uint8Array;
       this.#bytes.set(piece, end);
       end += piece.length;
     }
-    const numbers = place >> 3;
+    const numbers = offset >> 3;
     this.#numbers[numbers + ENDED] = 0;
     this.#numbers[numbers + CREATED] = history.createRevision;
     this.#numbers[numbers + MODIFIED] = history.modRevision;
     this.#numbers[numbers + LEASE] = history.lease;
     this.#numbers[numbers + VERSION] = history.version;
     this.#numbers[numbers + PREVIOUS] = previous;
-    const valueLength = end - place - HEADER_BYTES - keyLength;
-    const words = place >> 2;
+    const valueLength = end - offset - HEADER_BYTES - keyLength;
+    const words = offset >> 2;
     this.#words[words + KEY_LENGTH] = keyLength;
     this.#words[words + VALUE_LENGTH] = valueLength;
     const bytes = recordBytes(keyLength, valueLength);
@@ -142,28 +142,28 @@ export class RecordPage {
     this.#needed += bytes;
     this.#newest = Math.max(this.#newest, history.modRevision);
     this.#oldest = Math.min(this.#oldest, history.modRevision);
-    return place;
+    return offset;
   }
 
   /** Appends a copy of a record of another page, for which there must be room. Returns its place. */
-  copy(from: RecordPage, place: number): number {
+  copy(from: RecordPage, offset: number): number {
     const copied = this.#filled;
-    const bytes = from.bytesAt(place);
-    this.#bytes.set(new Uint8Array(from.#memory, place, bytes), copied);
+    const bytes = from.bytesAt(offset);
+    this.#bytes.set(new Uint8Array(from.#memory, offset, bytes), copied);
     this.#filled += bytes;
     this.#needed += bytes;
-    this.#oldest = Math.min(this.#oldest, from.modRevisionAt(place));
+    this.#oldest = Math.min(this.#oldest, from.modRevisionAt(offset));
     return copied;
   }
 
-  /** Says that the record at `place` has not been current since `revision`; 0: it is current again. */
-  end(place: number, revision: number): void {
-    this.#numbers[(place >> 3) + ENDED] = revision;
+  /** Says that the record at `offset` has not been current since `revision`; 0: it is current again. */
+  end(offset: number, revision: number): void {
+    this.#numbers[(offset >> 3) + ENDED] = revision;
   }
 
-  /** Says that the record at `place` was never current. */
-  undo(place: number): void {
-    this.end(place, NEVER);
+  /** Says that the record at `offset` was never current. */
+  undo(offset: number): void {
+    this.end(offset, NEVER);
   }
 
   /** Says that nobody reads so many bytes of records any more. */
@@ -171,63 +171,63 @@ export class RecordPage {
     this.#needed -= bytes;
   }
 
-  endedAt(place: number): number {
-    return this.#numbers[(place >> 3) + ENDED] as number;
+  endedAt(offset: number): number {
+    return this.#numbers[(offset >> 3) + ENDED] as number;
   }
 
-  modRevisionAt(place: number): number {
-    return this.#numbers[(place >> 3) + MODIFIED] as number;
+  modRevisionAt(offset: number): number {
+    return this.#numbers[(offset >> 3) + MODIFIED] as number;
   }
 
-  createRevisionAt(place: number): number {
-    return this.#numbers[(place >> 3) + CREATED] as number;
+  createRevisionAt(offset: number): number {
+    return this.#numbers[(offset >> 3) + CREATED] as number;
   }
 
-  versionAt(place: number): number {
-    return this.#numbers[(place >> 3) + VERSION] as number;
+  versionAt(offset: number): number {
+    return this.#numbers[(offset >> 3) + VERSION] as number;
   }
 
-  leaseAt(place: number): number {
-    return this.#numbers[(place >> 3) + LEASE] as number;
+  leaseAt(offset: number): number {
+    return this.#numbers[(offset >> 3) + LEASE] as number;
   }
 
-  /** The location, plus one, of what the record at `place` took the place of; 0 for none. */
-  previousAt(place: number): number {
-    return this.#numbers[(place >> 3) + PREVIOUS] as number;
+  /** The location, plus one, of what the record at `offset` took the place of; 0 for none. */
+  previousAt(offset: number): number {
+    return this.#numbers[(offset >> 3) + PREVIOUS] as number;
   }
 
-  setPrevious(place: number, previous: number): void {
-    this.#numbers[(place >> 3) + PREVIOUS] = previous;
+  setPrevious(offset: number, previous: number): void {
+    this.#numbers[(offset >> 3) + PREVIOUS] = previous;
   }
 
-  historyAt(place: number): KeyHistory {
+  historyAt(offset: number): KeyHistory {
     return {
-      createRevision: this.createRevisionAt(place),
-      modRevision: this.modRevisionAt(place),
-      version: this.versionAt(place),
-      lease: this.leaseAt(place),
+      createRevision: this.createRevisionAt(offset),
+      modRevision: this.modRevisionAt(offset),
+      version: this.versionAt(offset),
+      lease: this.leaseAt(offset),
     };
   }
 
-  /** Whether the key at `place` is the first `length` bytes of `key`. */
-  isKeyAt(place: number, key: Uint8Array, length: number): boolean {
-    if (this.keyLengthAt(place) !== length) return false;
-    const start = place + HEADER_BYTES;
+  /** Whether the key at `offset` is the first `length` bytes of `key`. */
+  isKeyAt(offset: number, key: Uint8Array, length: number): boolean {
+    if (this.keyLengthAt(offset) !== length) return false;
+    const start = offset + HEADER_BYTES;
     const bytes = this.#bytes;
     for (let at = 0; at < length; at++) if (bytes[start + at] !== key[at]) return false;
     return true;
   }
 
-  /** Which of two keys comes first, this page's at `place` or another's; below 0: this one. */
-  compareKeys(place: number, other: RecordPage, otherPlace: number): number {
-    const start = otherPlace + HEADER_BYTES;
-    return this.compareKey(place, other.#bytes, start, start + other.keyLengthAt(otherPlace));
+  /** Which of two keys comes first, this page's at `offset` or another's; below 0: this one. */
+  compareKeys(offset: number, other: RecordPage, otherOffset: number): number {
+    const start = otherOffset + HEADER_BYTES;
+    return this.compareKey(offset, other.#bytes, start, start + other.keyLengthAt(otherOffset));
   }
 
   /** The same with a key that stands from `start` to `end` of `bytes`. */
-  compareKey(place: number, bytes: Uint8Array, start = 0, end: number = bytes.length): number {
-    const own = place + HEADER_BYTES;
-    const length = this.keyLengthAt(place);
+  compareKey(offset: number, bytes: Uint8Array, start = 0, end: number = bytes.length): number {
+    const own = offset + HEADER_BYTES;
+    const length = this.keyLengthAt(offset);
     const common = Math.min(length, end - start);
     for (let at = 0; at < common; at++) {
       const difference = (this.#bytes[own + at] as number) - (bytes[start + at] as number);
@@ -236,39 +236,39 @@ export class RecordPage {
     return length - (end - start);
   }
 
-  /** The order of the value at `place` and another one. */
-  compareValue(place: number, value: Uint8Array): number {
-    const start = place + HEADER_BYTES + this.keyLengthAt(place);
-    return Buffer.compare(new Uint8Array(this.#memory, start, this.valueLengthAt(place)), value);
+  /** The order of the value at `offset` and another one. */
+  compareValue(offset: number, value: Uint8Array): number {
+    const start = offset + HEADER_BYTES + this.keyLengthAt(offset);
+    return Buffer.compare(new Uint8Array(this.#memory, start, this.valueLengthAt(offset)), value);
   }
 
-  /** A view of the value at `place`. */
-  valueAt(place: number): Uint8Array {
-    const start = place + HEADER_BYTES + this.keyLengthAt(place);
-    return this.#view(start, this.valueLengthAt(place));
+  /** A view of the value at `offset`. */
+  valueAt(offset: number): Uint8Array {
+    const start = offset + HEADER_BYTES + this.keyLengthAt(offset);
+    return this.#view(start, this.valueLengthAt(offset));
   }
 
-  /** A view of the key at `place`. */
-  keyAt(place: number): Uint8Array {
-    return this.#view(place + HEADER_BYTES, this.keyLengthAt(place));
+  /** A view of the key at `offset`. */
+  keyAt(offset: number): Uint8Array {
+    return this.#view(offset + HEADER_BYTES, this.keyLengthAt(offset));
   }
 
-  /** Adds the key at `place` to `items`, with its value or without. */
-  addTo(items: ItemList, place: number, withValue: boolean): void {
-    const valueLength = withValue ? this.valueLengthAt(place) : 0;
-    const keyLength = this.keyLengthAt(place);
-    const content = new Uint8Array(this.#memory, place + HEADER_BYTES, keyLength + valueLength);
-    items.add(content, keyLength, this.historyAt(place));
+  /** Adds the key at `offset` to `items`, with its value or without. */
+  addTo(items: ItemList, offset: number, withValue: boolean): void {
+    const valueLength = withValue ? this.valueLengthAt(offset) : 0;
+    const keyLength = this.keyLengthAt(offset);
+    const content = new Uint8Array(this.#memory, offset + HEADER_BYTES, keyLength + valueLength);
+    items.add(content, keyLength, this.historyAt(offset));
   }
 
-  /** A view of the key and the value at `place`. */
-  contentAt(place: number): Uint8Array {
-    return this.#view(place + HEADER_BYTES, this.contentBytesAt(place));
+  /** A view of the key and the value at `offset`. */
+  contentAt(offset: number): Uint8Array {
+    return this.#view(offset + HEADER_BYTES, this.contentBytesAt(offset));
   }
 
-  /** The place of the first record from `place` on that is, or was after `since`, current; `end` if there is none before that. */
-  nextAfter(since: number, place: number, end: number): number {
-    let next = place;
+  /** The place of the first record from `offset` on that is, or was after `since`, current; `end` if there is none before that. */
+  nextAfter(since: number, offset: number, end: number): number {
+    let next = offset;
     while (next < end) {
       const ended = this.#numbers[(next >> 3) + ENDED] as number;
       if (ended === 0 || ended > since) return next;
@@ -277,22 +277,22 @@ export class RecordPage {
     return end;
   }
 
-  /** The bytes that the record at `place` takes. */
-  bytesAt(place: number): number {
-    return recordBytes(this.keyLengthAt(place), this.valueLengthAt(place));
+  /** The bytes that the record at `offset` takes. */
+  bytesAt(offset: number): number {
+    return recordBytes(this.keyLengthAt(offset), this.valueLengthAt(offset));
   }
 
-  /** The bytes of key and value at `place`. */
-  contentBytesAt(place: number): number {
-    return this.keyLengthAt(place) + this.valueLengthAt(place);
+  /** The bytes of key and value at `offset`. */
+  contentBytesAt(offset: number): number {
+    return this.keyLengthAt(offset) + this.valueLengthAt(offset);
   }
 
-  keyLengthAt(place: number): number {
-    return this.#words[(place >> 2) + KEY_LENGTH] as number;
+  keyLengthAt(offset: number): number {
+    return this.#words[(offset >> 2) + KEY_LENGTH] as number;
   }
 
-  valueLengthAt(place: number): number {
-    return this.#words[(place >> 2) + VALUE_LENGTH] as number;
+  valueLengthAt(offset: number): number {
+    return this.#words[(offset >> 2) + VALUE_LENGTH] as number;
   }
 
   #view(start: number, length: number): Uint8Array {

@@ -58,7 +58,7 @@ describe('the memory of pages', () => {
     overwrite(store, 5, 6, 7, 8);
     const changes = [...captured.changes].map((location) => recordOf(captured, location));
     expect(changes.length).toBeGreaterThan(KEYS.length / 2);
-    for (const [place, { modRevision, keyAndValue }] of changes.entries())
-      expect([modRevision, keyAndValue.at(-1)]).toEqual([revision - changes.length + 1 + place, 4]);
+    for (const [offset, { modRevision, keyAndValue }] of changes.entries())
+      expect([modRevision, keyAndValue.at(-1)]).toEqual([revision - changes.length + 1 + offset, 4]);
   });
 });

@@ -14,8 +14,8 @@ const MIN_PAGE_BYTES = 16_384;
 /** Memory in larger pieces comes from the kernel, page by page, whenever one is needed, which would make each put dearer. */
 const MAX_PAGE_BYTES = 65_536;
 /** So many bits of a location are the place on its page. */
-const PLACE_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
-const PLACE_MASK = 2 ** PLACE_BITS - 1;
+const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
+const OFFSET_MASK = 2 ** OFFSET_BITS - 1;
 /** A record that would take more than this part of a page gets one to itself, lest the end of another be wasted. */
 const LARGE_RECORD_SHARE = 1 / 4;
 /** Pages take at most so many times the bytes of what is needed, and so many more. */
@@ -63,13 +63,13 @@ export class RecordPages {
    */
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): RecordLocation {
     const bytes = recordBytes(keyLength, lengthOf(pieces) - keyLength);
-    const number = this.#pageWithRoom(bytes);
+    const number = this.#pageWithSpace(bytes);
     this.#needed += bytes;
     return locationOf(number, this.pageOf(number).add(history, keyLength, pieces, previous));
   }
 
   /** Says that nobody needs a record any more, which has so many `bytes`. It must have ended. */
-  release(location: RecordLocation, bytes: number = this.pageAt(location).bytesAt(placeOf(location))): void {
+  release(location: RecordLocation, bytes: number = this.pageAt(location).bytesAt(offsetOf(location))): void {
     const number = numberOf(location);
     const page = this.pageOf(number);
     this.#needed -= bytes;
@@ -77,42 +77,42 @@ export class RecordPages {
     if (page.needed === 0 && number !== this.#open) this.#drop(number);
   }
 
-  /** The page that a record is on. Its place there is {@link placeOf} its location. */
+  /** The page that a record is on. Its place there is {@link offsetOf} its location. */
   pageAt(location: RecordLocation): RecordPage {
     return this.pageOf(numberOf(location));
   }
 
   isKeyAt(location: RecordLocation, key: Uint8Array, length: number): boolean {
-    return this.pageAt(location).isKeyAt(placeOf(location), key, length);
+    return this.pageAt(location).isKeyAt(offsetOf(location), key, length);
   }
 
   historyAt(location: RecordLocation): KeyHistory {
-    return this.pageAt(location).historyAt(placeOf(location));
+    return this.pageAt(location).historyAt(offsetOf(location));
   }
 
   /** The revision of a record that says that its key was deleted; Infinity for any other. */
   deletedAt(location: RecordLocation): number {
     const page = this.pageAt(location);
-    return page.versionAt(placeOf(location)) === 0 ? page.modRevisionAt(placeOf(location)) : Infinity;
+    return page.versionAt(offsetOf(location)) === 0 ? page.modRevisionAt(offsetOf(location)) : Infinity;
   }
 
   /** A view of a value. It keeps a whole page alive. */
   valueAt(location: RecordLocation): Uint8Array {
-    return this.pageAt(location).valueAt(placeOf(location));
+    return this.pageAt(location).valueAt(offsetOf(location));
   }
 
   keyAt(location: RecordLocation): Uint8Array {
-    return this.pageAt(location).keyAt(placeOf(location));
+    return this.pageAt(location).keyAt(offsetOf(location));
   }
 
   /** The order of a record's key and another one. */
   compareKey(location: RecordLocation, key: Uint8Array): number {
-    return this.pageAt(location).compareKey(placeOf(location), key);
+    return this.pageAt(location).compareKey(offsetOf(location), key);
   }
 
   /** The order of two records by their keys. */
   compareKeys(a: RecordLocation, b: RecordLocation): number {
-    return this.pageAt(a).compareKeys(placeOf(a), this.pageAt(b), placeOf(b));
+    return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
   }
 
   /**
@@ -137,17 +137,17 @@ export class RecordPages {
     const number = this.#emptiest(since);
     if (number === null) return;
     const page = this.pageOf(number);
-    for (const place of placesAfter(page, since, page.filled))
-      onMoved(locationOf(number, place), this.#copy(page, place));
+    for (const offset of offsetsAfter(page, since, page.filled))
+      onMoved(locationOf(number, offset), this.#copy(page, offset));
     this.#needed -= page.needed;
     this.#drop(number);
   }
 
-  #copy(page: RecordPage, place: number): RecordLocation {
-    const bytes = page.bytesAt(place);
-    const number = this.#pageWithRoom(bytes);
+  #copy(page: RecordPage, offset: number): RecordLocation {
+    const bytes = page.bytesAt(offset);
+    const number = this.#pageWithSpace(bytes);
     this.#needed += bytes;
-    return locationOf(number, this.pageOf(number).copy(page, place));
+    return locationOf(number, this.pageOf(number).copy(page, offset));
   }
 
   /** The page of a number that is in use. */
@@ -155,7 +155,7 @@ export class RecordPages {
     return this.#pages[number] as RecordPage;
   }
 
-  #pageWithRoom(bytes: number): number {
+  #pageWithSpace(bytes: number): number {
     if (bytes > MAX_PAGE_BYTES * LARGE_RECORD_SHARE) return this.#addPage(bytes);
     if (this.#open !== null) {
       const { capacity, filled } = this.pageOf(this.#open);
@@ -224,9 +224,9 @@ export class CapturedRecords {
       // Going through a long history for nothing would hold everything up.
       if (captured === null || captured.page.oldest > this.#since) continue;
       const { page, filled } = captured;
-      for (const place of placesAfter(page, this.#since, filled))
-        if (page.modRevisionAt(place) <= this.#since && page.versionAt(place) > 0)
-          yield locationOf(number, place);
+      for (const offset of offsetsAfter(page, this.#since, filled))
+        if (page.modRevisionAt(offset) <= this.#since && page.versionAt(offset) > 0)
+          yield locationOf(number, offset);
     }
   }
 
@@ -237,33 +237,33 @@ export class CapturedRecords {
 
   /** The order of two of them by their keys. */
   compare(a: RecordLocation, b: RecordLocation): number {
-    return this.pageAt(a).compareKeys(placeOf(a), this.pageAt(b), placeOf(b));
+    return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
   }
 
-  /** The page that one of them is on. Its place there is {@link placeOf} its location. */
+  /** The page that one of them is on. Its place there is {@link offsetOf} its location. */
   pageAt(location: RecordLocation): RecordPage {
     return (this.#pages[numberOf(location)] as { readonly page: RecordPage }).page;
   }
 }
 
 /** The places of those records below `filled` that are, or were after `since`, current. */
-function* placesAfter(page: RecordPage, since: number, filled: number): Generator<number, void, undefined> {
-  let place = page.nextAfter(since, 0, filled);
-  while (place < filled) {
-    yield place;
-    place = page.nextAfter(since, place + page.bytesAt(place), filled);
+function* offsetsAfter(page: RecordPage, since: number, filled: number): Generator<number, void, undefined> {
+  let offset = page.nextAfter(since, 0, filled);
+  while (offset < filled) {
+    yield offset;
+    offset = page.nextAfter(since, offset + page.bytesAt(offset), filled);
   }
 }
 
-function locationOf(number: number, place: number): RecordLocation {
-  return number * (PLACE_MASK + 1) + place / ALIGNMENT;
+function locationOf(number: number, offset: number): RecordLocation {
+  return number * (OFFSET_MASK + 1) + offset / ALIGNMENT;
 }
 
 function numberOf(location: RecordLocation): number {
-  return Math.floor(location / (PLACE_MASK + 1));
+  return Math.floor(location / (OFFSET_MASK + 1));
 }
 
 /** The place of a record on its page. */
-export function placeOf(location: RecordLocation): number {
-  return (location & PLACE_MASK) * ALIGNMENT;
+export function offsetOf(location: RecordLocation): number {
+  return (location & OFFSET_MASK) * ALIGNMENT;
 }

@@ -6,7 +6,7 @@ import type { Reply } from '@seaworthy/client/wire';
  */
 export type Remembered = number | Reply;
 
-const FEWEST_PLACES = 4;
+const MIN_SLOTS = 4;
 /** Places are added for numbers that are so close that about one of so many places is taken. */
 const SPARSEST = 4;
 
@@ -17,7 +17,7 @@ const SPARSEST = 4;
 export class Answers {
   #floor: number;
   /** Of the numbers from the floor on, as many as there are places. Their count is a power of two. */
-  #places: (Remembered | undefined)[] = emptyPlaces(FEWEST_PLACES);
+  #slots: (Remembered | undefined)[] = emptySlots(MIN_SLOTS);
   /** Those with numbers that were too far from the others. */
   #far: Map<number, Remembered> | null = null;
   /** The numbers in the order of their answers; those below the floor do not count any more. */
@@ -45,8 +45,8 @@ export class Answers {
   }
 
   get(sequence: number): Remembered | undefined {
-    if (this.#hasPlace(sequence)) {
-      const found = this.#places[this.#placeOf(sequence)];
+    if (this.#hasSlot(sequence)) {
+      const found = this.#slots[this.#slotOf(sequence)];
       if (found !== undefined) return found;
     }
     return this.#far?.get(sequence);
@@ -56,8 +56,8 @@ export class Answers {
   add(sequence: number, answer: Remembered): void {
     if (sequence < this.#floor || this.get(sequence) !== undefined)
       throw new RangeError(`sequence number ${sequence} was answered before`);
-    if (!this.#hasPlace(sequence)) this.#makeRoomFor(sequence);
-    if (this.#hasPlace(sequence)) this.#places[this.#placeOf(sequence)] = answer;
+    if (!this.#hasSlot(sequence)) this.#makeRoomFor(sequence);
+    if (this.#hasSlot(sequence)) this.#slots[this.#slotOf(sequence)] = answer;
     else (this.#far ??= new Map<number, Remembered>()).set(sequence, answer);
     this.#order.push(sequence);
     this.#size++;
@@ -66,11 +66,11 @@ export class Answers {
 
   /** Forgets those below `floor`, which never goes back. */
   raiseFloor(floor: number): void {
-    const end = Math.min(floor, this.#floor + this.#places.length);
+    const end = Math.min(floor, this.#floor + this.#slots.length);
     for (let sequence = this.#floor; sequence < end; sequence++) {
-      const place = this.#placeOf(sequence);
-      this.#forget(this.#places[place]);
-      this.#places[place] = undefined;
+      const slot = this.#slotOf(sequence);
+      this.#forget(this.#slots[slot]);
+      this.#slots[slot] = undefined;
     }
     this.#floor = floor;
     if (this.#far !== null) this.#forgetFar(this.#far);
@@ -95,22 +95,22 @@ export class Answers {
     return copy;
   }
 
-  #hasPlace(sequence: number): boolean {
-    return sequence - this.#floor < this.#places.length;
+  #hasSlot(sequence: number): boolean {
+    return sequence - this.#floor < this.#slots.length;
   }
 
-  #placeOf(sequence: number): number {
-    return sequence & (this.#places.length - 1);
+  #slotOf(sequence: number): number {
+    return sequence & (this.#slots.length - 1);
   }
 
   #makeRoomFor(sequence: number): void {
     const needed = sequence - this.#floor + 1;
     if (needed > SPARSEST * (this.#size + 1)) return;
-    const before = this.#places;
-    this.#places = emptyPlaces(2 ** Math.ceil(Math.log2(needed)));
-    for (let place = 0; place < before.length; place++) {
-      const moved = this.#floor + place;
-      this.#places[this.#placeOf(moved)] = before[moved & (before.length - 1)];
+    const before = this.#slots;
+    this.#slots = emptySlots(2 ** Math.ceil(Math.log2(needed)));
+    for (let slot = 0; slot < before.length; slot++) {
+      const moved = this.#floor + slot;
+      this.#slots[this.#slotOf(moved)] = before[moved & (before.length - 1)];
     }
   }
 
@@ -130,7 +130,7 @@ export class Answers {
   }
 }
 
-function emptyPlaces(count: number): (Remembered | undefined)[] {
+function emptySlots(count: number): (Remembered | undefined)[] {
   return new Array<Remembered | undefined>(count).fill(undefined);
 }
 

@@ -1,7 +1,7 @@
 import { decodeReply, loggedLeaseId, loggedLeaseTime } from '@seaworthy/client/wire';
 
 import type { HashSecret } from '../keys/key-hash.ts';
-import type { HistoryMark } from '../keys/history-marks.ts';
+import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import { KeyValueStore } from '../keys/key-value-store.ts';
 import { deletedAt, keyOf, type KeyRecord } from '../keys/record-page.ts';
 import { Access } from '../access/access.ts';
@@ -29,7 +29,7 @@ export interface RestoredState {
   /** The one used least recently first. */
   readonly sessions: ReadonlyMap<number, Session>;
   readonly leases: Leases;
-  readonly marks: readonly HistoryMark[];
+  readonly marks: readonly HistoryCheckpoint[];
   readonly level: number;
   readonly keepsOrder: boolean;
   readonly access: Access;
@@ -145,9 +145,9 @@ function accessIn(value: unknown): Access {
   }
 }
 
-function marksIn(value: unknown): readonly HistoryMark[] {
+function marksIn(value: unknown): readonly HistoryCheckpoint[] {
   if (!Array.isArray(value)) throw new SnapshotError('marks is no list');
-  return (value as readonly Partial<HistoryMark>[]).map(({ time, revision }) => {
+  return (value as readonly Partial<HistoryCheckpoint>[]).map(({ time, revision }) => {
     if (typeof time !== 'number' || !(time >= 0)) throw new SnapshotError('a mark has no time');
     return { time, revision: whole('revision of a mark', revision) };
   });

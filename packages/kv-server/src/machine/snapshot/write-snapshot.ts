@@ -1,9 +1,9 @@
 import { encodeAnswer, encodeRefusal, type Reply } from '@seaworthy/client/wire';
 
-import type { HistoryMark } from '../keys/history-marks.ts';
+import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import type { CapturedAccess } from '../access/access.ts';
 import { SUCCESSION_LEVEL } from '../entries/level.ts';
-import { placeOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
+import { offsetOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
 import type { Session } from '../sessions/session.ts';
 import type { Settings } from '../entries/settings.ts';
 import { FORMAT, RECORD, RecordWriter } from './snapshot-records.ts';
@@ -33,7 +33,7 @@ export interface Captured {
   readonly floor: number;
   /** What the id of a new session is more than the index of its entry. */
   readonly sessionBase: number;
-  readonly marks: readonly HistoryMark[];
+  readonly marks: readonly HistoryCheckpoint[];
   readonly chosenLease: number;
   /** In the order of their ids. */
   readonly leases: readonly CapturedLease[];
@@ -80,11 +80,11 @@ export function* writeState(
   }
   const type = level === 1 ? RECORD.key : RECORD.leasedKey;
   for (const location of keys) {
-    writer.addKey(type, records.pageAt(location), placeOf(location));
+    writer.addKey(type, records.pageAt(location), offsetOf(location));
     if (writer.isFull) yield writer.take();
   }
   for (const location of records.changes) {
-    writer.addKey(RECORD.change, records.pageAt(location), placeOf(location));
+    writer.addKey(RECORD.change, records.pageAt(location), offsetOf(location));
     if (writer.isFull) yield writer.take();
   }
   for (const session of sessions) {

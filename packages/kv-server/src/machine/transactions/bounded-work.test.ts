@@ -8,7 +8,7 @@ import { encodeSettings, INITIAL_SETTINGS } from '../entries/settings.ts';
 import { RecordPages } from '../keys/record-pages.ts';
 import { Leases } from '../leases/leases.ts';
 import { MAX_LEASES, whyTooMuchWork } from './limits.ts';
-import { breadthOf } from './scan-cost.ts';
+import { scanCostOf } from './scan-cost.ts';
 
 const ALL: KeyRange = { key: bytes('q'), end: bytes('r') };
 const one = (key: string): KeyRange => ({ key: bytes(key), end: null });
@@ -130,7 +130,7 @@ describe('leases', () => {
     const replica = new Replica(level);
     for (let lease = 12; lease > 0; lease--)
       replica.do({ do: 'grant', lease, ttlMs: 5 }, ...times(1_000, (at) => put(`${lease}/${at}`, '', lease)));
-    expect(breadthOf(only({ do: 'revoke', lease: 1 }, { do: 'leases' }), replica.machine)).toBe(1_012);
+    expect(scanCostOf(only({ do: 'revoke', lease: 1 }, { do: 'leases' }), replica.machine)).toBe(1_012);
     replica.now += 10;
     expect(replica.do({ do: 'leases' })).toMatchObject([{ leases: left === 0 ? [] : [11, 12] }]);
     expect(replica.machine.keys).toBe(left);

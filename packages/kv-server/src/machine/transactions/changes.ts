@@ -12,7 +12,7 @@ export interface ChangePage {
 /** A page ends with the revision that makes it longer than this. */
 const PAGE_BYTES = 524_288;
 /** Changes that are looked at before others have their turn. */
-const LOOKED_AT = 20_000;
+const MAX_SCANNED = 20_000;
 /** Clients take no longer messages. One deletion may have the whole store as its previous values. */
 export const MAX_REVISION_BYTES = 48 * 1_048_576;
 
@@ -32,7 +32,7 @@ export function readChanges(
   let first = 0;
   for (let at = start; at < journal.end; at++) {
     const revision = journal.revisionAt(at);
-    const isFull = bytes > PAGE_BYTES || at - start > LOOKED_AT;
+    const isFull = bytes > PAGE_BYTES || at - start > MAX_SCANNED;
     if (isFull && revision > journal.revisionAt(at - 1)) {
       through = revision - 1;
       break;

@@ -10,12 +10,12 @@ interface State {
 }
 
 /** About how many keys and leases a transaction would go through now, at most. */
-export function breadthOf(transaction: Transaction, state: State): number {
+export function scanCostOf(transaction: Transaction, state: State): number {
   const { store, leasedKeys: leases } = state;
   let keys = 0;
   for (const { range } of transaction.if) keys += keysIn(range, store, MAX_KEYS);
   for (const action of [...transaction.then, ...transaction.else]) {
-    if (action.do === 'choose') keys += breadthOf(action, state);
+    if (action.do === 'choose') keys += scanCostOf(action, state);
     else if (action.do === 'leases') keys += leases.size;
     else if (action.do === 'revoke' || (action.do === 'lease' && action.keys))
       keys += leases.get(action.lease)?.keys.size ?? 0;

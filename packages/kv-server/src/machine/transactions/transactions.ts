@@ -134,21 +134,21 @@ export class Transactions {
     let isEmpty = true;
     for (const location of locationsIn(this.#store, range)) {
       isEmpty = false;
-      this.#look();
+      this.#countKey();
       if (!isAsExpected(this.#store.compareAt(location, comparison), relation)) return false;
     }
     if (!isEmpty) return true;
     return aspect !== 'value' && isAsExpected(0 - (operand as number), relation);
   }
 
-  #look(): void {
+  #countKey(): void {
     if (--this.#budget.keys < 0) throw tooLarge(`the transaction looks at more than ${MAX_KEYS} keys`);
   }
 
   /** Leases and their keys have no pages, so the first list may be of any length. Hundreds of them would stop every replica. */
   #list(length: number): void {
     if (this.#level < 4) return;
-    if (this.#budget.keys <= 0) this.#look();
+    if (this.#budget.keys <= 0) this.#countKey();
     this.#budget.keys -= length;
   }
 
@@ -246,10 +246,10 @@ export class Transactions {
     const items: KeyItem[] = [];
     const keys: Uint8Array[] = [];
     for (const location of locationsIn(this.#store, range)) {
-      this.#look();
+      this.#countKey();
       const item = this.#store.itemAt(location, previous);
       keys.push(item.key);
-      if (previous) items.push(this.#told(item));
+      if (previous) items.push(this.#countInReply(item));
     }
     for (const key of keys) this.#changed(this.#store.delete(key), key);
     return { did: 'delete', deleted: keys.length, previous: items };
@@ -257,11 +257,11 @@ export class Transactions {
 
   #current(key: Uint8Array): KeyItem | null {
     for (const location of locationsIn(this.#store, { key, end: null }))
-      return this.#told(this.#store.itemAt(location));
+      return this.#countInReply(this.#store.itemAt(location));
     return null;
   }
 
-  #told(item: KeyItem): KeyItem {
+  #countInReply(item: KeyItem): KeyItem {
     this.#budget.bytes -= itemBytes(item);
     return item;
   }
@@ -309,7 +309,7 @@ export class Transactions {
     if (lease === undefined) throw noLease(id);
     const outcome = this.#describe(lease, id, true);
     for (const key of keysOf(lease)) {
-      this.#look();
+      this.#countKey();
       this.#changed(this.#store.delete(key), key);
     }
     this.#leases.remove(lease);

@@ -5,8 +5,8 @@ import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../../machine/
 import { LOCKED_OUT, locksOut } from '../../machine/access/last-root.ts';
 import { SENDER_LEVEL, type Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { Identities } from './authenticator.ts';
-import type { Visitor } from './caller.ts';
+import { Authenticator } from './authenticator.ts';
+import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
 
 /** Hears why a request is refused, or null. `sender`: who may make it; missing where nobody is asked. */
@@ -14,13 +14,13 @@ export type OnVerdict = (why: Refusal | null, sender?: Sender) => void;
 
 /** Decides what visitors may do, by what this replica knows. Writes are judged again when they are applied. */
 export class AccessGuard {
-  readonly identities: Identities;
+  readonly authenticator: Authenticator;
   readonly #machine: KvStateMachine;
   readonly #command = new CommandReader();
 
   constructor(machine: KvStateMachine, passwords: Passwords) {
     this.#machine = machine;
-    this.identities = new Identities(machine, passwords);
+    this.authenticator = new Authenticator(machine, passwords);
   }
 
   get isOn(): boolean {
@@ -28,32 +28,32 @@ export class AccessGuard {
   }
 
   /** The user that a visitor is known to be; null where it is none, or where nobody asks. */
-  userOf(visitor: Visitor): string | null {
-    const identity = this.isOn ? this.identities.of(visitor) : null;
+  userOf(caller: Caller): string | null {
+    const identity = this.isOn ? this.authenticator.of(caller) : null;
     return identity !== null && 'user' in identity ? identity.user : null;
   }
 
   /** Finds out who a visitor is: at once, unless its password is new. */
-  recognise(visitor: Visitor, done: OnVerdict): void {
-    this.#judge(visitor, done, () => null);
+  authenticate(caller: Caller, done: OnVerdict): void {
+    this.#judge(caller, done, () => null);
   }
 
   /** Whether a visitor may have a command carried out. */
-  judge(visitor: Visitor | undefined, encoded: Uint8Array, done: OnVerdict): void {
-    if (visitor === undefined) return done(null);
-    this.#judge(visitor, done, (sender) => this.#whyDenied(sender, encoded));
+  judge(caller: Caller | undefined, encoded: Uint8Array, done: OnVerdict): void {
+    if (caller === undefined) return done(null);
+    this.#judge(caller, done, (sender) => this.#whyDenied(sender, encoded));
   }
 
   /** Whether a visitor may do everything. */
-  judgeRoot(visitor: Visitor, done: OnVerdict): void {
-    this.#judge(visitor, done, ({ user }) =>
+  judgeRoot(caller: Caller, done: OnVerdict): void {
+    this.#judge(caller, done, ({ user }) =>
       this.#machine.access.rightsOf(user)?.isRoot === true ? null : lacksRoot(user),
     );
   }
 
   /** Whether a visitor may make a change of access. */
-  judgeChange(visitor: Visitor, change: AccessChange, done: OnVerdict): void {
-    this.#judge(visitor, done, (sender) => whyChangeDenied(this.#machine, sender, change));
+  judgeChange(caller: Caller, change: AccessChange, done: OnVerdict): void {
+    this.#judge(caller, done, (sender) => whyChangeDenied(this.#machine, sender, change));
   }
 
   /** Why a change would lock root out of a server without client certificates, where the replicas are too old to see that. */
@@ -66,26 +66,26 @@ export class AccessGuard {
    * Calls `done` with the command that opens a session for its user. It has one also where nobody asks yet, so that it goes on when
    * access control is turned on.
    */
-  ownSession(visitor: Visitor, encoded: Uint8Array, done: (entry: Uint8Array) => void): void {
+  ownSession(caller: Caller, encoded: Uint8Array, done: (entry: Uint8Array) => void): void {
     if (this.#machine.access.users.size === 0) return done(encoded);
-    this.#find(visitor, (identity) =>
+    this.#find(caller, (identity) =>
       done('user' in identity ? encodeAccess({ do: 'open-session', user: identity.user }) : encoded),
     );
   }
 
-  #judge(visitor: Visitor, done: OnVerdict, whyNot: (sender: Sender) => Refusal | null): void {
+  #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => Refusal | null): void {
     if (!this.isOn) return done(null);
-    this.#find(visitor, (identity) => {
+    this.#find(caller, (identity) => {
       if ('code' in identity) done(identity);
       else done(whyNot(identity), identity);
     });
   }
 
-  #find(visitor: Visitor, done: (identity: Sender | Refusal) => void): void {
-    const identity = this.identities.of(visitor);
+  #find(caller: Caller, done: (identity: Sender | Refusal) => void): void {
+    const identity = this.authenticator.of(caller);
     if (identity !== null) return done(identity);
-    void this.identities.examine(visitor).then((busy) => {
-      if (busy === null) this.#find(visitor, done);
+    void this.authenticator.verifyPassword(caller).then((busy) => {
+      if (busy === null) this.#find(caller, done);
       else done(busy);
     });
   }

@@ -9,7 +9,7 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { atOnce } from '../../admission/when-writable.ts';
+import { alwaysWritable } from '../../admission/when-writable.ts';
 import type { AccessChange, PermissionText } from '../../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -21,12 +21,12 @@ import { AccessGuard } from './access-guard.ts';
 import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
 import { hashOfSecret } from './authenticator.ts';
-import type { Visitor } from './caller.ts';
+import type { Caller } from './caller.ts';
 
 const text = (value: string): Uint8Array => Buffer.from(value);
 const base64 = (value: string): string => Buffer.from(value).toString('base64');
-const visitor = (certificate?: string): Visitor => ({ door: 'http', from: '10.0.0.1:1', certificate });
-const HOST = visitor();
+const caller = (certificate?: string): Caller => ({ door: 'http', from: '10.0.0.1:1', certificate });
+const HOST = caller();
 const permit = (name: string, right: 'read' | 'write', end: string | null = null): PermissionText => ({
   key: base64(name),
   end: end === null ? null : base64(end),
@@ -51,7 +51,7 @@ async function setUp() {
       await done;
     }
   };
-  const ask = (request: Request, who?: Visitor, mark?: SessionMark): Reply => {
+  const ask = (request: Request, who?: Caller, mark?: SessionMark): Reply => {
     const replies: Reply[] = [];
     service.handle(encodeCommand(request, mark), (reply) => replies.push(reply), false, true, undefined, who);
     clock.runDeferred();
@@ -70,7 +70,7 @@ describe('access control', () => {
     async (_, request, rights) => {
       const all = await setUp();
       const { ask, change, codeOf, machine } = all;
-      const root = visitor('root');
+      const root = caller('root');
       ask(txn({ do: 'grant', lease: 7, ttlMs: 60_000 }), root);
       ask(txn({ ...put, value: text('5'), lease: 7 }), root);
       const others = [permit('b', 'read'), permit('b', 'write')];
@@ -84,17 +84,17 @@ describe('access control', () => {
       const { revision } = machine;
       for (const missing of rights) {
         await has(...(['read', 'write'] as const).filter((right) => right !== missing));
-        expect(codeOf(ask(request, visitor('u')))).toBe('permission_denied');
+        expect(codeOf(ask(request, caller('u')))).toBe('permission_denied');
         expect(all.records.at(-1)).toMatchObject({
           user: 'u',
           from: '10.0.0.1:1',
           result: 'permission_denied',
         });
       }
-      expect(codeOf(ask(request, visitor()))).toBe('unauthenticated');
+      expect(codeOf(ask(request, caller()))).toBe('unauthenticated');
       expect(machine.revision).toBe(revision);
       await has(...rights);
-      expect(codeOf(ask(request, visitor('u')))).toBe('ok');
+      expect(codeOf(ask(request, caller('u')))).toBe('ok');
       expect(JSON.stringify(all.records)).not.toMatch(/value/);
     },
   );
@@ -106,7 +106,7 @@ describe('access control', () => {
     const permissions = [permit('a', 'read', 'c'), permit('b', 'read', 'e'), permit('f', 'read', 'g')];
     await change({ do: 'set-role', name: 'r', permissions }, { do: 'set-user', name: 'u', roles: ['r'] });
     const results = [read('a', 'e'), read('a', 'b'), read('a', 'f'), read('d', 'g'), read('a', '')];
-    expect(results.map((each) => codeOf(ask(each, visitor('u'))))).toEqual([
+    expect(results.map((each) => codeOf(ask(each, caller('u'))))).toEqual([
       'ok',
       'ok',
       'permission_denied',
@@ -123,11 +123,11 @@ describe('access control', () => {
     const body = encodeWatch({ ...watch, waitMs: 60_000, stays: true });
     service.watch(
       encodeCommand({ op: 'watch', body }),
-      (reply, goesOn) => heard.push([reply.ok ? 'ok' : reply.refusal.code, goesOn]),
+      (reply, hasMore) => heard.push([reply.ok ? 'ok' : reply.refusal.code, hasMore]),
       (run) => run(true),
-      visitor('u'),
+      caller('u'),
     );
-    const root = visitor('root');
+    const root = caller('root');
     ask({ op: 'put', key: text('a'), value: text('1') }, root);
     clock.runDeferred();
     expect(heard).toEqual([['ok', true]]);
@@ -150,7 +150,7 @@ describe('access control', () => {
       encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, waitMs: 60_000, stays: true }) }),
       (reply) => heard.push(reply.ok ? 'ok' : reply.refusal.code),
       (run) => run(true),
-      visitor('root'),
+      caller('root'),
     );
     using judge = vi.spyOn(AccessGuard.prototype, 'judge');
     judge.mockImplementationOnce((_who, _what, done) => done(refusal('busy', 'too many passwords')));
@@ -164,14 +164,14 @@ describe('access control', () => {
       { do: 'set-role', name: 'r', permissions: [permit('b', 'write')] },
       { do: 'set-user', name: 'u', roles: ['r'] },
     );
-    const opened = ask({ op: 'open-session' }, visitor('root'));
+    const opened = ask({ op: 'open-session' }, caller('root'));
     const session = opened.ok ? opened.answer.session : 0;
     expect(session).toBeGreaterThan(0);
     const mark = { session, sequence: 1, floor: 1 };
-    expect(codeOf(ask(txn(put, get), visitor('root'), mark))).toBe('ok');
-    const stolen = ask({ op: 'put', key: text('b'), value: text('1') }, visitor('u'), mark);
+    expect(codeOf(ask(txn(put, get), caller('root'), mark))).toBe('ok');
+    const stolen = ask({ op: 'put', key: text('b'), value: text('1') }, caller('u'), mark);
     expect(codeOf(stolen)).toBe('session_expired');
-    expect(codeOf(ask({ op: 'close-session' }, visitor('u'), mark))).toBe('session_expired');
+    expect(codeOf(ask({ op: 'close-session' }, caller('u'), mark))).toBe('session_expired');
   });
 
   it('lets a session go on that its user opened before', async () => {
@@ -181,14 +181,14 @@ describe('access control', () => {
       { do: 'set-user', name: 'u', roles: ['r'] },
       { do: 'disable' },
     );
-    const sessions = [visitor('u'), visitor()].map((who) => {
+    const sessions = [caller('u'), caller()].map((who) => {
       const opened = ask({ op: 'open-session' }, who);
       return opened.ok ? opened.answer.session : 0;
     });
     await change({ do: 'enable' });
     const put: Request = { op: 'put', key: text('a'), value: text('1') };
     const codes = sessions.map((session) =>
-      codeOf(ask(put, visitor('u'), { session, sequence: 1, floor: 1 })),
+      codeOf(ask(put, caller('u'), { session, sequence: 1, floor: 1 })),
     );
     expect(codes).toEqual(['ok', 'session_expired']);
   });
@@ -197,10 +197,10 @@ describe('access control', () => {
     const { clock, change, machine, service } = await setUp();
     const password = await service.privileges.passwords.hash('correct horse', Buffer.alloc(16, 1));
     await change({ do: 'set-user', name: 'u', password, roles: ['root'] });
-    const basic = (user: string, secret: string): Visitor => {
+    const basic = (user: string, secret: string): Caller => {
       return { ...HOST, authorization: `Basic ${Buffer.from(`${user}:${secret}`).toString('base64')}` };
     };
-    const who = (one: Visitor): Promise<string | null> => service.privileges.userOf(one);
+    const who = (one: Caller): Promise<string | null> => service.privileges.userOf(one);
     const right = basic('u', 'correct horse');
     expect(await Promise.all([right, basic('u', 'wrong'), basic('nobody', 'x'), HOST].map(who))).toEqual([
       'u',
@@ -216,7 +216,7 @@ describe('access control', () => {
     expect(await who(right)).toBeNull();
     const hash = 'Kw0iIWKdaWMLD3UoMwt3HcXjPhLrNyQ3YsBrFVcFzlk=';
     await change({ do: 'add-token', id: 't', user: 'u', hash, ttlMs: 1_000, note: '' });
-    const listed = new Accounts(service.privileges, machine, new SeededRandom(1)).tokens(visitor('root'));
+    const listed = new Accounts(service.privileges, machine, new SeededRandom(1)).tokens(caller('root'));
     clock.runDeferred();
     expect(await listed).toEqual([{ id: 't', user: 'u', note: '', leftMs: 1_000 }]);
     const token = { ...HOST, authorization: 'Bearer t.wrong' };
@@ -236,7 +236,7 @@ describe('access control', () => {
   it('is in snapshots', async () => {
     const { machine, change, ask } = await setUp();
     await change({ do: 'set-role', name: '__proto__', permissions: [permit('a', 'read')] });
-    ask({ op: 'open-session' }, visitor('root'));
+    ask({ op: 'open-session' }, caller('root'));
     const copy = new KvStateMachine([1, 2]);
     await copy.restore(machine.snapshot());
     expect(copy.access.capture()).toEqual(machine.access.capture());
@@ -248,7 +248,7 @@ describe('access control', () => {
 
 it('ends a watch without the right that has changes waiting as it begins', async () => {
   const { ask, change, service, codeOf } = await setUp();
-  ask(txn(put), visitor('root'));
+  ask(txn(put), caller('root'));
   await change({ do: 'set-user', name: 'u', roles: [] });
   const range = { key: put.key, end: null };
   const body = encodeWatch({ range, since: 1, waitMs: 10_000, previous: false, only: 'all', stays: true });
@@ -256,8 +256,8 @@ it('ends a watch without the right that has changes waiting as it begins', async
   service.watch(
     encodeCommand({ op: 'watch', body }),
     (reply) => heard.push(codeOf(reply)),
-    atOnce,
-    visitor('u'),
+    alwaysWritable,
+    caller('u'),
   );
   expect([heard, service.watching]).toEqual([['permission_denied'], 0]);
 });
@@ -275,18 +275,18 @@ describe('a login that has expired', () => {
     );
     all.clock.advance(2_000);
     await all.change({ do: 'set-role', name: 'other', permissions: [] });
-    const bearer = (id: string, outlivesLogin: boolean): Visitor => ({
-      ...visitor(),
+    const bearer = (id: string, outlivesLogin: boolean): Caller => ({
+      ...caller(),
       authorization: `Bearer ${id}.secret`,
       outlivesLogin,
     });
-    return { ...all, bearer, reads: (who: Visitor) => all.codeOf(all.ask(query(get), who)) };
+    return { ...all, bearer, reads: (who: Caller) => all.codeOf(all.ask(query(get), who)) };
   }
 
   it('counts only for what outlives it, unlike a token', async () => {
     const { bearer, reads } = await expired();
-    const visitors = [bearer('login', true), bearer('login', false), bearer('token', true)];
-    expect(visitors.map(reads)).toEqual(['ok', 'unauthenticated', 'unauthenticated']);
+    const callers = [bearer('login', true), bearer('login', false), bearer('token', true)];
+    expect(callers.map(reads)).toEqual(['ok', 'unauthenticated', 'unauthenticated']);
   });
 
   it.each<[AccessChange, string]>([

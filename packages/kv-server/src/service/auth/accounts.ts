@@ -6,7 +6,7 @@ import { isOwnPassword } from '../../machine/access/judge.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { refusal } from '../refusals.ts';
 import { hashOfSecret } from './authenticator.ts';
-import { addressOf, type Visitor } from './caller.ts';
+import { addressOf, type Caller } from './caller.ts';
 import { TooManyPasswords } from './passwords.ts';
 import type { Privileges } from './privileges.ts';
 
@@ -46,17 +46,17 @@ export class Accounts {
   }
 
   /** Whether anybody is asked who it is, and who the visitor is. */
-  async show(visitor: Visitor): Promise<{ enabled: boolean; user: string | null }> {
-    const user = await this.#privileges.logIn(visitor);
+  async show(caller: Caller): Promise<{ enabled: boolean; user: string | null }> {
+    const user = await this.#privileges.logIn(caller);
     return { enabled: this.#machine.access.isOn, user };
   }
 
-  async enable(visitor: Visitor, enabled: boolean): Promise<void> {
-    await this.#change(visitor, { do: enabled ? 'enable' : 'disable' });
+  async enable(caller: Caller, enabled: boolean): Promise<void> {
+    await this.#change(caller, { do: enabled ? 'enable' : 'disable' });
   }
 
-  async users(visitor: Visitor): Promise<{ name: string; roles: readonly string[]; hasPassword: boolean }[]> {
-    await this.#privileges.requireRoot(visitor, 'list-users');
+  async users(caller: Caller): Promise<{ name: string; roles: readonly string[]; hasPassword: boolean }[]> {
+    await this.#privileges.requireRoot(caller, 'list-users');
     return [...this.#machine.access.users]
       .map(([name, { password, roles }]) => ({ name, roles, hasPassword: password !== null }))
       .sort(byName);
@@ -64,17 +64,17 @@ export class Accounts {
 
   /** Everybody who has shown the own password may change it. */
   async setUser(
-    visitor: Visitor,
+    caller: Caller,
     { name, password, roles, when, isAnyLength = false }: UserChange,
   ): Promise<void> {
     // Before the work of hashing. The change itself is judged when it is made.
-    if (!isOwnPassword(await this.#privileges.userOf(visitor), { name, password, roles, when }))
-      await this.#privileges.requireRoot(visitor, 'set-user');
+    if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
+      await this.#privileges.requireRoot(caller, 'set-user');
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
       // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
       throw refusal('invalid_request', `a password has at least ${MIN_PASSWORD} characters`);
-    const hashed = typeof password === 'string' ? await this.#hash(visitor, name, password) : password;
-    await this.#privileges.request(visitor, {
+    const hashed = typeof password === 'string' ? await this.#hash(caller, name, password) : password;
+    await this.#privileges.request(caller, {
       do: 'set-user',
       name,
       ...(hashed === undefined ? {} : { password: hashed }),
@@ -85,22 +85,22 @@ export class Accounts {
 
   /** Changes one role of a user or one permission of a role, and leaves the others as they are by then. */
   async setOne(
-    visitor: Visitor,
+    caller: Caller,
     change: Extract<AccessChange, { do: 'set-user-role' | 'set-permission' }>,
   ): Promise<void> {
     if (this.#machine.level < 4)
       // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
       throw refusal('upgrade_incomplete', 'single grants wait until all members know them');
-    await this.#change(visitor, change);
+    await this.#change(caller, change);
   }
 
-  async deleteUser(visitor: Visitor, name: string): Promise<void> {
-    await this.#change(visitor, { do: 'delete-user', name });
+  async deleteUser(caller: Caller, name: string): Promise<void> {
+    await this.#change(caller, { do: 'delete-user', name });
   }
 
   /** Without the one that allows everything. */
-  async roles(visitor: Visitor): Promise<{ name: string; permissions: readonly PermissionText[] }[]> {
-    await this.#privileges.requireRoot(visitor, 'list-roles');
+  async roles(caller: Caller): Promise<{ name: string; permissions: readonly PermissionText[] }[]> {
+    await this.#privileges.requireRoot(caller, 'list-roles');
     return [...this.#machine.access.roles]
       .filter(([name]) => name !== ROOT)
       .map(([name, permissions]) => ({ name, permissions }))
@@ -108,34 +108,32 @@ export class Accounts {
   }
 
   async setRole(
-    visitor: Visitor,
+    caller: Caller,
     change: Omit<Extract<AccessChange, { do: 'set-role' }>, 'do'>,
   ): Promise<void> {
     if (change.name === ROOT)
       // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
       throw refusal('already_exists', `the role ${ROOT} allows everything, always`);
-    await this.#change(visitor, { do: 'set-role', ...change });
+    await this.#change(caller, { do: 'set-role', ...change });
   }
 
   /** Makes or deletes the role that allows everything as etcd's clients do, who make it first. What it holds means nothing. */
-  async declareRoot(visitor: Visitor, isThere: boolean): Promise<void> {
+  async declareRoot(caller: Caller, isThere: boolean): Promise<void> {
     await this.#change(
-      visitor,
+      caller,
       isThere ? { do: 'set-role', name: ROOT, permissions: [] } : { do: 'delete-role', name: ROOT },
     );
   }
 
-  async deleteRole(visitor: Visitor, name: string): Promise<void> {
+  async deleteRole(caller: Caller, name: string): Promise<void> {
     if (name === ROOT)
       // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
       throw refusal('role_not_found', `the role ${ROOT} cannot be deleted`);
-    await this.#change(visitor, { do: 'delete-role', name });
+    await this.#change(caller, { do: 'delete-role', name });
   }
 
-  async tokens(
-    visitor: Visitor,
-  ): Promise<{ id: string; user: string; note: string; leftMs: number | null }[]> {
-    await this.#privileges.requireRoot(visitor, 'list-tokens');
+  async tokens(caller: Caller): Promise<{ id: string; user: string; note: string; leftMs: number | null }[]> {
+    await this.#privileges.requireRoot(caller, 'list-tokens');
     const { access, logTime } = this.#machine;
     return [...access.tokens].map(([id, { user, note, endsAt }]) => {
       return { id, user, note, leftMs: endsAt === null ? null : Math.max(0, Math.round(endsAt - logTime)) };
@@ -143,48 +141,45 @@ export class Accounts {
   }
 
   /** Resolves to the token, which nobody can find out later. */
-  async createToken(
-    visitor: Visitor,
-    { user, ttlMs, note }: NewToken,
-  ): Promise<{ id: string; token: string }> {
-    await this.#privileges.requireRoot(visitor, 'add-token');
-    return await this.#addToken(visitor, { user, ttlMs, note });
+  async createToken(caller: Caller, { user, ttlMs, note }: NewToken): Promise<{ id: string; token: string }> {
+    await this.#privileges.requireRoot(caller, 'add-token');
+    return await this.#addToken(caller, { user, ttlMs, note });
   }
 
   /** A token for a user that names itself with its password; null where that is wrong. */
-  async login(visitor: Visitor, ttlMs: number): Promise<string | null> {
-    const user = await this.#privileges.logIn(visitor);
+  async login(caller: Caller, ttlMs: number): Promise<string | null> {
+    const user = await this.#privileges.logIn(caller);
     if (user === null) return null;
     const { access, level } = this.#machine;
     const password = level < 4 ? undefined : (access.users.get(user)?.password ?? '');
-    return (await this.#addToken(visitor, { user, ttlMs, note: 'login' }, password)).token;
+    return (await this.#addToken(caller, { user, ttlMs, note: 'login' }, password)).token;
   }
 
   async #addToken(
-    visitor: Visitor,
+    caller: Caller,
     { user, ttlMs, note }: NewToken,
     password?: string,
   ): Promise<{ id: string; token: string }> {
-    const id = this.#chance(TOKEN_ID_BYTES).toString('hex');
-    const secret = this.#chance(SECRET_BYTES).toString('base64url');
+    const id = this.#randomBytes(TOKEN_ID_BYTES).toString('hex');
+    const secret = this.#randomBytes(SECRET_BYTES).toString('base64url');
     const hash = hashOfSecret(secret);
-    await this.#privileges.request(visitor, { do: 'add-token', id, user, hash, ttlMs, note, password });
+    await this.#privileges.request(caller, { do: 'add-token', id, user, hash, ttlMs, note, password });
     return { id, token: `${id}.${secret}` };
   }
 
-  async deleteToken(visitor: Visitor, id: string): Promise<void> {
-    await this.#change(visitor, { do: 'delete-token', id });
+  async deleteToken(caller: Caller, id: string): Promise<void> {
+    await this.#change(caller, { do: 'delete-token', id });
   }
 
-  async #change(visitor: Visitor, change: AccessChange): Promise<void> {
-    await this.#privileges.requireRoot(visitor, change.do);
-    await this.#privileges.request(visitor, change);
+  async #change(caller: Caller, change: AccessChange): Promise<void> {
+    await this.#privileges.requireRoot(caller, change.do);
+    await this.#privileges.request(caller, change);
   }
 
-  async #hash(visitor: Visitor, name: string, password: string): Promise<string> {
+  async #hash(caller: Caller, name: string, password: string): Promise<string> {
     try {
-      return await this.#privileges.passwords.hash(password, this.#chance(SALT_BYTES), [
-        addressOf(visitor),
+      return await this.#privileges.passwords.hash(password, this.#randomBytes(SALT_BYTES), [
+        addressOf(caller),
         name,
       ]);
     } catch (error) {
@@ -192,7 +187,7 @@ export class Accounts {
     }
   }
 
-  #chance(bytes: number): Buffer {
+  #randomBytes(bytes: number): Buffer {
     const numbers = Uint32Array.from({ length: Math.ceil(bytes / 4) }, () => this.#random.uint32());
     return Buffer.from(numbers.buffer, 0, bytes);
   }

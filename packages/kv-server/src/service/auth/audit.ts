@@ -12,7 +12,7 @@ import type { Clock } from '@seaworthy/core';
 
 import type { OnChanges } from '../watch/watches.ts';
 import type { AccessGuard } from './access-guard.ts';
-import type { Visitor } from './caller.ts';
+import type { Caller } from './caller.ts';
 import { NO_ANSWER } from './privileges.ts';
 
 /** Keys as they are told: what is no text is base64. */
@@ -30,7 +30,7 @@ export interface AuditRecord {
   /** Of a wrong password: the user that it was meant for, if there is such a user. */
   readonly claimedUser?: string;
   readonly from: string;
-  readonly door: Visitor['door'];
+  readonly door: Caller['door'];
   readonly op: string;
   readonly parts: readonly AuditedPart[];
   /** `ok`, or the code of the refusal. */
@@ -60,32 +60,32 @@ export class Audit {
     this.#guard = guard;
   }
 
-  /** Calls `settle` with what is settled, and writes it down. */
-  follow(visitor: Visitor, encoded: Uint8Array, settle: (reply: Reply) => void): (reply: Reply) => void {
+  /** Calls `respond` with what is settled, and writes it down. */
+  follow(caller: Caller, encoded: Uint8Array, respond: (reply: Reply) => void): (reply: Reply) => void {
     return (reply) => {
-      this.#record(visitor, encoded, reply);
-      settle(reply);
+      this.#record(caller, encoded, reply);
+      respond(reply);
     };
   }
 
   /** {@link follow} for a watch that has begun, which is judged with each answer: writes down that it was allowed, or denied. */
-  followWatch(visitor: Visitor, encoded: Uint8Array, onChanges: OnChanges): OnChanges {
+  followWatch(caller: Caller, encoded: Uint8Array, onChanges: OnChanges): OnChanges {
     if (this.#options.reads === true)
-      this.#guard.judge(visitor, encoded, (why) => {
-        if (why === null) this.#record(visitor, encoded, { ok: true, answer: NO_ANSWER });
+      this.#guard.judge(caller, encoded, (why) => {
+        if (why === null) this.#record(caller, encoded, { ok: true, answer: NO_ANSWER });
       });
-    return (reply, goesOn) => {
-      if (!reply.ok && DENIALS.has(reply.refusal.code)) this.#record(visitor, encoded, reply);
-      onChanges(reply, goesOn);
+    return (reply, hasMore) => {
+      if (!reply.ok && DENIALS.has(reply.refusal.code)) this.#record(caller, encoded, reply);
+      onChanges(reply, hasMore);
     };
   }
 
   /** Writes down what is no command of the store. */
-  note(visitor: Visitor, op: string, parts: readonly AuditedPart[], reply: Reply): void {
-    const { door, from } = visitor;
+  note(caller: Caller, op: string, parts: readonly AuditedPart[], reply: Reply): void {
+    const { door, from } = caller;
     this.#options.write({
       time: this.#clock.wallNow(),
-      ...this.#who(visitor, reply),
+      ...this.#who(caller, reply),
       from,
       door,
       op,
@@ -95,20 +95,20 @@ export class Audit {
     });
   }
 
-  #who(visitor: Visitor, reply: Reply): Pick<AuditRecord, 'user' | 'claimedUser'> {
-    const { identities } = this.#guard;
+  #who(caller: Caller, reply: Reply): Pick<AuditRecord, 'user' | 'claimedUser'> {
+    const { authenticator } = this.#guard;
     // The request itself may have ended the credential, or turned access control off.
     if (reply.ok || reply.refusal.code !== 'unauthenticated')
-      return { user: this.#guard.userOf(visitor) ?? identities.lastUserOf(visitor) };
-    const claimedUser = identities.claimOf(visitor);
+      return { user: this.#guard.userOf(caller) ?? authenticator.lastUserOf(caller) };
+    const claimedUser = authenticator.claimOf(caller);
     return claimedUser === null ? { user: null } : { user: null, claimedUser };
   }
 
-  #record(visitor: Visitor, encoded: Uint8Array, reply: Reply): void {
+  #record(caller: Caller, encoded: Uint8Array, reply: Reply): void {
     // What cannot be read is about nothing.
     const { op, parts, isRead } = this.#read(encoded) ?? { op: 'unreadable', parts: [], isRead: false };
     if (isRead && reply.ok && this.#options.reads !== true) return;
-    this.note(visitor, op, parts, reply);
+    this.note(caller, op, parts, reply);
   }
 
   #read(encoded: Uint8Array): { op: string; parts: readonly AuditedPart[]; isRead: boolean } | null {

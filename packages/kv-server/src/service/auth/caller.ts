@@ -4,10 +4,10 @@ import type { TLSSocket } from 'node:tls';
 
 import { traceIn, type TraceContext } from '@seaworthy/client/wire';
 
-import { usageOf, type Usage } from '../../admission/client-credit.ts';
+import { creditOf, type ClientCredit } from '../../admission/client-credit.ts';
 
 /** Who sends requests, by what it says and shows of itself. Nothing of it is believed before it was looked at. */
-export interface Visitor {
+export interface Caller {
   readonly door: 'http' | 'websocket' | 'lines' | 'grpc';
   /** Address and port. */
   readonly from: string;
@@ -22,28 +22,28 @@ export interface Visitor {
   /** Whether a login that has expired still counts, as it does for the watches and lease renewals of etcd's clients. */
   readonly outlivesLogin?: boolean;
   /** How it uses its connection. */
-  readonly usage?: Usage;
+  readonly credit?: ClientCredit;
 }
 
 /** Whoever sent a request of HTTP. */
-export function visitorOf({ headers, socket }: IncomingMessage, door: Visitor['door'] = 'http'): Visitor {
+export function callerOf({ headers, socket }: IncomingMessage, door: Caller['door'] = 'http'): Caller {
   const trace = traceIn(headers['traceparent'] as string | undefined);
-  return { ...visitorAt(socket, door), authorization: headers.authorization, trace };
+  return { ...callerAt(socket, door), authorization: headers.authorization, trace };
 }
 
 /** Whoever is at the other end of a connection. */
-export function visitorAt(socket: Socket | TLSSocket, door: Visitor['door']): Visitor {
+export function callerAt(socket: Socket | TLSSocket, door: Caller['door']): Caller {
   const { remoteAddress = '', remotePort = 0 } = socket;
   return {
     door,
     from: `${remoteAddress}:${remotePort}`,
     certificate: certificateOf(socket),
-    usage: usageOf(socket),
+    credit: creditOf(socket),
   };
 }
 
 /** The address of a visitor, without the port. */
-export function addressOf({ from }: Visitor): string {
+export function addressOf({ from }: Caller): string {
   return from.slice(0, Math.max(0, from.lastIndexOf(':')));
 }
 

@@ -10,7 +10,7 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 
-import { atOnce, type InTurn } from '../../admission/when-writable.ts';
+import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
 import type { AccessChange } from '../../machine/access/changes.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
@@ -21,14 +21,14 @@ import { KvService } from '../kv-service.ts';
 import { Accounts } from './accounts.ts';
 import type { AuditRecord } from './audit.ts';
 import { hashOfSecret } from './authenticator.ts';
-import type { Visitor } from './caller.ts';
+import type { Caller } from './caller.ts';
 import { Passwords } from './passwords.ts';
 
 const text = (value: string): Uint8Array => Buffer.from(value);
-const STRANGER: Visitor = { door: 'http', from: '10.0.0.1:1' };
-const ROOT: Visitor = { ...STRANGER, authorization: 'Bearer root.secret' };
-const ANN: Visitor = { ...STRANGER, authorization: 'Bearer ann.secret' };
-const withPassword = (user: string, password: string, from = STRANGER.from): Visitor => ({
+const STRANGER: Caller = { door: 'http', from: '10.0.0.1:1' };
+const ROOT: Caller = { ...STRANGER, authorization: 'Bearer root.secret' };
+const ANN: Caller = { ...STRANGER, authorization: 'Bearer ann.secret' };
+const withPassword = (user: string, password: string, from = STRANGER.from): Caller => ({
   ...STRANGER,
   from,
   credentials: [user, password],
@@ -71,8 +71,15 @@ async function setUp(level = 5) {
   const change = async (...changes: readonly AccessChange[]): Promise<void> => {
     for (const each of changes) expect(await outcomeOf(service.privileges.change(STRANGER, each))).toBe('ok');
   };
-  const send = (request: Request, who: Visitor, mark?: SessionMark, inTurn?: InTurn): Promise<Reply> =>
-    new Promise((resolve) => service.handle(encodeCommand(request, mark), resolve, false, true, inTurn, who));
+  const send = (
+    request: Request,
+    who: Caller,
+    mark?: SessionMark,
+    whenWritable?: WhenWritable,
+  ): Promise<Reply> =>
+    new Promise((resolve) =>
+      service.handle(encodeCommand(request, mark), resolve, false, true, whenWritable, who),
+    );
   const replies = async (...sent: readonly Promise<Reply>[]): Promise<Reply[]> => {
     await outcomeOf(Promise.all(sent));
     return await Promise.all(sent);
@@ -131,7 +138,7 @@ describe('what changes while a request is under way', () => {
 
   it('refuses a query that has waited for its turn until its right was gone', async () => {
     const { change, send, replies, clock } = await setUp();
-    const turns: Parameters<InTurn>[0][] = [];
+    const turns: Parameters<WhenWritable>[0][] = [];
     const waiting = send(query(get), ANN, undefined, (run) => turns.push(run));
     clock.runDeferred();
     await change({ do: 'set-user', name: 'ann', roles: [] });
@@ -202,8 +209,8 @@ it('does not tell the length of a value to a user who appends to it', async () =
 it('checks a first login before the wrong passwords of another address', async () => {
   const { accounts } = await setUp();
   const outcomes: string[] = [];
-  const logIn = (visitor: Visitor, name: string): Promise<unknown> =>
-    accounts.login(visitor, 1_000).then(
+  const logIn = (caller: Caller, name: string): Promise<unknown> =>
+    accounts.login(caller, 1_000).then(
       () => outcomes.push(name),
       (why: Refusal) => outcomes.push(`${name} ${why.code}`),
     );
@@ -219,7 +226,9 @@ describe('the audit log', () => {
     await outcomeOf(accounts.show({ ...STRANGER, authorization: 'Bearer ann.wrong' }));
     await outcomeOf(accounts.show(STRANGER));
     const watched = encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, waitMs: 60_000 }) });
-    service.watch(watched, () => undefined, atOnce, { ...STRANGER, authorization: 'Bearer wrong' })?.end();
+    service
+      .watch(watched, () => undefined, alwaysWritable, { ...STRANGER, authorization: 'Bearer wrong' })
+      ?.end();
     expect(records.map(({ op, user, claimedUser, result }) => [op, user, claimedUser, result])).toEqual([
       ['login', null, 'ann', 'unauthenticated'],
       ['login', null, undefined, 'unauthenticated'],

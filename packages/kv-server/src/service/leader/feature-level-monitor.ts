@@ -6,13 +6,13 @@ import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvNode } from '../kv-node.ts';
 
 /** Between two looks at what the members know. */
-const LOOK_MS = 200;
+const CHECK_MS = 200;
 /** Between two looks at whether the members have changed, or their memory. */
 const REFIT_MS = 1_000;
 /** After something else was in the way. */
 const RETRY_MS = 1_000;
 
-export interface AgreementOptions {
+export interface FeatureLevelMonitorOptions {
   readonly stateMachine: KvStateMachine;
   readonly clock: Clock;
   /** What this node proposes for all replicas whenever it leads. */
@@ -24,14 +24,14 @@ export interface AgreementOptions {
 }
 
 /** What a leader sees to: that its settings hold for all replicas, and that the cluster uses what all members know. */
-export class Agreement {
-  readonly #options: AgreementOptions;
+export class FeatureLevelMonitor {
+  readonly #options: FeatureLevelMonitorOptions;
   /** The node, as long as it leads. */
   #node: KvNode | null = null;
   #cancel: Cancel = () => undefined;
   #isPending = false;
 
-  constructor(options: AgreementOptions) {
+  constructor(options: FeatureLevelMonitorOptions) {
     this.#options = options;
   }
 
@@ -58,12 +58,12 @@ export class Agreement {
   #begin(node: KvNode): void {
     node.read((outcome) => {
       if (this.#node !== node) return;
-      if (outcome.ok) this.#look(node);
+      if (outcome.ok) this.#check(node);
       else if (outcome.error.code === 'busy') this.#later(RETRY_MS, () => this.#begin(node));
     });
   }
 
-  #look(node: KvNode): void {
+  #check(node: KvNode): void {
     const { stateMachine, settings, fitSettings, memberLevel } = this.#options;
     const { level } = stateMachine;
     const wanted = settingsAt(level, fitSettings?.(settings) ?? settings);
@@ -71,16 +71,16 @@ export class Agreement {
     this.#isPending = false;
     const known = Math.min(NEWEST_LEVEL, memberLevel());
     if (known > level) this.#propose(node, encodeLevel(known));
-    else if (level < NEWEST_LEVEL) this.#later(LOOK_MS, () => this.#look(node));
-    else if (fitSettings !== undefined) this.#later(REFIT_MS, () => this.#look(node));
+    else if (level < NEWEST_LEVEL) this.#later(CHECK_MS, () => this.#check(node));
+    else if (fitSettings !== undefined) this.#later(REFIT_MS, () => this.#check(node));
   }
 
   #propose(node: KvNode, entry: Uint8Array): void {
     node.propose(entry, (outcome) => {
       if (this.#node !== node) return;
       // With any other error this node leads no more, and its successor sees to it.
-      if (outcome.ok) this.#look(node);
-      else if (outcome.error.code === 'busy') this.#later(RETRY_MS, () => this.#look(node));
+      if (outcome.ok) this.#check(node);
+      else if (outcome.error.code === 'busy') this.#later(RETRY_MS, () => this.#check(node));
     });
   }
 

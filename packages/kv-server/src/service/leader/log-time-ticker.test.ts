@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { TimeKeeper } from './log-time-ticker.ts';
+import { LogTimeTicker } from './log-time-ticker.ts';
 
 it.each([
   [
@@ -24,7 +24,7 @@ it.each([
     settings: INITIAL_SETTINGS,
   };
   const written: number[] = [];
-  new TimeKeeper({
+  new LogTimeTicker({
     clock,
     stateMachine: machine as KvStateMachine,
     now: () => clock.monotonicNow(),

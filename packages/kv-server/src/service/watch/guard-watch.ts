@@ -11,12 +11,12 @@ export function guardWatch(
   let open: OpenWatch | null = null;
   // It stays though its reason may pass: no answer may follow one that was kept back.
   let why: Refusal | null = null;
-  open = begin((reply, goesOn) =>
+  open = begin((reply, hasMore) =>
     judge((denied) => {
       why ??= denied;
-      if (why === null) onChanges(reply, goesOn);
+      if (why === null) onChanges(reply, hasMore);
       // Which comes back here, for the last time.
-      else if (goesOn) open?.end();
+      else if (hasMore) open?.end();
       else onChanges({ ok: false, refusal: why }, false);
     }),
   );

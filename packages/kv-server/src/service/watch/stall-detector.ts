@@ -1,9 +1,9 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
 /** Between two looks. */
-const LOOK_MS = 1_000;
+const CHECK_MS = 1_000;
 /** Looks in a row at which a follower has neither applied an entry nor confirmed that it lacks none. */
-const STALLED_LOOKS = 5;
+const STALLED_CHECKS = 5;
 
 export interface StallDetectorOptions {
   readonly clock: Clock;
@@ -24,8 +24,8 @@ export class StallDetector {
   readonly #options: StallDetectorOptions;
   #cancel: Cancel | null = null;
   #applied = 0;
-  #silentLooks = 0;
-  #isAsking = false;
+  #idleChecks = 0;
+  #isCatchingUp = false;
 
   constructor(options: StallDetectorOptions) {
     this.#options = options;
@@ -33,7 +33,7 @@ export class StallDetector {
 
   /** Looks from now on, for as long as that is needed or the node is stalled. */
   start(): void {
-    this.#cancel ??= this.#options.clock.schedule(LOOK_MS, () => this.#look());
+    this.#cancel ??= this.#options.clock.schedule(CHECK_MS, () => this.#check());
   }
 
   stop(): void {
@@ -41,30 +41,30 @@ export class StallDetector {
     this.#cancel = null;
   }
 
-  #look(): void {
+  #check(): void {
     const { applied, isNeeded, onChange } = this.#options;
     this.#cancel = null;
     const before = this.#applied;
     this.#applied = applied();
-    if (this.#applied > before) this.#moves();
+    if (this.#applied > before) this.#onProgress();
     else {
-      if (++this.#silentLooks === STALLED_LOOKS) onChange(true);
-      this.#ask();
+      if (++this.#idleChecks === STALLED_CHECKS) onChange(true);
+      this.#catchUp();
     }
-    if (this.#silentLooks > 0 || isNeeded()) this.start();
+    if (this.#idleChecks > 0 || isNeeded()) this.start();
   }
 
-  #ask(): void {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  #catchUp(): void {
+    if (this.#isCatchingUp) return;
+    this.#isCatchingUp = true;
     this.#options.catchUp((hasCaughtUp) => {
-      this.#isAsking = false;
-      if (hasCaughtUp) this.#moves();
+      this.#isCatchingUp = false;
+      if (hasCaughtUp) this.#onProgress();
     });
   }
 
-  #moves(): void {
-    if (this.#silentLooks >= STALLED_LOOKS) this.#options.onChange(false);
-    this.#silentLooks = 0;
+  #onProgress(): void {
+    if (this.#idleChecks >= STALLED_CHECKS) this.#options.onChange(false);
+    this.#idleChecks = 0;
   }
 }

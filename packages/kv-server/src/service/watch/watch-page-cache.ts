@@ -1,7 +1,7 @@
 import type { Reply } from '@seaworthy/client/wire';
 
 /** Changes that were read for somebody. */
-export interface ToldPage {
+export interface WatchPage {
   /** The first revision that it is about. */
   readonly since: number;
   /** The store's revision when it was read. */
@@ -21,16 +21,16 @@ const PAGE_BYTES = 512;
 const WORTHWHILE_BYTES = 16_384;
 
 /** Remembers what was read last, so that all who want the same get the same bytes. `Group`: those who do. */
-export class ToldPages<Group extends object> {
+export class WatchPageCache<Group extends object> {
   /** The oldest first. */
-  readonly #pages = new Map<ToldPage, Group>();
-  readonly #bySince = new WeakMap<Group, Map<number, ToldPage>>();
+  readonly #pages = new Map<WatchPage, Group>();
+  readonly #bySince = new WeakMap<Group, Map<number, WatchPage>>();
   #bytes = 0;
   /** Thousands may ask for it, one after the other. */
-  #latest: { readonly group: Group; readonly page: ToldPage } | null = null;
+  #latest: { readonly group: Group; readonly page: WatchPage } | null = null;
 
   /** What follows from revision `since` on; undefined if that must be read (again). */
-  find(group: Group, since: number, revision: number): ToldPage | undefined {
+  find(group: Group, since: number, revision: number): WatchPage | undefined {
     const latest = this.#latest;
     if (latest?.group === group && latest.page.since === since && latest.page.revision === revision)
       return latest.page;
@@ -40,10 +40,10 @@ export class ToldPages<Group extends object> {
     return page;
   }
 
-  add(group: Group, page: ToldPage): void {
+  add(group: Group, page: WatchPage): void {
     let known = this.#bySince.get(group);
     if (known === undefined) {
-      known = new Map<number, ToldPage>();
+      known = new Map<number, WatchPage>();
       this.#bySince.set(group, known);
     }
     const before = known.get(page.since);
@@ -58,7 +58,7 @@ export class ToldPages<Group extends object> {
     }
   }
 
-  #remove(page: ToldPage, known: Map<number, ToldPage> | undefined): void {
+  #remove(page: WatchPage, known: Map<number, WatchPage> | undefined): void {
     this.#pages.delete(page);
     known?.delete(page.since);
     this.#bytes -= PAGE_BYTES + page.bytes;

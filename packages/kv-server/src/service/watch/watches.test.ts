@@ -123,7 +123,7 @@ describe('a watch', () => {
     const wanted = { range, since: 1, waitMs: 500, previous: false, only: 'all', stays: true } as const;
     const body = encodeWatch(wanted);
     // How many changes pass before each takes its turn.
-    const all = [1, 2, 3, 7, 20, 50].map((pace) => {
+    const all = [1, 2, 3, 7, 20, 50].map((budget) => {
       const heard: string[] = [];
       const turns: ((isWanted: boolean) => void)[] = [];
       const onChanges = (reply: Reply): void => {
@@ -132,12 +132,12 @@ describe('a watch', () => {
             heard.push(`${item.modRevision} ${item.value.length}`);
       };
       service.watch(encodeCommand({ op: 'watch', body }), onChanges, (turn) => turns.push(turn));
-      return { pace, heard, turns };
+      return { budget, heard, turns };
     });
     const put100 = Array.from({ length: 100 }, (_, number) => `${number + 1} ${(number % 9) * 3_000}`);
     for (const [number, change] of put100.entries()) {
       run(put('a', 'x'.repeat(Number(change.split(' ')[1]))));
-      for (const { pace, turns } of all) if (number % pace === 0) turns.shift()?.(true);
+      for (const { budget, turns } of all) if (number % budget === 0) turns.shift()?.(true);
     }
     for (const { turns } of all) while (turns.length > 0) turns.shift()?.(true);
     clock.runDeferred();

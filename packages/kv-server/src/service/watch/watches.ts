@@ -1,18 +1,18 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
-import { Scans } from '../../admission/scan-scheduler.ts';
-import { atOnce, type InTurn } from '../../admission/when-writable.ts';
+import { ScanScheduler } from '../../admission/scan-scheduler.ts';
+import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
 import { keyToString } from '../../machine/bytes.ts';
 import type { RecordLocation } from '../../machine/keys/record-pages.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { MAX_REVISION_BYTES, readChanges } from '../../machine/transactions/changes.ts';
 import { compacted } from '../../machine/transactions/transactions.ts';
 import { INTERNAL, refusal } from '../refusals.ts';
-import { ToldPages, type ToldPage } from './watch-page-cache.ts';
+import { WatchPageCache, type WatchPage } from './watch-page-cache.ts';
 
 /** Hears of each answer, and whether more follow. */
-export type OnChanges = (reply: Reply, goesOn: boolean) => void;
+export type OnChanges = (reply: Reply, hasMore: boolean) => void;
 
 /** A watch that was begun. */
 export interface OpenWatch {
@@ -29,7 +29,7 @@ interface Waiter {
   readonly waitMs: number;
   readonly onChanges: OnChanges;
   /** Lets an answer wait until the client has taken those before. */
-  readonly inTurn: InTurn;
+  readonly whenWritable: WhenWritable;
   /** Tells it what has changed, when it is its turn. */
   readonly run: (isWanted: boolean) => void;
   /** Whether it has a turn already, in which it will see all that has changed by then. */
@@ -67,12 +67,12 @@ export class Watches {
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
   readonly #onInternal: (error: unknown) => void;
-  readonly #scans: Scans;
+  readonly #scans: ScanScheduler;
   readonly #groups = new Map<string, Group>();
   /** Groups that watch a single key, by the key. */
   readonly #byKey = new Map<string, Set<Group>>();
   readonly #ranges = new Set<Group>();
-  readonly #told = new ToldPages<Group>();
+  readonly #pageCache = new WatchPageCache<Group>();
   /** Changes up to this revision were looked at. */
   #seen = 0;
   #isScheduled = false;
@@ -93,11 +93,11 @@ export class Watches {
     this.#clock = clock;
     this.#machine = machine;
     // They give way to nobody: history would be gone before they have caught up.
-    this.#scans = new Scans(clock);
-    machine.onChange = () => this.#lookSoon();
+    this.#scans = new ScanScheduler(clock);
+    machine.onChange = () => this.#dispatchSoon();
     // A change and its compaction may be applied in one turn. Who has kept up is not too late for it.
     machine.store.onForget = (revision) => {
-      if (this.#waiting > 0 && revision > this.#seen) this.#look();
+      if (this.#waiting > 0 && revision > this.#seen) this.#dispatch();
     };
   }
 
@@ -107,12 +107,12 @@ export class Watches {
   }
 
   /** Begins a watch. */
-  watch(request: WatchRequest, onChanges: OnChanges, inTurn: InTurn = atOnce): OpenWatch {
+  watch(request: WatchRequest, onChanges: OnChanges, whenWritable: WhenWritable = alwaysWritable): OpenWatch {
     const { range, since, waitMs, previous, only, stays = false } = request;
     const { revision } = this.#machine;
     const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : this.isReplaying() ? REPLAYING : null;
     if (why !== null) {
-      onChanges(goElsewhere(why), false);
+      onChanges(redirect(why), false);
       return { end: () => undefined, told: null };
     }
     if (this.#waiting === 0) this.#seen = Math.max(this.#seen, revision);
@@ -122,8 +122,8 @@ export class Watches {
       stays,
       waitMs: Math.min(waitMs, MAX_WAIT_MS),
       onChanges,
-      inTurn,
-      run: (isWanted) => this.#tellNow(group, waiter, isWanted),
+      whenWritable,
+      run: (isWanted) => this.#notifyNow(group, waiter, isWanted),
       isQueued: false,
       isOver: false,
       cancel: () => undefined,
@@ -131,17 +131,17 @@ export class Watches {
     group.waiters.add(waiter);
     this.#waiting++;
     this.#expect(group, waiter);
-    if (waiter.since <= revision) this.#tell(waiter);
-    const toldUpTo = (): number | null => this.#toldUpTo(waiter);
+    if (waiter.since <= revision) this.#notify(waiter);
+    const deliveredUpTo = (): number | null => this.#deliveredUpTo(waiter);
     return {
       end: () => this.#end(group, waiter, answerOf(waiter.since - 1, false)),
       get told() {
-        return toldUpTo();
+        return deliveredUpTo();
       },
     };
   }
 
-  #toldUpTo({ isQueued, isOver, since }: Waiter): number | null {
+  #deliveredUpTo({ isQueued, isOver, since }: Waiter): number | null {
     if (isQueued || isOver) return null;
     return Math.min(this.#machine.revision, Math.max(since - 1, this.#seen));
   }
@@ -155,14 +155,14 @@ export class Watches {
     } else
       this.#cancelCutOff ??= this.#clock.schedule(LEADERLESS_MS, () => {
         this.#isCutOff = true;
-        this.#endAll(goElsewhere(CUT_OFF));
+        this.#endAll(redirect(CUT_OFF));
       });
   }
 
   /** Sends all clients elsewhere for as long as this server does not apply what the others commit. */
   stall(isStalled: boolean): void {
     this.#isStalled = isStalled;
-    if (isStalled) this.#endAll(goElsewhere(STALLED));
+    if (isStalled) this.#endAll(redirect(STALLED));
   }
 
   close(): void {
@@ -227,17 +227,17 @@ export class Watches {
     if (others?.size === 0) this.#byKey.delete(keyToString(key));
   }
 
-  #lookSoon(): void {
+  #dispatchSoon(): void {
     if (this.#isScheduled || this.#waiting === 0) return;
     this.#isScheduled = true;
     this.#clock.defer(() => {
       this.#isScheduled = false;
-      this.#look();
+      this.#dispatch();
     });
   }
 
   /** Finds whom the changes since the last look concern. */
-  #look(): void {
+  #dispatch(): void {
     const { store, revision } = this.#machine;
     const { journal } = store;
     const touched = new Set<Group>();
@@ -264,9 +264,9 @@ export class Watches {
     for (const group of touched)
       for (const waiter of [...group.waiters]) {
         if (!waiter.isQueued) waiter.since = Math.max(waiter.since, known + 1);
-        if (waiter.since <= revision) this.#tell(waiter);
+        if (waiter.since <= revision) this.#notify(waiter);
       }
-    if (through < revision) this.#lookSoon();
+    if (through < revision) this.#dispatchSoon();
   }
 
   #addTouched(location: RecordLocation, touched: Set<Group>): void {
@@ -278,22 +278,22 @@ export class Watches {
   }
 
   /** Tells what has changed, when it is this one's turn. */
-  #tell(waiter: Waiter): void {
+  #notify(waiter: Waiter): void {
     if (waiter.isQueued) return;
     waiter.isQueued = true;
-    if (this.#machine.revision - waiter.since > FAR_BEHIND) this.#scans.take(waiter.inTurn, waiter.run);
-    else waiter.inTurn(waiter.run);
+    if (this.#machine.revision - waiter.since > FAR_BEHIND) this.#scans.take(waiter.whenWritable, waiter.run);
+    else waiter.whenWritable(waiter.run);
   }
 
-  #tellNow(group: Group, waiter: Waiter, isWanted: boolean): void {
+  #notifyNow(group: Group, waiter: Waiter, isWanted: boolean): void {
     waiter.isQueued = false;
     if (!isWanted || waiter.isOver) return;
     const { store, revision } = this.#machine;
     const { since } = waiter;
     if (since <= store.changesAfter) return this.#end(group, waiter, historyLost(since, store.changesAfter));
-    let page: ToldPage | null;
+    let page: WatchPage | null;
     try {
-      page = this.#told.find(group, since, revision) ?? this.#read(group, since);
+      page = this.#pageCache.find(group, since, revision) ?? this.#read(group, since);
     } catch (error) {
       this.#onInternal(error);
       return this.#end(group, waiter, { ok: false, refusal: INTERNAL });
@@ -303,29 +303,29 @@ export class Watches {
     // Only what it does not want to hear of may have changed.
     if (!page.isEmpty && !waiter.stays) return this.#end(group, waiter, page.reply);
     if (!page.isEmpty) waiter.onChanges(page.reply, true);
-    if (page.through < revision) this.#tell(waiter);
+    if (page.through < revision) this.#notify(waiter);
   }
 
-  #read(group: Group, since: number): ToldPage | null {
+  #read(group: Group, since: number): WatchPage | null {
     const { store, revision } = this.#machine;
     const changes = readChanges(store, group.request, since);
     if (changes === null) return null;
     const { result, isEmpty, through } = changes;
     const reply = answerOf(through, !isEmpty, result);
     const page = { since, revision, through, isEmpty, reply, bytes: result.length };
-    this.#told.add(group, page);
+    this.#pageCache.add(group, page);
     return page;
   }
 }
 
-function answerOf(through: number, goesOn: boolean, result: Uint8Array = NOTHING): Reply {
+function answerOf(through: number, hasMore: boolean, result: Uint8Array = NOTHING): Reply {
   return {
     ok: true,
-    answer: { succeeded: goesOn, revision: through, current: null, session: 0, result },
+    answer: { succeeded: hasMore, revision: through, current: null, session: 0, result },
   };
 }
 
-function goElsewhere(why: string): Reply {
+function redirect(why: string): Reply {
   return { ok: false, refusal: refusal('not_leader', why) };
 }
 

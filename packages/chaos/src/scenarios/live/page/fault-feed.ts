@@ -1,4 +1,4 @@
-import { ask, messageOf } from '@seaworthy/kv-server/live/page';
+import { requestJson, messageOf } from '@seaworthy/kv-server/live/page';
 import { signal } from '@preact/signals';
 
 import type { LiveVerdict } from '../checked-load.ts';
@@ -15,7 +15,7 @@ const token = document.querySelector('meta[name=storm]')?.getAttribute('content'
 const POLL_MS = 500;
 
 async function refresh(): Promise<void> {
-  faultStatus.value = await ask<FaultStatus>('storm');
+  faultStatus.value = await requestJson<FaultStatus>('storm');
 }
 
 /** Keeps the weather new. */
@@ -27,7 +27,7 @@ export function pollFaultStatus(): void {
 export async function injectFault(command: FaultCommand): Promise<boolean> {
   statusMessage.value = '…';
   try {
-    await ask('storm', {
+    await requestJson('storm', {
       method: 'POST',
       headers: { 'x-storm-token': token },
       body: JSON.stringify(command),

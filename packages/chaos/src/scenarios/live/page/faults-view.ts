@@ -1,4 +1,4 @@
-import { h, nowView, shown, standingOf, timeOfDay, type Command } from '@seaworthy/kv-server/live/page';
+import { h, nowView, shown, summaryOf, timeOfDay, type Command } from '@seaworthy/kv-server/live/page';
 import { count, plural, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
@@ -17,7 +17,7 @@ export function faultsView(): VNode {
   const now = faultStatus.value;
   if (frame === null || now === null) return h('p', { class: 'hint' }, 'Waiting for the cluster…');
   const names = [...frame.nodes.keys()].sort();
-  const { leader } = standingOf(frame);
+  const { leader } = summaryOf(frame);
   const minority = names.filter((name) => name !== leader).slice(0, Math.floor((names.length - 1) / 2));
   return h(
     'div',
@@ -83,7 +83,7 @@ export function faultsView(): VNode {
 export function faultCommands(): readonly Command[] {
   const [now, { frame }] = [faultStatus.value, shown.value];
   if (now === null || frame === null) return [];
-  const { leader } = standingOf(frame);
+  const { leader } = summaryOf(frame);
   const act = (name: string, command: FaultCommand): Command => ({
     name,
     act: () => void injectFault(command),

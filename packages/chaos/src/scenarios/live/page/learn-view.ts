@@ -1,4 +1,12 @@
-import { ask, fieldsOf, h, nowView, shown, standingOf, type Frame } from '@seaworthy/kv-server/live/page';
+import {
+  requestJson,
+  fieldsOf,
+  h,
+  nowView,
+  shown,
+  summaryOf,
+  type Frame,
+} from '@seaworthy/kv-server/live/page';
 import { visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
@@ -52,14 +60,14 @@ async function write(side: string, value: string): Promise<void> {
 /** Says how it ended. */
 async function tryToWrite(prefix: string, value: string, signal: AbortSignal): Promise<string> {
   try {
-    await ask(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
+    await requestJson(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
     return 'accepted';
   } catch (error) {
     return `not accepted: ${signal.aborted ? 'it waits, and promises nothing' : String(error)}`;
   }
 }
 
-const leaderOf = (frame: Frame): string => standingOf(frame).leader ?? '';
+const leaderOf = (frame: Frame): string => summaryOf(frame).leader ?? '';
 /** Cuts the leader off, with one other node. Returns its name. */
 async function cutOffWithLeader(frame: Frame): Promise<string> {
   const leader = leaderOf(frame);

@@ -22,7 +22,7 @@ export class Outbox {
   dataFrames = 0;
   readonly #socket: Socket;
   readonly #clock: Clock;
-  readonly #onRoom: () => void;
+  readonly #onWritable: () => void;
   readonly #bytes = new OutgoingBytes();
   #isScheduled = false;
   #isWidened = false;
@@ -36,14 +36,14 @@ export class Outbox {
   #heldBytes = 0;
   #stalledBytes = 0;
 
-  /** `onRoom`: the client may have taken something. */
-  constructor(socket: Socket, clock: Clock, onRoom: () => void) {
+  /** `onWritable`: the client may have taken something. */
+  constructor(socket: Socket, clock: Clock, onWritable: () => void) {
     this.#socket = socket;
     this.#clock = clock;
-    this.#onRoom = onRoom;
+    this.#onWritable = onWritable;
     socket.on('drain', () => {
       this.#pumpAll();
-      this.#onRoom();
+      this.#onWritable();
     });
   }
 
@@ -135,14 +135,14 @@ export class Outbox {
       if (this.#isWidened) this.#pumpAll();
       for (const stream of this.#ready) stream.flush();
       this.flush();
-      this.#onRoom();
+      this.#onWritable();
     });
   }
 
   #pumpAll(): void {
     this.#isWidened = false;
     for (const stream of [...this.#held]) {
-      if (!this.#hasRoom) return;
+      if (!this.#hasCapacity) return;
       // Who has its turn goes to the end.
       this.#held.delete(stream);
       this.#held.add(stream);
@@ -150,7 +150,7 @@ export class Outbox {
     }
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     return this.window > 0 && this.unreadBytes < HIGH_BYTES;
   }
 
@@ -160,7 +160,7 @@ export class Outbox {
       stream.head = null;
       this.#sendHeaders(id, 0, head);
     }
-    while (stream.unsentBytes > 0 && stream.window > 0 && this.#hasRoom) this.#sendData(stream);
+    while (stream.unsentBytes > 0 && stream.window > 0 && this.#hasCapacity) this.#sendData(stream);
     if (tail === null || stream.unsentBytes > 0) return;
     stream.isOver = true;
     this.#sendHeaders(id, FLAG.endStream, tail);

@@ -28,9 +28,9 @@ export interface SessionOptions {
   /** A well-formed request began; returns who hears the rest of it. */
   readonly onRequest: (stream: Http2Stream, headers: readonly Header[]) => StreamListener;
   /** The client may have taken something of what there is for it. */
-  readonly onRoom: () => void;
+  readonly onWritable: () => void;
   /** Called once, when the connection is over; with what the client did wrong, if that was why. */
-  readonly onEnd: (offence: Http2Error | null) => void;
+  readonly onEnd: (violation: Http2Error | null) => void;
   /** Called with an error that the client did not cause. The connection ends. */
   readonly onInternal: (error: unknown) => void;
 }
@@ -48,7 +48,7 @@ const HANDSHAKE_MS = 10_000;
 const SILENCE_MS = 60_000;
 const ANSWER_MS = 20_000;
 /** How long a client that broke a rule may take to hear which. */
-const GOODBYE_MS = 1_000;
+const LINGER_MS = 1_000;
 /** What a client may leave unread before nothing more of it is read, or untaken before it may send no more bodies. */
 const PAUSE_BYTES = 4 * 1_048_576;
 
@@ -79,14 +79,14 @@ export class Http2Session implements StreamLink {
   #isClosing = false;
   #isOver = false;
   readonly #cancelHandshake: Cancel;
-  #wasHeard = false;
+  #hasReceived = false;
   /** Stops the wait for the end of a silence. */
   #cancelSilence: Cancel;
 
   constructor(options: SessionOptions) {
     const { socket, clock, maxStreams } = options;
     this.#options = options;
-    this.#outbox = new Outbox(socket, clock, () => this.#onRoom());
+    this.#outbox = new Outbox(socket, clock, () => this.#onWritable());
     socket.setNoDelay(true).setKeepAlive(true, 60_000);
     socket.on('data', (piece: Buffer) => this.#onBytes(piece));
     socket.on('error', () => socket.destroy());
@@ -118,7 +118,7 @@ export class Http2Session implements StreamLink {
   close(): void {
     if (this.#isClosing || this.#isOver) return;
     this.#isClosing = true;
-    this.#sayGoodbye('none', '');
+    this.#sendGoAway('none', '');
     this.#endIfDone();
   }
 
@@ -164,7 +164,7 @@ export class Http2Session implements StreamLink {
     this.#options.socket.end();
   }
 
-  #onClose(offence: Http2Error | null): void {
+  #onClose(violation: Http2Error | null): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#cancelHandshake();
@@ -175,28 +175,28 @@ export class Http2Session implements StreamLink {
       stream.listener?.onAbort();
     }
     this.#streams.clear();
-    this.#options.onEnd(offence);
+    this.#options.onEnd(violation);
   }
 
   /** Time has passed. Whoever vanished without a word gives back its place and its watches. */
   #onSilence(): void {
     const { socket, clock } = this.#options;
     // Who leaves too much unread is not heard.
-    if (this.#wasHeard || socket.isPaused()) {
-      this.#wasHeard = false;
+    if (this.#hasReceived || socket.isPaused()) {
+      this.#hasReceived = false;
       this.#cancelSilence = clock.schedule(SILENCE_MS, () => this.#onSilence());
       return;
     }
     this.#outbox.send(FRAME.ping, 0, 0, Buffer.alloc(8));
     this.#cancelSilence = clock.schedule(ANSWER_MS, () => {
-      if (this.#wasHeard) this.#onSilence();
+      if (this.#hasReceived) this.#onSilence();
       else socket.destroy();
     });
   }
 
   #onBytes(piece: Buffer): void {
     if (this.#isOver) return;
-    this.#wasHeard = true;
+    this.#hasReceived = true;
     try {
       const rest = this.#preface === null ? piece : this.#takePreface(this.#preface, piece);
       if (rest !== null)
@@ -205,15 +205,15 @@ export class Http2Session implements StreamLink {
           if (this.#isOver) return;
         }
     } catch (error) {
-      const offence = error instanceof Http2Error ? error : null;
-      if (offence === null) this.#options.onInternal(error);
-      this.#sayGoodbye(offence?.code ?? 'internal', offence?.message ?? '');
-      this.#onClose(offence);
+      const violation = error instanceof Http2Error ? error : null;
+      if (violation === null) this.#options.onInternal(error);
+      this.#sendGoAway(violation?.code ?? 'internal', violation?.message ?? '');
+      this.#onClose(violation);
       const { socket, clock } = this.#options;
       socket.end();
       socket.once(
         'close',
-        clock.schedule(GOODBYE_MS, () => socket.destroy()),
+        clock.schedule(LINGER_MS, () => socket.destroy()),
       );
     }
     // Whoever does not read its answers, or those to its pings, is not heard either.
@@ -231,21 +231,21 @@ export class Http2Session implements StreamLink {
     return this.#preface === null ? bytes.subarray(length) : null;
   }
 
-  #sayGoodbye(code: Http2Code, message: string): void {
+  #sendGoAway(code: Http2Code, message: string): void {
     this.#lastServed ??= this.#lastStream;
     const payload = Buffer.concat([numbers(this.#lastServed, HTTP2_CODES[code]), Buffer.from(message)]);
     this.#outbox.send(FRAME.goAway, 0, 0, payload);
     this.#outbox.flush();
   }
 
-  #onRoom(): void {
-    const { socket, onRoom } = this.#options;
+  #onWritable(): void {
+    const { socket, onWritable } = this.#options;
     if (socket.isPaused() && this.#outbox.unreadBytes <= PAUSE_BYTES) socket.resume();
-    this.#askForMore();
-    onRoom();
+    this.#updateWindow();
+    onWritable();
   }
 
-  #askForMore(): void {
+  #updateWindow(): void {
     if (this.#received <= CONNECTION_WINDOW / 2 || this.#outbox.unsentBytes > PAUSE_BYTES) return;
     this.#outbox.send(FRAME.windowUpdate, 0, 0, numbers(this.#received));
     this.#received = 0;
@@ -286,7 +286,7 @@ export class Http2Session implements StreamLink {
     const stream = this.#knownStream(frame.stream);
     this.#received += length;
     if (this.#received > CONNECTION_WINDOW) throw new Http2Error('flowControl', 'data beyond the window');
-    this.#askForMore();
+    this.#updateWindow();
     const isLast = (frame.flags & FLAG.endStream) !== 0;
     const data = contentOf(frame);
     if (data.length === 0 && !isLast) this.#countIdle();

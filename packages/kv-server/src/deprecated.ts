@@ -1,0 +1,41 @@
+// Released names that have a successor. They keep working.
+import type { ClientApis } from './api/listener/client-listener.ts';
+import { createHttpApi, type HttpApiOptions } from './api/listener/http-api.ts';
+import type { NodeProbe } from './api/live/live-feed.ts';
+import type { NodeReport } from './api/live/node-probes.ts';
+import { NativeApi, type NativeApiOptions, type ProtocolViolation } from './api/native/native-api.ts';
+import type { StartRefusal } from './members/errors.ts';
+import type { ReplyCallback } from './service/service-options.ts';
+
+/** @deprecated Use {@link ClientApis}. */
+export type ClientDoors = ClientApis;
+
+/** @deprecated Use {@link HttpApiOptions}. */
+export type HttpDoorOptions = HttpApiOptions;
+
+/** @deprecated Use {@link NodeReport}. */
+export type Look = NodeReport;
+
+/** @deprecated Use {@link NativeApiOptions}. */
+export type NativeDoorOptions = NativeApiOptions;
+
+/** @deprecated Use {@link ProtocolViolation}. */
+export type Offence = ProtocolViolation;
+
+/** @deprecated Use {@link StartRefusal}. */
+export type PlaceRefusal = StartRefusal;
+
+/** @deprecated Use {@link ReplyCallback}. */
+export type Settle = ReplyCallback;
+
+/** @deprecated Use {@link NodeProbe}. */
+export type Sight = NodeProbe;
+
+/** @deprecated Use {@link NativeApi}. */
+export type NativeDoor = NativeApi;
+
+/** @deprecated Use {@link NativeApi}. */
+export const NativeDoor: typeof NativeApi = NativeApi;
+
+/** @deprecated Use {@link createHttpApi}. */
+export const createHttpDoor: typeof createHttpApi = createHttpApi;
