@@ -9,15 +9,15 @@ import type { BackupHeader } from './backup/backup-header.ts';
 import { AddressBook } from './connection/address-book.ts';
 import { Call } from './connection/call.ts';
 import { Channel, type ChannelHooks } from './connection/channel.ts';
-import { OpenCalls } from './connection/deadline-queue.ts';
+import { DeadlineQueue } from './connection/deadline-queue.ts';
 import type { ClientEvents, ClientListener } from './connection/events.ts';
 import { ReadyWait, type Pending } from './connection/pending.ts';
-import { SessionKeeper } from './connection/session-manager.ts';
+import { SessionManager } from './connection/session-manager.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
 import { invalidArgument, isSeaworthyError, SeaworthyError } from './errors.ts';
+import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
-import { bodyOf, encodingOf, type Caller } from './keys/caller.ts';
 import { Keyspace } from './keys/keyspace.ts';
 import { toCasResult, toDeleteResult, toFoundValue, toWriteResult } from './keys/single-results.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './keys/single-results.ts';
@@ -55,14 +55,14 @@ export class Client extends Keyspace {
   readonly #book: AddressBook;
   readonly #events: Emitter<ClientEvents>;
   readonly #channel: Channel;
-  readonly #keeper: SessionKeeper;
+  readonly #sessions: SessionManager;
   /** For reads of one server's own store, by the endpoints that will do; made when needed. */
   readonly #local = new Map<string, Channel>();
   readonly #watching: WatchChannels;
-  readonly #caller: Caller;
-  readonly #open: OpenCalls<Pending>;
+  readonly #backend: Backend;
+  readonly #open: DeadlineQueue<Pending>;
   /** Attempts to open a session. They are not the caller's calls, so they do not count as such. */
-  readonly #openings: OpenCalls<Pending>;
+  readonly #openings: DeadlineQueue<Pending>;
   readonly #end = new AbortController();
   /** Aborted, and replaced, when the client changes over to another cluster. */
   #cluster = new AbortController();
@@ -70,17 +70,17 @@ export class Client extends Keyspace {
 
   /** @internal Use {@link createClient} or {@link connect}. */
   constructor(options: ClientOptions) {
-    const caller: { current?: Caller } = {};
-    super(() => caller.current as Caller, new Uint8Array(0));
+    const backend: { current?: Backend } = {};
+    super(() => backend.current as Backend, new Uint8Array(0));
     this.#settings = resolveOptions(options);
     this.members = new Membership(this.#settings, this.#end.signal);
     this.access = new AccessControl(this.#settings, this.#end.signal);
     const { ports, backoff, endpoints, timeoutMs } = this.#settings;
     this.#book = new AddressBook(endpoints, (...change) => this.#onClusterChange(...change));
-    this.#open = new OpenCalls(ports.clock, timeoutMs);
-    this.#openings = new OpenCalls(ports.clock, timeoutMs);
+    this.#open = new DeadlineQueue(ports.clock, timeoutMs);
+    this.#openings = new DeadlineQueue(ports.clock, timeoutMs);
     this.#events = new Emitter(ports.clock.defer.bind(ports.clock));
-    this.#keeper = new SessionKeeper({
+    this.#sessions = new SessionManager({
       ports,
       backoff,
       open: () => this.#openSession(),
@@ -101,10 +101,10 @@ export class Client extends Keyspace {
     });
     this.#watching = new WatchChannels({
       create: () => this.#newChannel(endpoints, false, NO_HOOKS),
-      ask: (channel) => this.#hear(channel),
+      heartbeat: (channel) => this.#heartbeat(channel),
     });
-    this.#caller = this.#createCaller();
-    caller.current = this.#caller;
+    this.#backend = this.#createBackend();
+    backend.current = this.#backend;
     const { signal } = options;
     if (signal?.aborted === true) this.#closeNow();
     signal?.addEventListener('abort', this.#closeNow, { once: true, signal: this.#end.signal });
@@ -194,7 +194,7 @@ export class Client extends Keyspace {
   /** Forgets what keys were before `revision`. By default the store does so by itself, after a while. */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
     onlyOutcome(
-      await this.#caller.transact(bodyOf({ then: [{ compact: revision }] }, encodingOf(NOTHING)), options),
+      await this.#backend.transact(bodyOf({ then: [{ compact: revision }] }, encodingOf(NOTHING)), options),
       'compact',
     );
   }
@@ -255,7 +255,7 @@ export class Client extends Keyspace {
     if (this.closed) return;
     this.#end.abort(new SeaworthyError('closed', 'the client is closed'));
     for (const call of this.#open.clear()) call.abandon('closed', 'the client was closed during the call');
-    const last = this.#keeper.close();
+    const last = this.#sessions.close();
     for (const call of this.#openings.clear()) call.abandon('closed', 'the client was closed');
     this.#channel.close(last);
     for (const channel of this.#local.values()) channel.close();
@@ -268,13 +268,13 @@ export class Client extends Keyspace {
     toResult: (answer: Answer) => Result,
   ): CallFor<Result> {
     const call = this.#newCall(request, options, this.#channel, toResult);
-    if (this.#settings.session) this.#keeper.submit(call);
+    if (this.#settings.session) this.#sessions.submit(call);
     else this.#channel.submit(call);
     return call;
   }
 
   /** What ranges, transactions, watches and leases are made of. */
-  #createCaller(): Caller {
+  #createBackend(): Backend {
     const { ports, timeoutMs } = this.#settings;
     const { clock, random } = ports;
     return {
@@ -303,7 +303,7 @@ export class Client extends Keyspace {
   }
 
   /** Waits for a change that hardly comes, for half the time after which a silent server is given up. */
-  async #hear(channel: Channel): Promise<void> {
+  async #heartbeat(channel: Channel): Promise<void> {
     const { attemptTimeoutMs, timeoutMs } = this.#settings;
     const waitMs = Math.floor(attemptTimeoutMs / 2);
     const range = { key: Uint8Array.of(0), end: null };
@@ -381,7 +381,7 @@ export class Client extends Keyspace {
     return new Channel(options, {
       ...hooks,
       onSessionExpired: (call) => {
-        this.#keeper.expired(call);
+        this.#sessions.expired(call);
       },
     });
   }
@@ -392,7 +392,7 @@ export class Client extends Keyspace {
     const error = new SeaworthyError('cluster_changed', message, { since: Math.max(1, floor) });
     const channels = [this.#channel, ...this.#local.values(), ...this.#watching.channels];
     const open = channels.map((channel) => [channel, channel.leaveCluster(error)] as const);
-    const waiting = this.#keeper.forget();
+    const waiting = this.#sessions.forget();
     const left = this.#cluster;
     this.#cluster = new AbortController();
     left.abort(error);
@@ -400,7 +400,7 @@ export class Client extends Keyspace {
     for (const [channel, calls] of open)
       for (const call of calls) {
         call.leaveCluster(error, isSuccessor);
-        if (!call.settled) (call.mark === undefined ? channel : this.#keeper).submit(call);
+        if (!call.settled) (call.idempotencyKey === undefined ? channel : this.#sessions).submit(call);
       }
     this.#events.emit('clusterChange', { endpoint, node });
   }

@@ -31,7 +31,7 @@ export {
   type SeaworthyErrorOptions,
 } from './errors.ts';
 export type { ClientEvents, ClientListener } from './connection/events.ts';
-export type { TransactionPlan } from './keys/caller.ts';
+export type { TransactionPlan } from './keys/backend.ts';
 export type { Draft } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';
 export type { DeleteRangeResult } from './keys/delete-range.ts';

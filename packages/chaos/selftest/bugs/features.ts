@@ -82,7 +82,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
       {
         file: IDENTITY,
         find: 'if (!(isSuccessor || isTheOnlyOne) ||',
-        replace: 'if (now < this.#heardAt + FORGOTTEN_MS ||',
+        replace: 'if (now < this.#lastSeenAt + ABANDON_AFTER_MS ||',
       },
     ],
   },
@@ -100,7 +100,9 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
   {
     id: 'deleted-lock-unnoticed',
     what: 'the holder of a lock does not watch its key',
-    edits: [{ file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(caller, encoding);', replace: '' }],
+    edits: [
+      { file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(backend, encoding);', replace: '' },
+    ],
   },
   {
     id: 'release-throws',
@@ -231,8 +233,8 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [
       {
         file: 'client/src/admin/members/membership.ts',
-        find: 'askThroughEndpoints(this.#settings,',
-        replace: 'askThroughEndpoints({ ...this.#settings, endpoints: [member.clientUrl] },',
+        find: 'fetchRelayedStatus(this.#settings,',
+        replace: 'fetchRelayedStatus({ ...this.#settings, endpoints: [member.clientUrl] },',
       },
     ],
   },

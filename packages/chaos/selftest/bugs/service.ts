@@ -69,8 +69,9 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'client/src/connection/call.ts',
-        find: "        if (this.#mark !== undefined && !this.mayHaveHappened) return 'expired';",
-        replace: "        this.unclearAttempts = 0;\n        if (this.#mark !== undefined) return 'expired';",
+        find: "        if (this.#idempotencyKey !== undefined && !this.mayHaveHappened) return 'expired';",
+        replace:
+          "        this.indeterminateAttempts = 0;\n        if (this.#idempotencyKey !== undefined) return 'expired';",
       },
     ],
   },

@@ -31,7 +31,13 @@ export const PACKAGES: readonly MutatedPackage[] = [
   },
   {
     name: 'client',
-    parts: ['src/connection', 'src/client.ts', 'src/wire', 'src/results.ts'],
+    parts: [
+      'src/connection',
+      'src/client.ts',
+      'src/wire',
+      'src/keys/single-results.ts',
+      'src/system/backoff.ts',
+    ],
     usedBy: ['kv-server'],
   },
   { name: 'transport-ws', parts: ['src'], usedBy: ['kv-server'] },

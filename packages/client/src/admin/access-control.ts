@@ -1,6 +1,6 @@
 import type { CallOptions, Settings } from '../options.ts';
-import type { Fields } from './http/fields.ts';
 import { JsonApi, type JsonCall } from './http/json-api.ts';
+import type { JsonFields } from './http/json-fields.ts';
 
 export interface AccessStatus {
   /** Whether requests need a user with the right to them. */
@@ -79,20 +79,24 @@ export class AccessControl {
   }
 
   async status(options: CallOptions = {}): Promise<AccessStatus> {
-    return statusIn(await this.#ask({ method: 'GET', path: 'access' }, options));
+    return statusIn(await this.#request({ method: 'GET', path: 'access' }, options));
   }
 
   /** From now on, requests need a user with the right to them. Fails with `root_required` if nobody could turn it off again. */
   async enable(options: CallOptions = {}): Promise<AccessStatus> {
-    return statusIn(await this.#ask({ method: 'POST', path: 'access', body: { enabled: true } }, options));
+    return statusIn(
+      await this.#request({ method: 'POST', path: 'access', body: { enabled: true } }, options),
+    );
   }
 
   async disable(options: CallOptions = {}): Promise<AccessStatus> {
-    return statusIn(await this.#ask({ method: 'POST', path: 'access', body: { enabled: false } }, options));
+    return statusIn(
+      await this.#request({ method: 'POST', path: 'access', body: { enabled: false } }, options),
+    );
   }
 
   async users(options: CallOptions = {}): Promise<readonly User[]> {
-    const answer = await this.#ask({ method: 'GET', path: 'users' }, options);
+    const answer = await this.#request({ method: 'GET', path: 'users' }, options);
     return answer.objects('users', 'a user').map((user) => ({
       name: user.text('name'),
       roles: user.texts('roles'),
@@ -103,17 +107,17 @@ export class AccessControl {
   /** Creates or changes a user. */
   async setUser(name: string, options: UserOptions = {}): Promise<void> {
     const { password, roles, when } = options;
-    await this.#ask({ method: 'POST', path: 'users', body: { name, password, roles, when } }, options);
+    await this.#request({ method: 'POST', path: 'users', body: { name, password, roles, when } }, options);
   }
 
   /** Deletes a user with its tokens. */
   async deleteUser(name: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask({ method: 'DELETE', path: `users/${encodeURIComponent(name)}` }, options);
+    await this.#request({ method: 'DELETE', path: `users/${encodeURIComponent(name)}` }, options);
   }
 
   /** All roles but `root`. */
   async roles(options: CallOptions = {}): Promise<readonly Role[]> {
-    const answer = await this.#ask({ method: 'GET', path: 'roles' }, options);
+    const answer = await this.#request({ method: 'GET', path: 'roles' }, options);
     return answer.objects('roles', 'a role').map((role) => ({
       name: role.text('name'),
       permissions: role.objects('permissions', 'a permission').map(permissionIn),
@@ -123,15 +127,15 @@ export class AccessControl {
   /** Creates a role, or replaces all that it may do. */
   async setRole(name: string, permissions: readonly Permission[], options: RoleOptions = {}): Promise<void> {
     const { when } = options;
-    await this.#ask({ method: 'POST', path: 'roles', body: { name, permissions, when } }, options);
+    await this.#request({ method: 'POST', path: 'roles', body: { name, permissions, when } }, options);
   }
 
   async deleteRole(name: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask({ method: 'DELETE', path: `roles/${encodeURIComponent(name)}` }, options);
+    await this.#request({ method: 'DELETE', path: `roles/${encodeURIComponent(name)}` }, options);
   }
 
   async tokens(options: CallOptions = {}): Promise<readonly Token[]> {
-    const answer = await this.#ask({ method: 'GET', path: 'tokens' }, options);
+    const answer = await this.#request({ method: 'GET', path: 'tokens' }, options);
     return answer.objects('tokens', 'a token').map((token) => ({
       id: token.text('id'),
       user: token.text('user'),
@@ -143,24 +147,27 @@ export class AccessControl {
   /** Makes a token that stands for a user. */
   async createToken(user: string, options: TokenOptions = {}): Promise<NewToken> {
     const { ttlMs, note } = options;
-    const answer = await this.#ask({ method: 'POST', path: 'tokens', body: { user, ttlMs, note } }, options);
+    const answer = await this.#request(
+      { method: 'POST', path: 'tokens', body: { user, ttlMs, note } },
+      options,
+    );
     return { id: answer.text('id'), token: answer.text('token') };
   }
 
   async deleteToken(id: string, options: CallOptions = {}): Promise<void> {
-    await this.#ask({ method: 'DELETE', path: `tokens/${encodeURIComponent(id)}` }, options);
+    await this.#request({ method: 'DELETE', path: `tokens/${encodeURIComponent(id)}` }, options);
   }
 
-  async #ask(call: JsonCall, options: CallOptions): Promise<Fields> {
-    return (await this.#api.ask(call, options)).answer;
+  async #request(call: JsonCall, options: CallOptions): Promise<JsonFields> {
+    return (await this.#api.request(call, options)).answer;
   }
 }
 
-function statusIn(answer: Fields): AccessStatus {
+function statusIn(answer: JsonFields): AccessStatus {
   return { enabled: answer.flag('enabled'), user: answer.textOrNull('user') };
 }
 
-function permissionIn(permission: Fields): Permission {
+function permissionIn(permission: JsonFields): Permission {
   const access = permission.oneOf('access', ['read', 'write', 'readwrite']);
   const keyEncoding = permission.oneOf('keyEncoding', ['utf8', 'base64']);
   const keys = (['key', 'prefix', 'from', 'to'] as const)

@@ -2,24 +2,24 @@ import { isSeaworthyError, messageOf } from '../errors.ts';
 import type { CallOptions, Settings } from '../options.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import { isDowngrade } from '../system/endpoint.ts';
-import { answerWithin } from '../system/timeouts.ts';
-import { KeptConnection } from './http/sticky-connection.ts';
+import { withTimeout } from '../system/timeouts.ts';
+import { StickyConnection } from './http/sticky-connection.ts';
 import type { Member } from './members/member.ts';
-import { askThroughEndpoints } from './members/relayed-status.ts';
+import { fetchRelayedStatus } from './members/relayed-status.ts';
 
 /** How much one server tells of itself. What an older release does not tell is undefined. */
-interface Seen {
+interface MemberReport {
   readonly member: Member;
   readonly status: Status | null;
   /** Why there is no status. */
   readonly failure: string | null;
   /** Whether it told its status, or else the leader hears from it and no other member found it silent. */
-  readonly runs: boolean;
+  readonly isRunning: boolean;
   /** Whether its status came through the endpoints instead of its own address. */
   readonly isRelayed: boolean;
   readonly conditions: readonly Condition[];
   /** How far its clock is ahead of that of this computer, as far as that can be known. */
-  readonly clockLeadMs: number | null;
+  readonly clockOffsetMs: number | null;
 }
 
 interface Status {
@@ -60,58 +60,69 @@ export async function examine(
   { signal }: CallOptions,
 ): Promise<readonly Finding[]> {
   const signals = [end, ...(signal === undefined ? [] : [signal])];
-  const seen = await Promise.all(members.map((member) => look(settings, member, signals)));
+  const reports = await Promise.all(members.map((member) => probe(settings, member, signals)));
   return [
-    ...findNodes(seen),
-    ...findAddresses(seen),
-    findQuorum(seen),
-    findLeader(seen),
-    findLag(seen),
-    findVersions(seen),
-    findClocks(seen),
-    findDisks(seen),
-    ...findConditions(seen),
-    ...findOpenDoors(seen),
+    ...findNodes(reports),
+    ...findAddresses(reports),
+    findQuorum(reports),
+    findLeader(reports),
+    findLag(reports),
+    findVersions(reports),
+    findClocks(reports),
+    findDisks(reports),
+    ...findConditions(reports),
+    ...findUnencrypted(reports),
   ];
 }
 
 /** Asks a member at its own address and, where that fails, through the endpoints: the client may be outside of its network. */
-async function look(settings: Settings, member: Member, signals: readonly AbortSignal[]): Promise<Seen> {
-  const own = await lookDirectly(settings, member, signals);
+async function probe(
+  settings: Settings,
+  member: Member,
+  signals: readonly AbortSignal[],
+): Promise<MemberReport> {
+  const own = await probeDirectly(settings, member, signals);
   if (own.status !== null) return own;
-  const told = await askThroughEndpoints(settings, member, settings.timeoutMs, signals);
-  if ('failure' in told) {
+  const details = await fetchRelayedStatus(settings, member, settings.timeoutMs, signals);
+  if ('failure' in details) {
     // From outside of the cluster's network the advertised address fails for healthy members too, so it explains nothing alone.
-    const failure = told.isSilent ? `${own.failure}; ${told.failure}` : own.failure;
-    return { ...own, failure, runs: member.active && !told.isSilent };
+    const failure = details.isUnresponsive ? `${own.failure}; ${details.failure}` : own.failure;
+    return { ...own, failure, isRunning: member.active && !details.isUnresponsive };
   }
-  const status = told.status as Status;
+  const status = details.status as Status;
   return {
     member,
     status,
     failure: null,
-    runs: true,
+    isRunning: true,
     isRelayed: true,
-    conditions: told.conditions as readonly Condition[],
-    clockLeadMs: leadOf(status, told.tookMs, told.answeredAt),
+    conditions: details.conditions as readonly Condition[],
+    clockOffsetMs: clockOffsetOf(status, details.tookMs, details.answeredAt),
   };
 }
 
-async function lookDirectly(
+async function probeDirectly(
   { ports, attemptTimeoutMs, endpoints }: Settings,
   member: Member,
   signals: readonly AbortSignal[],
-): Promise<Seen> {
-  const nothing = { member, status: null, runs: false, isRelayed: false, conditions: [], clockLeadMs: null };
+): Promise<MemberReport> {
+  const nothing = {
+    member,
+    status: null,
+    isRunning: false,
+    isRelayed: false,
+    conditions: [],
+    clockOffsetMs: null,
+  };
   const url = member.clientUrl;
   if (url === null) return { ...nothing, failure: 'nobody knows where its clients go' };
   if (isDowngrade(url, endpoints)) return { ...nothing, failure: `its advertised address ${url} has no TLS` };
   const { clock, requestJson } = ports;
-  const connection = new KeptConnection();
+  const connection = new StickyConnection();
   const get = async (path: string): Promise<unknown> => {
     const time = { clock, timeoutMs: 2 * attemptTimeoutMs, signals };
     const request = { method: 'GET', url: `${url}${path}`, connection: connection.signal } as const;
-    return (await answerWithin(url, time, (until) => requestJson(request, until))).body;
+    return (await withTimeout(url, time, (until) => requestJson(request, until))).body;
   };
   try {
     // The first answer waits for the connection; the second shows how long one takes.
@@ -127,10 +138,10 @@ async function lookDirectly(
       member,
       status: status as Status,
       failure: null,
-      runs: true,
+      isRunning: true,
       isRelayed: false,
       conditions: health?.conditions ?? [],
-      clockLeadMs: leadOf(status, tookMs, Date.now()),
+      clockOffsetMs: clockOffsetOf(status, tookMs, Date.now()),
     };
   } catch (error) {
     if (isSeaworthyError(error) && error.code !== 'unavailable') throw error;
@@ -141,34 +152,34 @@ async function lookDirectly(
 }
 
 /** The server read its clock at some moment of the request, so a slow answer tells too little. */
-function leadOf({ clock }: Partial<Status>, tookMs: number, answeredAt: number): number | null {
+function clockOffsetOf({ clock }: Partial<Status>, tookMs: number, answeredAt: number): number | null {
   return clock === undefined || tookMs > CLOCKS_APART_MS ? null : clock.wallMs - (answeredAt - tookMs / 2);
 }
 
-function findAddresses(seen: readonly Seen[]): Finding[] {
-  const who = (all: readonly Seen[]): string => all.map(({ member }) => member.id).join(', ');
-  const relayed = seen.filter(({ isRelayed }) => isRelayed);
-  const unseen = seen.filter(({ runs, status }) => runs && status === null);
+function findAddresses(reports: readonly MemberReport[]): Finding[] {
+  const names = (all: readonly MemberReport[]): string => all.map(({ member }) => member.id).join(', ');
+  const relayed = reports.filter(({ isRelayed }) => isRelayed);
+  const unseen = reports.filter(({ isRunning, status }) => isRunning && status === null);
   const texts = [
     ...(relayed.length === 0
       ? []
       : [
-          `${who(relayed)}: examined through the endpoints, as the advertised address does not lead there from here. That is usual behind a balancer or outside of the cluster's network; otherwise set --advertise-clients`,
+          `${names(relayed)}: examined through the endpoints, as the advertised address does not lead there from here. That is usual behind a balancer or outside of the cluster's network; otherwise set --advertise-clients`,
         ]),
     ...(unseen.length === 0
       ? []
       : [
-          `${who(unseen)}: running, as the leader says, but not examined. Run this command where the advertised address can be reached`,
+          `${names(unseen)}: running, as the leader says, but not examined. Run this command where the advertised address can be reached`,
         ]),
   ];
   return texts.map((text) => note('addresses', text));
 }
 
-function findNodes(seen: readonly Seen[]): Finding[] {
-  const silent = seen.filter(({ runs }) => !runs);
-  if (silent.length === 0) return [good('nodes', `all ${seen.length} answer`)];
-  const canRemove = spareVoters(seen) >= 0;
-  return silent.map(({ member, failure }) => {
+function findNodes(reports: readonly MemberReport[]): Finding[] {
+  const down = reports.filter(({ isRunning }) => !isRunning);
+  if (down.length === 0) return [good('nodes', `all ${reports.length} answer`)];
+  const canRemove = spareVoters(reports) >= 0;
+  return down.map(({ member, failure }) => {
     const what =
       member.name === ''
         ? `the member at ${member.peerAddress} was added and has not been started yet. Start it`
@@ -179,15 +190,15 @@ function findNodes(seen: readonly Seen[]): Finding[] {
 }
 
 /** How many more voters may stop; negative without a majority. */
-function spareVoters(seen: readonly Seen[]): number {
-  const voters = seen.filter(({ member }) => member.role === 'voter');
-  return voters.filter(({ runs }) => runs).length - Math.floor(voters.length / 2) - 1;
+function spareVoters(reports: readonly MemberReport[]): number {
+  const voters = reports.filter(({ member }) => member.role === 'voter');
+  return voters.filter(({ isRunning }) => isRunning).length - Math.floor(voters.length / 2) - 1;
 }
 
-function findQuorum(seen: readonly Seen[]): Finding {
-  const voters = seen.filter(({ member }) => member.role === 'voter');
-  const up = voters.filter(({ runs }) => runs).length;
-  const spare = spareVoters(seen);
+function findQuorum(reports: readonly MemberReport[]): Finding {
+  const voters = reports.filter(({ member }) => member.role === 'voter');
+  const up = voters.filter(({ isRunning }) => isRunning).length;
+  const spare = spareVoters(reports);
   const majority = up - spare;
   const of = `${up} of ${voters.length} voters run, ${majority} are needed`;
   if (spare < 0)
@@ -206,8 +217,8 @@ function findQuorum(seen: readonly Seen[]): Finding {
     : good('quorum', text);
 }
 
-function findLeader(seen: readonly Seen[]): Finding {
-  const leaders = new Set(seen.flatMap(({ status }) => (status === null ? [] : [status.leader])));
+function findLeader(reports: readonly MemberReport[]): Finding {
+  const leaders = new Set(reports.flatMap(({ status }) => (status === null ? [] : [status.leader])));
   const [leader] = leaders;
   if (leaders.size === 1 && leader !== null) return good('leader', `${leader}, as all say`);
   if (leaders.size === 0 || (leaders.size === 1 && leader === null))
@@ -215,86 +226,91 @@ function findLeader(seen: readonly Seen[]): Finding {
       'leader',
       'nobody knows one: too few nodes reach each other. Look at the network between them',
     );
-  const told = seen.flatMap(({ member, status }) =>
+  const details = reports.flatMap(({ member, status }) =>
     status === null ? [] : [`${member.id}: ${status.leader ?? 'none'}`],
   );
-  return bad('leader', `nodes disagree (${told.join(', ')}). If that stays so, they do not reach each other`);
-}
-
-function findLag(seen: readonly Seen[]): Finding {
-  const last = Math.max(0, ...seen.map(({ status }) => status?.last ?? 0));
-  const late = seen.filter(({ status }) => status !== null && last - status.applied > FAR_BEHIND);
-  if (late.length === 0) return good('replication', 'all have nearly everything');
-  const who = late.map(({ member, status }) => `${member.id} by ${last - (status?.applied ?? 0)} entries`);
   return bad(
-    'replication',
-    `behind are ${who.join(', ')}. Look at their disks and processors, and at the network`,
+    'leader',
+    `nodes disagree (${details.join(', ')}). If that stays so, they do not reach each other`,
   );
 }
 
-function findVersions(seen: readonly Seen[]): Finding {
+function findLag(reports: readonly MemberReport[]): Finding {
+  const last = Math.max(0, ...reports.map(({ status }) => status?.last ?? 0));
+  const late = reports.filter(({ status }) => status !== null && last - status.applied > FAR_BEHIND);
+  if (late.length === 0) return good('replication', 'all have nearly everything');
+  const names = late.map(({ member, status }) => `${member.id} by ${last - (status?.applied ?? 0)} entries`);
+  return bad(
+    'replication',
+    `behind are ${names.join(', ')}. Look at their disks and processors, and at the network`,
+  );
+}
+
+function findVersions(reports: readonly MemberReport[]): Finding {
   const versions = new Map(
-    seen.flatMap(({ member, status }) => (status === null ? [] : [[member.id, status.version ?? 'unknown']])),
+    reports.flatMap(({ member, status }) =>
+      status === null ? [] : [[member.id, status.version ?? 'unknown']],
+    ),
   );
   const [first, ...others] = new Set(versions.values());
   if (others.length === 0) return good('releases', `all run ${first ?? 'an unknown one'}`);
-  const told = [...versions].map(([id, version]) => `${id} ${version}`).join(', ');
-  return note('releases', `they differ (${told}). What is new waits until all nodes are upgraded`);
+  const details = [...versions].map(([id, version]) => `${id} ${version}`).join(', ');
+  return note('releases', `they differ (${details}). What is new waits until all nodes are upgraded`);
 }
 
-function findClocks(seen: readonly Seen[]): Finding {
-  const leads = seen.flatMap(({ member, clockLeadMs }) =>
-    clockLeadMs === null ? [] : [{ id: member.id, ms: clockLeadMs }],
+function findClocks(reports: readonly MemberReport[]): Finding {
+  const offsets = reports.flatMap(({ member, clockOffsetMs }) =>
+    clockOffsetMs === null ? [] : [{ id: member.id, ms: clockOffsetMs }],
   );
-  const sorted = leads.sort((a, b) => a.ms - b.ms);
+  const sorted = offsets.sort((a, b) => a.ms - b.ms);
   const middle = sorted[Math.floor(sorted.length / 2)]?.ms ?? 0;
   const wrong = sorted.filter(({ ms }) => Math.abs(ms - middle) > CLOCKS_APART_MS);
   if (wrong.length === 0) return good('clocks', 'they agree');
-  const told = wrong.map(({ id, ms }) => {
+  const details = wrong.map(({ id, ms }) => {
     const apart = Math.round((ms - middle) / 1_000);
     return `${id} is ${Math.abs(apart)} s ${apart < 0 ? 'behind' : 'ahead'}`;
   });
   return note(
     'clocks',
-    `${told.join(', ')}. Data is safe, but logs and certificates go by the time: use a time service (NTP)`,
+    `${details.join(', ')}. Data is safe, but logs and certificates go by the time: use a time service (NTP)`,
   );
 }
 
-function findDisks(seen: readonly Seen[]): Finding {
-  const disks = seen.flatMap(({ member, status }) =>
+function findDisks(reports: readonly MemberReport[]): Finding {
+  const disks = reports.flatMap(({ member, status }) =>
     typeof status?.syncMs === 'number' ? [{ id: member.id, ms: status.syncMs }] : [],
   );
   if (disks.length === 0)
     return note('disks', 'no node tells how long a write takes; they run an older release');
-  const told = disks
+  const details = disks
     .map(({ id, ms }) => `${id} ${ms < FAST_SYNC_MS ? ms.toFixed(1) : Math.round(ms)} ms`)
     .join(', ');
   const slowest = Math.max(...disks.map(({ ms }) => ms));
-  if (slowest < FAST_SYNC_MS) return good('disks', `a write is durable after: ${told}`);
-  const text = `a write is durable only after: ${told}. Every write waits for a majority: use faster disks`;
+  if (slowest < FAST_SYNC_MS) return good('disks', `a write is durable after: ${details}`);
+  const text = `a write is durable only after: ${details}. Every write waits for a majority: use faster disks`;
   return slowest < SLOW_SYNC_MS ? note('disks', text) : bad('disks', text);
 }
 
-function findConditions(seen: readonly Seen[]): Finding[] {
-  return seen.flatMap(({ member, conditions }) =>
+function findConditions(reports: readonly MemberReport[]): Finding[] {
+  return reports.flatMap(({ member, conditions }) =>
     conditions.filter(({ ok }) => !ok).map(({ name, detail }) => bad(name, `${member.id}: ${detail}`)),
   );
 }
 
 /** Whoever only tries things out on one computer need not hear of it. */
-function findOpenDoors(seen: readonly Seen[]): Finding[] {
-  const open = seen.filter(({ member }) => isPlainAndFar(member.clientUrl));
+function findUnencrypted(reports: readonly MemberReport[]): Finding[] {
+  const open = reports.filter(({ member }) => isRemotePlaintext(member.clientUrl));
   if (open.length === 0) return [];
-  const who = open.map(({ member }) => member.id).join(', ');
+  const names = open.map(({ member }) => member.id).join(', ');
   return [
     note(
       'encryption',
-      `clients of ${who} are not encrypted. Make certificates with seaworthy-server certs, and set --tls-dir`,
+      `clients of ${names} are not encrypted. Make certificates with seaworthy-server certs, and set --tls-dir`,
     ),
   ];
 }
 
-function isPlainAndFar(url: Endpoint | null): boolean {
+function isRemotePlaintext(url: Endpoint | null): boolean {
   return url !== null && url.startsWith('http:') && !/^http:\/\/(?:localhost|127\.|\[::1\])/.test(url);
 }
 

@@ -1,8 +1,8 @@
 import type { SeaworthyError } from '../errors.ts';
 import { statusUrl, type Endpoint } from '../system/endpoint.ts';
 import type { ClientPorts } from '../system/ports.ts';
-import { answerWithin } from '../system/timeouts.ts';
-import { Fields } from './http/fields.ts';
+import { withTimeout } from '../system/timeouts.ts';
+import { JsonFields } from './http/json-fields.ts';
 
 /** What one server says of itself. Log positions are indices, from 0 for none. */
 export interface ServerStatus {
@@ -34,12 +34,12 @@ export async function fetchStatus(
   signals: readonly AbortSignal[],
 ): Promise<ServerStatus> {
   const time = { clock, timeoutMs, signals };
-  const body = await answerWithin(endpoint, time, (signal) => fetchJson(statusUrl(endpoint), signal));
+  const body = await withTimeout(endpoint, time, (signal) => fetchJson(statusUrl(endpoint), signal));
   return readStatus(endpoint, body);
 }
 
 export function readStatus(endpoint: Endpoint, body: unknown): ServerStatus {
-  const status = new Fields(endpoint, 'the status', body);
+  const status = new JsonFields(endpoint, 'the status', body);
   return {
     endpoint,
     reachable: true,

@@ -45,7 +45,7 @@ function frameOf(bytes: Uint8Array, flag: number): Buffer {
 }
 
 /** Encrypts and numbers frames. */
-class Frames {
+class FrameCipher {
   readonly #key: Buffer | null;
   readonly #header: Buffer;
   #number = 0;
@@ -99,12 +99,18 @@ class Frames {
 export class BackupWriter {
   readonly header: BackupHeader;
   readonly #file: FileHandle;
-  readonly #frames: Frames;
+  readonly #frames: FrameCipher;
   readonly #hash: Hash;
   /** Frames so far. */
   #count: number;
 
-  private constructor(file: FileHandle, header: BackupHeader, frames: Frames, hash: Hash, count: number) {
+  private constructor(
+    file: FileHandle,
+    header: BackupHeader,
+    frames: FrameCipher,
+    hash: Hash,
+    count: number,
+  ) {
     this.#file = file;
     this.header = header;
     this.#frames = frames;
@@ -122,7 +128,7 @@ export class BackupWriter {
     const salt = passphrase === null ? null : randomBytes(SALT_BYTES).toString('base64');
     const header: BackupHeader = { ...about, salt };
     const line = headerLine(header, isBinary(passphrase));
-    const frames = new Frames(line, passphrase);
+    const frames = new FrameCipher(line, passphrase);
     const file = await open(path, 'w', 0o600);
     await file.writeFile(Buffer.concat([Buffer.from(MAGIC), line]));
     return new BackupWriter(file, header, frames, createHash('sha256'), 0);
@@ -197,7 +203,7 @@ class BackupReader {
   readonly #file: FileHandle;
   readonly #line: Buffer;
   readonly #passphrase: BackupKey | null;
-  readonly #frames: Frames;
+  readonly #frames: FrameCipher;
 
   private constructor(file: FileHandle, line: Buffer, position: number, passphrase: BackupKey | null) {
     this.#file = file;
@@ -207,7 +213,7 @@ class BackupReader {
     const { header, hasBinaryKey } = headerIn(line);
     this.header = header;
     this.hasWeakKey = !hasBinaryKey && isBinary(passphrase);
-    this.#frames = new Frames(line, passphrase);
+    this.#frames = new FrameCipher(line, passphrase);
   }
 
   static async begin(file: FileHandle, passphrase: BackupKey | null): Promise<BackupReader> {
@@ -221,8 +227,8 @@ class BackupReader {
   }
 
   /** Those that go on behind the first `count`. */
-  frames(count: number): Frames {
-    const frames = new Frames(this.#line, this.#passphrase);
+  frames(count: number): FrameCipher {
+    const frames = new FrameCipher(this.#line, this.#passphrase);
     for (let number = 0; number < count; number++) frames.skip();
     return frames;
   }
@@ -284,9 +290,9 @@ async function* chunksOf(
       if (!hash.digest().equals(frame.bytes))
         throw new BackupError('the backup is damaged: its checksum differs');
       const { size } = await file.stat();
-      const isFilled = size === Math.ceil(reader.position / BLOCK_BYTES) * BLOCK_BYTES + DIGEST_BYTES;
-      if (size !== reader.position && !isFilled) throw new BackupError('the backup goes on after its end');
-      if (isFilled) await checkFilled(file, size);
+      const isPadded = size === Math.ceil(reader.position / BLOCK_BYTES) * BLOCK_BYTES + DIGEST_BYTES;
+      if (size !== reader.position && !isPadded) throw new BackupError('the backup goes on after its end');
+      if (isPadded) await checkPaddedDigest(file, size);
       return;
     }
     throw new BackupError('the backup is not whole: its end is missing');
@@ -296,7 +302,7 @@ async function* chunksOf(
 }
 
 /** Checks the digest behind a backup that a client of etcd saved. */
-async function checkFilled(file: FileHandle, size: number): Promise<void> {
+async function checkPaddedDigest(file: FileHandle, size: number): Promise<void> {
   const hash = createHash('sha256');
   const end = size - DIGEST_BYTES;
   for await (const piece of file.createReadStream({ start: 0, end: end - 1, autoClose: false }))

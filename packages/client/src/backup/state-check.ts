@@ -52,7 +52,7 @@ export async function checkState(header: BackupHeader, chunks: AsyncIterable<Uin
     }
     [parts, unread] = [[rest], rest.length];
   }
-  demand(state?.hasEnded === true && unread === 0, 'its state does not end with its last record');
+  expectValid(state?.hasEnded === true && unread === 0, 'its state does not end with its last record');
   return bytes;
 }
 
@@ -78,7 +78,7 @@ class State {
 
   constructor(header: BackupHeader, fields: Readonly<Record<string, unknown>>) {
     const { format, version, logTime, settings, marks } = fields;
-    demand(
+    expectValid(
       format === 'seaworthy-kv' && typeof settings === 'object' && settings !== null,
       'it holds no state of a store',
     );
@@ -97,23 +97,23 @@ class State {
     if (version !== 1) checkMarks(marks);
     if (this.#level >= 5) {
       for (const name of ['floor', 'sessionBase']) field(name);
-      demand(field('compacted') <= this.#since + 1, 'its history begins before its oldest revision');
+      expectValid(field('compacted') <= this.#since + 1, 'its history begins before its oldest revision');
     }
-    demand(
+    expectValid(
       header.revision === this.#revision && header.keys === keys,
       'its header does not describe its state',
     );
   }
 
   add(type: number, body: Buffer, checksumBefore: number): void {
-    demand(!this.hasEnded, 'its state goes on after its last record');
+    expectValid(!this.hasEnded, 'its state goes on after its last record');
     if (type === RECORD.key || type === RECORD.leasedKey || type === RECORD.change) this.#addKey(type, body);
     else if (type === RECORD.lease || type === RECORD.inheritedLease) this.#addLease(body);
     else if (type === RECORD.session) this.#addSession(body);
     else if (type === RECORD.answer) this.#addAnswer(body);
     else {
-      demand(type === RECORD.end, `record type ${type} is unknown`);
-      demand(
+      expectValid(type === RECORD.end, `record type ${type} is unknown`);
+      expectValid(
         body.length === 4 && body.readUInt32LE() === checksumBefore,
         'the checksum of its state differs',
       );
@@ -126,15 +126,15 @@ class State {
     if (type !== RECORD.key) leaseAt(body, 4);
     const start = (type === RECORD.key ? 4 : 5) * NUMBER_BYTES;
     const end = start + wholeAt(body, 3);
-    demand(end <= body.length, 'a key reaches beyond its record');
+    expectValid(end <= body.length, 'a key reaches beyond its record');
     const keys = this.#keys[crc32(body.subarray(start, end)) % MAPS] as Map<string, Newest>;
     const key = body.toString('latin1', start, end);
     const before = keys.get(key);
     if (type === RECORD.change) this.#checkChange({ version, modRevision }, before);
     else {
-      demand(before === undefined, 'a key is there twice');
+      expectValid(before === undefined, 'a key is there twice');
       const isPossible = createRevision >= 1 && createRevision <= modRevision && modRevision <= this.#since;
-      demand(isPossible && version >= 1, 'a key has revisions that it cannot have');
+      expectValid(isPossible && version >= 1, 'a key has revisions that it cannot have');
     }
     this.#missing.keys -= Math.sign(version) - Math.sign(before?.version ?? 0);
     keys.set(key, { version, modRevision });
@@ -144,7 +144,10 @@ class State {
     const follows = version === 0 ? before.version > 0 : version === before.version + 1;
     const isInOrder =
       modRevision > Math.max(this.#since, before.modRevision) && modRevision <= this.#revision;
-    demand(follows && isInOrder, `a change at revision ${modRevision} does not follow from those before`);
+    expectValid(
+      follows && isInOrder,
+      `a change at revision ${modRevision} does not follow from those before`,
+    );
     this.#missing.changes--;
   }
 
@@ -153,18 +156,18 @@ class State {
     const endsAt = numberAt(body, 2);
     if (loggedLeaseTime(numberAt(body, 1)) !== Infinity) {
       wholeAt(body, 1);
-      demand(!Number.isNaN(endsAt), `lease ${id} ends at no time`);
+      expectValid(!Number.isNaN(endsAt), `lease ${id} ends at no time`);
     }
-    demand(!this.#leases.has(id) || id === loggedLeaseId(NaN), `lease ${id} is there twice`);
+    expectValid(!this.#leases.has(id) || id === loggedLeaseId(NaN), `lease ${id} is there twice`);
     this.#leases.add(id);
     this.#missing.leases--;
   }
 
   #addSession(body: Buffer): void {
     const id = wholeAt(body, 0);
-    demand(this.#missing.answers === 0, 'a session lacks answers');
-    demand(!this.#sessions.has(id), `session ${id} is there twice`);
-    demand(
+    expectValid(this.#missing.answers === 0, 'a session lacks answers');
+    expectValid(!this.#sessions.has(id), `session ${id} is there twice`);
+    expectValid(
       time(numberAt(body, 1), 'the last use of a session') <= this.#logTime,
       `session ${id} was used after the end of the log`,
     );
@@ -178,13 +181,13 @@ class State {
   #addAnswer(body: Buffer): void {
     const sequence = wholeAt(body, 0);
     const isNew = sequence >= this.#floor && !this.#answered.has(sequence);
-    demand(this.#missing.answers-- > 0 && isNew, 'an answer belongs to no session');
+    expectValid(this.#missing.answers-- > 0 && isNew, 'an answer belongs to no session');
     this.#answered.add(sequence);
     try {
       decodeReply(body, NUMBER_BYTES);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      demand(false, error.message);
+      expectValid(false, error.message);
     }
   }
 
@@ -192,37 +195,37 @@ class State {
     const { keys, ...others } = this.#missing;
     // Release 0.1.0 still counts a key that vanished at its 2^32nd change.
     const mayHaveWrapped = this.#level < 5 ? Math.floor(this.#revision / 2 ** 32) : 0;
-    demand(keys >= 0 && keys <= mayHaveWrapped, 'it does not have as many keys as it says');
+    expectValid(keys >= 0 && keys <= mayHaveWrapped, 'it does not have as many keys as it says');
     for (const [name, count] of Object.entries(others))
-      demand(count === 0, `it does not have as many ${name} as it says`);
+      expectValid(count === 0, `it does not have as many ${name} as it says`);
     this.hasEnded = true;
   }
 }
 
 function checkMarks(marks: unknown): void {
-  demand(Array.isArray(marks), 'marks is no list');
+  expectValid(Array.isArray(marks), 'marks is no list');
   for (const mark of marks as readonly (Readonly<Record<string, unknown>> | null)[]) {
     time(mark?.['time'], 'the time of a mark');
     whole(mark?.['revision'], 'the revision of a mark');
   }
 }
 
-function demand(holds: boolean, otherwise: string): void {
+function expectValid(holds: boolean, otherwise: string): void {
   if (!holds) throw new BackupError(`the backup cannot be restored: ${otherwise}`);
 }
 
 function whole(value: unknown, name: string): number {
-  demand(Number.isSafeInteger(value) && (value as number) >= 0, `${name} is not a whole number`);
+  expectValid(Number.isSafeInteger(value) && (value as number) >= 0, `${name} is not a whole number`);
   return value as number;
 }
 
 function time(value: unknown, name: string): number {
-  demand(typeof value === 'number' && value >= 0, `${name} is not a time`);
+  expectValid(typeof value === 'number' && value >= 0, `${name} is not a time`);
   return value as number;
 }
 
 function numberAt(body: Buffer, position: number): number {
-  demand(body.length >= (position + 1) * NUMBER_BYTES, 'a record is too short');
+  expectValid(body.length >= (position + 1) * NUMBER_BYTES, 'a record is too short');
   return body.readDoubleLE(position * NUMBER_BYTES);
 }
 

@@ -34,7 +34,7 @@ export interface LoadContext {
 
 const PROGRESS_MS = 1000;
 /** What is still open after a signal, or after all patience, gets so long. */
-const HURRY_MS = 1000;
+const FINAL_DRAIN_MS = 1000;
 
 /** Tells every second how far a phase has come, until the returned function is called. */
 export function reportProgress(
@@ -70,8 +70,8 @@ export async function waitAtMost(
 /** Begins nothing more, and waits for what is open; how many operations were given up. */
 export async function drain({ clock, drainMs, aborted }: LoadContext, engine: Engine): Promise<number> {
   engine.stop();
-  await waitAtMost(clock, drainMs, engine.quiet, aborted);
-  if (engine.open > 0) await waitAtMost(clock, HURRY_MS, engine.quiet);
+  await waitAtMost(clock, drainMs, engine.drained, aborted);
+  if (engine.open > 0) await waitAtMost(clock, FINAL_DRAIN_MS, engine.drained);
   engine.abandon();
   return engine.open;
 }

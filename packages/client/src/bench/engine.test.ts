@@ -68,7 +68,7 @@ describe('a closed loop', () => {
 
   it('is quiet when the operations have come to their end', async () => {
     const engine = await start({ inFlight: 4, operations: 10 });
-    await clock.until(engine.quiet);
+    await clock.until(engine.drained);
     expect(ends).toHaveLength(10);
     expect(clock.monotonicNow()).toBe(30);
   });
@@ -77,7 +77,7 @@ describe('a closed loop', () => {
     const engine = await start({ inFlight: 2 });
     await clock.advance(15);
     engine.stop();
-    await clock.until(engine.quiet);
+    await clock.until(engine.drained);
     expect([starts.length, ends.length, clock.monotonicNow()]).toEqual([4, 4, 20]);
   });
 
@@ -139,7 +139,7 @@ describe('an open loop', () => {
     await clock.advance(20);
     engine.stop();
     expect(clock.timers).toBe(0);
-    await clock.until(engine.quiet);
+    await clock.until(engine.drained);
   });
 });
 

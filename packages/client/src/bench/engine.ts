@@ -21,7 +21,7 @@ export interface EngineOptions {
 }
 
 /** A place for one open operation. */
-interface Lane {
+interface Slot {
   readonly connection: LoadConnection;
   readonly done: Done;
   state: 'idle' | 'starting' | 'open';
@@ -29,13 +29,13 @@ interface Lane {
 }
 
 /** A place whose operation failed rests for so long, so that a system that refuses everything is not hammered. */
-const REST_MS = 10;
+const ERROR_BACKOFF_MS = 10;
 
 /** Keeps operations going. It makes no promise, closure or timer per operation, for what it costs is in the figures. */
 export class Engine {
   readonly #options: EngineOptions;
   /** A ring, so that places, and with them connections, take turns. */
-  readonly #idle: Lane[];
+  readonly #idle: Slot[];
   #idleFrom = 0;
   #idleCount: number;
   /** Since when there has been an idle place. */
@@ -44,13 +44,13 @@ export class Engine {
   #stopped = false;
   #abandoned = false;
   #wake: Cancel | undefined;
-  #becomeQuiet!: () => void;
+  #onDrained!: () => void;
   /** Resolves once no operation is open and none will begin. */
-  readonly quiet: Promise<void> = new Promise((resolve) => (this.#becomeQuiet = resolve));
+  readonly drained: Promise<void> = new Promise((resolve) => (this.#onDrained = resolve));
 
   constructor(options: EngineOptions) {
     this.#options = options;
-    this.#idle = Array.from({ length: options.inFlight }, (_, place) => this.#newLane(place));
+    this.#idle = Array.from({ length: options.inFlight }, (_, index) => this.#newSlot(index));
     this.#idleCount = this.#idle.length;
   }
 
@@ -60,7 +60,7 @@ export class Engine {
   }
 
   start(): void {
-    this.#pump(this.#options.clock.monotonicNow());
+    this.#startDue(this.#options.clock.monotonicNow());
   }
 
   /** No further operation begins. */
@@ -68,7 +68,7 @@ export class Engine {
     this.#stopped = true;
     this.#wake?.();
     this.#wake = undefined;
-    this.#checkQuiet();
+    this.#checkDrained();
   }
 
   /** The observer hears nothing more of operations that are still open. */
@@ -77,21 +77,21 @@ export class Engine {
     this.#abandoned = true;
   }
 
-  #newLane(place: number): Lane {
+  #newSlot(index: number): Slot {
     const { connections } = this.#options;
-    const lane: Lane = {
-      connection: connections[place % connections.length] as LoadConnection,
+    const slot: Slot = {
+      connection: connections[index % connections.length] as LoadConnection,
       done: (error) => {
-        this.#onDone(lane, error);
+        this.#onDone(slot, error);
       },
       state: 'idle',
       intendedAt: 0,
     };
-    return lane;
+    return slot;
   }
 
   /** Begins what is due for as long as there are idle places. */
-  #pump(now: number): void {
+  #startDue(now: number): void {
     const { pacing } = this.#options;
     while (this.#idleCount > 0 && !this.#stopped) {
       const at = pacing.next(now);
@@ -111,46 +111,46 @@ export class Engine {
       return;
     }
     pacing.taken();
-    const lane = this.#takeIdle();
-    lane.intendedAt = at;
-    lane.state = 'starting';
+    const slot = this.#takeIdle();
+    slot.intendedAt = at;
+    slot.state = 'starting';
     this.#open++;
     observer.onStart(at, Math.max(at, this.#idleSince), now);
-    lane.connection.start(operation, lane.done);
-    lane.state = 'open';
+    slot.connection.start(operation, slot.done);
+    slot.state = 'open';
   }
 
-  #onDone(lane: Lane, error: unknown): void {
+  #onDone(slot: Slot, error: unknown): void {
     if (this.#abandoned) return;
-    if (lane.state !== 'open')
+    if (slot.state !== 'open')
       throw new Error(
-        lane.state === 'idle' ? 'an operation ended twice' : 'an operation ended while it was begun',
+        slot.state === 'idle' ? 'an operation ended twice' : 'an operation ended while it was begun',
       );
     const { clock, observer } = this.#options;
     const now = clock.monotonicNow();
-    lane.state = 'idle';
+    slot.state = 'idle';
     this.#open--;
-    observer.onDone(lane.intendedAt, now, error);
-    if (error === null) this.#rejoin(lane, now);
+    observer.onDone(slot.intendedAt, now, error);
+    if (error === null) this.#release(slot, now);
     else
-      clock.schedule(REST_MS, () => {
-        this.#rejoin(lane, clock.monotonicNow());
+      clock.schedule(ERROR_BACKOFF_MS, () => {
+        this.#release(slot, clock.monotonicNow());
       });
-    if (this.#stopped) this.#checkQuiet();
+    if (this.#stopped) this.#checkDrained();
   }
 
-  #rejoin(lane: Lane, now: number): void {
+  #release(slot: Slot, now: number): void {
     if (this.#idleCount === 0) this.#idleSince = now;
-    this.#idle[(this.#idleFrom + this.#idleCount) % this.#idle.length] = lane;
+    this.#idle[(this.#idleFrom + this.#idleCount) % this.#idle.length] = slot;
     this.#idleCount++;
-    this.#pump(now);
+    this.#startDue(now);
   }
 
-  #takeIdle(): Lane {
-    const lane = this.#idle[this.#idleFrom] as Lane;
+  #takeIdle(): Slot {
+    const slot = this.#idle[this.#idleFrom] as Slot;
     this.#idleFrom = (this.#idleFrom + 1) % this.#idle.length;
     this.#idleCount--;
-    return lane;
+    return slot;
   }
 
   #wakeIn(delayMs: number): void {
@@ -158,11 +158,11 @@ export class Engine {
     const { clock } = this.#options;
     this.#wake = clock.schedule(delayMs, () => {
       this.#wake = undefined;
-      this.#pump(clock.monotonicNow());
+      this.#startDue(clock.monotonicNow());
     });
   }
 
-  #checkQuiet(): void {
-    if (this.#stopped && this.#open === 0) this.#becomeQuiet();
+  #checkDrained(): void {
+    if (this.#stopped && this.#open === 0) this.#onDrained();
   }
 }

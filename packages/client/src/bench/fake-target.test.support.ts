@@ -11,12 +11,12 @@ export interface Taken {
 }
 
 /** What becomes of an operation, and how many milliseconds later; `never`: nothing. */
-export type Fate = { readonly afterMs: number; readonly error?: unknown } | 'never';
+export type Behaviour = { readonly afterMs: number; readonly error?: unknown } | 'never';
 
 /** A system on virtual time whose behaviour a test writes; unless told otherwise it takes 10 ms for everything. */
 export class FakeTarget implements LoadTarget {
   readonly taken: Taken[] = [];
-  fate: (taken: Taken) => Fate = () => ({ afterMs: 10 });
+  fate: (taken: Taken) => Behaviour = () => ({ afterMs: 10 });
   onOpen: (connection: number, signal: AbortSignal | undefined) => Promise<void> = () => Promise.resolve();
   /** Operations that are open, and the most that ever were. */
   openNow = 0;

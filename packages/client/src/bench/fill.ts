@@ -30,7 +30,7 @@ export async function fill(context: LoadContext): Promise<number> {
   });
   const stopReports = reportProgress(context, 'fill', 0, recorder);
   engine.start();
-  await Promise.race([engine.quiet, aborted]);
+  await Promise.race([engine.drained, aborted]);
   await drain(context, engine);
   stopReports();
   if (failures.length > 0) throw failures[0];

@@ -34,7 +34,7 @@ export function keyPicker(
 ): () => number {
   switch (distribution) {
     case 'sequential':
-      return inTurn(keys);
+      return roundRobin(keys);
     case 'uniform':
       return () => Math.floor(unit(random) * keys);
     case 'zipfian':
@@ -42,7 +42,7 @@ export function keyPicker(
   }
 }
 
-function inTurn(keys: number): () => number {
+function roundRobin(keys: number): () => number {
   let next = 0;
   return () => next++ % keys;
 }

@@ -1,12 +1,12 @@
 import { invalidArgument } from '../errors.ts';
-import { Checks } from './checks.ts';
+import { OptionReader } from './option-reader.ts';
 import { OPERATION_KINDS, type OperationKind } from './target.ts';
 
 /** How many of each kind of operation there are to so many of the others. */
 export type Mix = Partial<Record<OperationKind, number>>;
 
 const DISTRIBUTIONS = ['uniform', 'sequential', 'zipfian'] as const;
-const MOST_SECONDS = 86_400;
+const MAX_SECONDS = 86_400;
 
 /** A load as data, all defaults in place. Lengths are in bytes. */
 export interface LoadPlan {
@@ -41,41 +41,42 @@ export type LoadPlanInput = { [Name in keyof LoadPlan]?: LoadPlan[Name] | undefi
 
 /** Checks a plan and puts the defaults in place. Throws `invalid_argument`, which tells all mistakes at once. */
 export function parsePlan(input: unknown): LoadPlan {
-  const checks = new Checks(input);
-  const mix = parseMix(checks);
+  const reader = new OptionReader(input);
+  const mix = parseMix(reader);
   const plan: LoadPlan = {
     mix,
-    valueBytes: checks.whole('valueBytes', 1, 1_048_576, 256),
-    keyBytes: checks.whole('keyBytes', 16, 4096, 16),
-    keys: checks.whole('keys', 1, 100_000_000, 1000),
-    distribution: checks.oneOf('distribution', DISTRIBUTIONS, 'uniform'),
-    inFlight: checks.whole('inFlight', 1, 65_536, 64),
-    connections: checks.whole('connections', 1, 10_000, 1),
-    rate: checks.has('rate', null) ? null : checks.positive('rate', 10_000_000, null),
-    warmupSeconds: checks.has('warmupSeconds', 0) ? 0 : checks.positive('warmupSeconds', MOST_SECONDS, 2),
-    seconds: checks.positive('seconds', MOST_SECONDS, 5),
-    rounds: checks.whole('rounds', 1, 1000, 3),
-    seed: checks.whole('seed', 0, 0xffff_ffff, 1),
-    fill: checks.flag('fill', needsKeys(mix)),
+    valueBytes: reader.whole('valueBytes', 1, 1_048_576, 256),
+    keyBytes: reader.whole('keyBytes', 16, 4096, 16),
+    keys: reader.whole('keys', 1, 100_000_000, 1000),
+    distribution: reader.oneOf('distribution', DISTRIBUTIONS, 'uniform'),
+    inFlight: reader.whole('inFlight', 1, 65_536, 64),
+    connections: reader.whole('connections', 1, 10_000, 1),
+    rate: reader.has('rate', null) ? null : reader.positive('rate', 10_000_000, null),
+    warmupSeconds: reader.has('warmupSeconds', 0) ? 0 : reader.positive('warmupSeconds', MAX_SECONDS, 2),
+    seconds: reader.positive('seconds', MAX_SECONDS, 5),
+    rounds: reader.whole('rounds', 1, 1000, 3),
+    seed: reader.whole('seed', 0, 0xffff_ffff, 1),
+    fill: reader.flag('fill', needsKeys(mix)),
   };
-  checks.noMore();
-  if (plan.connections > plan.inFlight) checks.fault('inFlight: expected at least the number of connections');
-  if (checks.faults.length > 0) throw invalidArgument(`not a load plan: ${checks.faults.join('; ')}`);
+  reader.rejectUnknown();
+  if (plan.connections > plan.inFlight)
+    reader.addError('inFlight: expected at least the number of connections');
+  if (reader.errors.length > 0) throw invalidArgument(`not a load plan: ${reader.errors.join('; ')}`);
   return plan;
 }
 
-function parseMix(checks: Checks): Mix {
-  const parts = checks.object('mix', { put: 1 });
+function parseMix(reader: OptionReader): Mix {
+  const parts = reader.object('mix', { put: 1 });
   const mix: Mix = {};
   for (const name of parts.names) {
     const kind = OPERATION_KINDS.find((each) => each === name);
     if (kind !== undefined) mix[kind] = parts.whole(kind, 1, 1_000_000, 1);
   }
-  parts.noMore();
-  if (parts.names.length === 0) checks.fault('mix: expected at least one kind of operation');
+  parts.rejectUnknown();
+  if (parts.names.length === 0) reader.addError('mix: expected at least one kind of operation');
   for (const kind of ['cas', 'txn'] as const)
     if (mix.append !== undefined && mix[kind] !== undefined)
-      checks.fault(
+      reader.addError(
         `mix: append and ${kind} cannot be combined, because appends change the value that ${kind} expects`,
       );
   return mix;

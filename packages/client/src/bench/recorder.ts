@@ -10,7 +10,7 @@ export interface ProcessMeter {
   activeMs(): number;
 }
 
-interface Mark {
+interface Sample {
   readonly at: number;
   readonly cpuSeconds: number;
   readonly activeMs: number;
@@ -22,7 +22,7 @@ export class Recorder implements LoadObserver {
   readonly #lag = new Histogram();
   readonly #errors = new Map<string, number>();
   readonly #meter: ProcessMeter;
-  readonly #begin: Mark;
+  readonly #begin: Sample;
   readonly #paced: boolean;
   #operations = 0;
   #failures = 0;
@@ -30,12 +30,12 @@ export class Recorder implements LoadObserver {
   #stallMs = 0;
   #heldBack = 0;
   #backlog = 0;
-  #end: Mark | undefined;
+  #end: Sample | undefined;
 
   /** `paced`: operations begin at a rate, and how late they are is of interest. */
   constructor(now: number, meter: ProcessMeter, paced: boolean, lastSuccessAt = now) {
     this.#meter = meter;
-    this.#begin = this.#mark(now);
+    this.#begin = this.#sample(now);
     this.#paced = paced;
     this.#lastSuccessAt = lastSuccessAt;
   }
@@ -88,7 +88,7 @@ export class Recorder implements LoadObserver {
   end(now: number, backlog: number): void {
     this.#backlog = backlog;
     this.#stallMs = Math.max(this.#stallMs, now - this.#lastSuccessAt);
-    this.#end = this.#mark(now);
+    this.#end = this.#sample(now);
   }
 
   result(): RoundResult {
@@ -109,7 +109,7 @@ export class Recorder implements LoadObserver {
     };
   }
 
-  #mark(at: number): Mark {
+  #sample(at: number): Sample {
     return { at, cpuSeconds: this.#meter.cpuSeconds(), activeMs: this.#meter.activeMs() };
   }
 }

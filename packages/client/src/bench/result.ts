@@ -121,7 +121,7 @@ function spreadOf(rounds: readonly RoundResult[]): LoadResult['spread'] {
 /** The median of an even number of figures is the mean of the two in the middle. */
 function spread(figures: readonly number[]): Spread {
   const sorted = figures.toSorted((a, b) => a - b);
-  const at = (place: number): number => sorted[place] as number;
+  const at = (index: number): number => sorted[index] as number;
   const last = sorted.length - 1;
   return {
     median: (at(Math.floor(last / 2)) + at(Math.ceil(last / 2))) / 2,

@@ -26,12 +26,12 @@ export class Rounds implements LoadObserver {
       observer: this,
     });
     engine.start();
-    if (plan.warmupSeconds > 0) await this.#stretch('warm-up', plan.warmupSeconds);
+    if (plan.warmupSeconds > 0) await this.#runPhase('warm-up', plan.warmupSeconds);
     while (this.#done.length < plan.rounds && signal?.aborted !== true) {
       this.#report();
       this.#recorder = this.#newRecorder(this.#recorder.lastSuccessAt);
       this.#done.push(this.#recorder);
-      await this.#stretch('round', plan.seconds);
+      await this.#runPhase('round', plan.seconds);
       const now = clock.monotonicNow();
       this.#recorder.end(now, pacing.backlog(now));
     }
@@ -54,7 +54,7 @@ export class Rounds implements LoadObserver {
     if (recorder !== undefined) this.#context.onRound(recorder.result(), this.#done.length);
   }
 
-  async #stretch(phase: LoadProgress['phase'], seconds: number): Promise<void> {
+  async #runPhase(phase: LoadProgress['phase'], seconds: number): Promise<void> {
     const stopReports = reportProgress(this.#context, phase, this.#done.length, this.#recorder);
     await waitAtMost(this.#context.clock, seconds * 1000, this.#context.aborted);
     stopReports();

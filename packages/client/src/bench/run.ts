@@ -35,13 +35,13 @@ export async function runLoad(
   target: LoadTarget,
   options: RunOptions = {},
 ): Promise<LoadResult> {
-  const sound = parsePlan(plan);
+  const parsed = parsePlan(plan);
   const { signal } = options;
-  const connections = await openAll(target, sound.connections, signal);
+  const connections = await openAll(target, parsed.connections, signal);
   const over = new AbortController();
   try {
     const context: LoadContext = {
-      plan: sound,
+      plan: parsed,
       connections,
       clock: options.clock ?? systemClock,
       meter: options.meter ?? processMeter,
@@ -51,9 +51,9 @@ export async function runLoad(
       onProgress: options.onProgress ?? (() => undefined),
       onRound: options.onRound ?? (() => undefined),
     };
-    const fillSeconds = sound.fill ? await fill(context) : null;
+    const fillSeconds = parsed.fill ? await fill(context) : null;
     const recorders = isAborted(signal) ? [] : await new Rounds(context).run();
-    return summarize(sound, fillSeconds, recorders, isAborted(signal));
+    return summarize(parsed, fillSeconds, recorders, isAborted(signal));
   } finally {
     over.abort();
     await closeAll(connections);

@@ -1,5 +1,5 @@
 import { connect, type Client } from '../client.ts';
-import type { TransactionPlan } from '../keys/caller.ts';
+import type { TransactionPlan } from '../keys/backend.ts';
 import type { CasResult, StoredValue } from '../keys/single-results.ts';
 import type { ClientOptions } from '../options.ts';
 import { parseEndpoints } from '../system/endpoint.ts';
@@ -15,8 +15,8 @@ export function seaworthyTarget(options: ClientOptions): LoadTarget {
   return {
     open: async (signal) => {
       const first = opened++ % endpoints.length;
-      const turned = [...endpoints.slice(first), ...endpoints.slice(0, first)];
-      return new ClientConnection(await connectUnless(signal, { ...options, endpoints: turned }));
+      const rotated = [...endpoints.slice(first), ...endpoints.slice(0, first)];
+      return new ClientConnection(await connectUnless(signal, { ...options, endpoints: rotated }));
     },
   };
 }

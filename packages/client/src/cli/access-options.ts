@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import type { ClientOptions } from '../options.ts';
 import { UsageError, type CliIo } from './io.ts';
-import { askPassword } from './password.ts';
+import { promptPassword } from './password.ts';
 
 /** How the command line reaches servers, and who it is to them. */
 export type AccessOptions = Pick<ClientOptions, 'tls' | 'user' | 'password' | 'token'>;
@@ -23,7 +23,8 @@ export function textIn(env: CliIo['env'], name: string): string | undefined {
 export async function accessOf({ tlsDir, user }: AccessFlags, io: CliIo): Promise<AccessOptions> {
   const tls = tlsDir === undefined ? {} : { tls: readTls(tlsDir) };
   if (user !== undefined) {
-    const password = textIn(io.env, 'SEAWORTHY_PASSWORD') ?? (await askPassword(io, `password of ${user}: `));
+    const password =
+      textIn(io.env, 'SEAWORTHY_PASSWORD') ?? (await promptPassword(io, `password of ${user}: `));
     return { ...tls, user, password };
   }
   const token = textIn(io.env, 'SEAWORTHY_TOKEN');

@@ -8,7 +8,7 @@ interface Terminal {
 }
 
 /** Asks for a password on the terminal, without showing it. */
-export async function askPassword(io: Pick<CliIo, 'stdin' | 'stderr'>, question: string): Promise<string> {
+export async function promptPassword(io: Pick<CliIo, 'stdin' | 'stderr'>, question: string): Promise<string> {
   const { stdin, stderr } = io;
   const terminal = stdin as Terminal;
   if (terminal.isTTY !== true)

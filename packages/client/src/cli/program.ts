@@ -8,7 +8,7 @@ import { addCommands } from './commands/index.ts';
 import { EXIT, readAll, UsageError, type CliIo } from './io.ts';
 import { Printer } from './output/printer.ts';
 import { codeOf, newProgram } from './parser.ts';
-import { askPassword } from './password.ts';
+import { promptPassword } from './password.ts';
 import { runRepl } from './repl/repl.ts';
 import { listenToSignals } from './signals.ts';
 import { timeParser } from './times.ts';
@@ -92,8 +92,8 @@ async function newPassword(io: CliIo, user: string): Promise<string> {
     return Buffer.from(await readAll(io.stdin))
       .toString('utf8')
       .replace(/\r?\n$/, '');
-  const first = await askPassword(io, `new password of ${user}: `);
-  if ((await askPassword(io, 'again: ')) === first) return first;
+  const first = await promptPassword(io, `new password of ${user}: `);
+  if ((await promptPassword(io, 'again: ')) === first) return first;
   throw new UsageError('the two passwords differ');
 }
 

@@ -20,9 +20,9 @@ export interface TimeLimits {
 function parseTime(text: string, { minMs = 0, maxMs = MAX_TIMER_MS }: TimeLimits): number {
   const ms = millisecondsOf(text);
   if (Number.isNaN(ms)) throw new InvalidArgumentError(EXPECTED);
-  if (ms < minMs) throw new InvalidArgumentError(`Expected a time of at least ${inTimeUnits(minMs)}.`);
+  if (ms < minMs) throw new InvalidArgumentError(`Expected a time of at least ${formatDuration(minMs)}.`);
   if (ms === 0) throw new InvalidArgumentError('Expected a time above 0.');
-  if (ms > maxMs) throw new InvalidArgumentError(`Expected a time of at most ${inTimeUnits(maxMs)}.`);
+  if (ms > maxMs) throw new InvalidArgumentError(`Expected a time of at most ${formatDuration(maxMs)}.`);
   return ms;
 }
 
@@ -52,7 +52,7 @@ function millisecondsOf(text: string): number {
 }
 
 /** Milliseconds for people. */
-export function inTimeUnits(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   if (ms < 2 * DAY_MS) return `${Number((ms / 1_000).toFixed(1))} s`;
   return `${Math.floor(ms / DAY_MS)} days`;

@@ -24,8 +24,8 @@ export class AddressBook {
   }
 
   /** Notes who answers at `endpoint`. Throws if it belongs to a cluster that the client does not work with. */
-  learn(endpoint: Endpoint, welcome: Welcome, now: number, mayChangeOver = false): void {
-    this.cluster.admit(endpoint, welcome, now, mayChangeOver);
+  learn(endpoint: Endpoint, welcome: Welcome, now: number, maySwitch = false): void {
+    this.cluster.admit(endpoint, welcome, now, maySwitch);
     const {
       node,
       leader,

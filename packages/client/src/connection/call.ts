@@ -10,7 +10,7 @@ import type {
   TraceContext,
 } from '../wire/index.ts';
 import { commandBytes, stampSession, writeCommand } from '../wire/index.ts';
-import { Pending, type Failing, type PendingOptions } from './pending.ts';
+import { Pending, type FailureSource, type PendingOptions } from './pending.ts';
 
 /** What is to become of a call after an answer: it has its result; it waits for another; it is sent again; its session is gone. */
 export type Verdict = 'settled' | 'open' | 'again' | 'expired';
@@ -20,11 +20,11 @@ export interface CallOptions extends PendingOptions {
   /** What the promise resolves to. */
   readonly toResult: (answer: Answer) => unknown;
   /** The way it takes. */
-  readonly channel: Failing;
+  readonly channel: FailureSource;
 }
 
 /** An answer may take so many times as long as the latest one did. */
-const SPARE = 2;
+const LATENCY_MARGIN = 2;
 
 /** Shared by all clients of the process, so that it fills up. Nobody but calls has pieces of it. */
 const slab = new Slab();
@@ -42,13 +42,13 @@ export class Call extends Pending {
   /** Calls are sent in this order. */
   order = 0;
   /** Attempts that ended without a clear answer, so far. */
-  unclearAttempts = 0;
+  indeterminateAttempts = 0;
   #attemptOpen = false;
-  #mark: IdempotencyKey | undefined;
+  #idempotencyKey: IdempotencyKey | undefined;
   #session: Session | undefined;
   #lastError: unknown;
   readonly #toResult: (answer: Answer) => unknown;
-  readonly #channel: Failing;
+  readonly #channel: FailureSource;
 
   constructor(options: CallOptions) {
     super(options);
@@ -60,8 +60,8 @@ export class Call extends Pending {
   }
 
   /** The session and number that make sending this call again harmless; undefined for none. */
-  get mark(): IdempotencyKey | undefined {
-    return this.#mark;
+  get idempotencyKey(): IdempotencyKey | undefined {
+    return this.#idempotencyKey;
   }
 
   /** Makes this call one of a session's. Never after an attempt whose effect is unknown. */
@@ -69,26 +69,29 @@ export class Call extends Pending {
     if (this.mayHaveHappened)
       throw new Error('a command that may have taken effect was given a second identity');
     this.#session = session;
-    this.#mark = session.begin();
-    return this.#mark;
+    this.#idempotencyKey = session.begin();
+    return this.#idempotencyKey;
   }
 
   /**
    * Whether an attempt that begins at `now` is of no use where answers take `answerMs`: it would only make the outcome uncertain.
    * Whoever has most of its time left may try in any case, and whoever may have taken effect is to find out.
    */
-  isTooLate(now: number, answerMs: number): boolean {
+  isTooLate(now: number, latencyMs: number): boolean {
     const leftMs = this.deadline - now;
-    if (leftMs > this.timeoutMs / 2 || leftMs > answerMs * SPARE) return false;
+    if (leftMs > this.timeoutMs / 2 || leftMs > latencyMs * LATENCY_MARGIN) return false;
     return this.changes && !this.mayHaveHappened;
   }
 
   /** The bytes for an attempt that begins now. */
   beginAttempt(): Uint8Array {
-    if (this.#mark !== undefined && this.unclearAttempts === 0) {
+    if (this.#idempotencyKey !== undefined && this.indeterminateAttempts === 0) {
       // As long as no copy of it is about, the command takes the latest floor along, or the answers that the server
       // keeps would pile up behind a long queue. Afterwards, the bytes stay as they are.
-      stampSession(this.bytes, { ...this.#mark, floor: this.#session?.floor ?? this.#mark.floor });
+      stampSession(this.bytes, {
+        ...this.#idempotencyKey,
+        floor: this.#session?.floor ?? this.#idempotencyKey.floor,
+      });
     }
     this.#attemptOpen = true;
     return this.bytes;
@@ -96,7 +99,7 @@ export class Call extends Pending {
 
   /** The connection ended before an answer came. */
   lost(error: SeaworthyError): Verdict {
-    return this.#unclear(error);
+    return this.#indeterminate(error);
   }
 
   /** Whether more answers follow this one. */
@@ -134,7 +137,7 @@ export class Call extends Pending {
       this.#failUnknown(`no definite answer ${after}`, cause);
     } else if (this.#channel.failure?.code === 'cluster_changed') {
       this.fail(this.#channel.failure);
-    } else if (this.#attemptOpen || this.unclearAttempts > 0 || cause === undefined) {
+    } else if (this.#attemptOpen || this.indeterminateAttempts > 0 || cause === undefined) {
       this.fail(new SeaworthyError('timeout', `no answer ${after}`, { cause }));
     } else {
       this.fail(new SeaworthyError('unavailable', `no server accepted the request ${after}`, { cause }));
@@ -142,11 +145,11 @@ export class Call extends Pending {
   }
 
   protected override onSettled(): void {
-    if (this.#mark !== undefined) this.#session?.finish(this.#mark.sequence);
+    if (this.#idempotencyKey !== undefined) this.#session?.finish(this.#idempotencyKey.sequence);
   }
 
   protected override get mayHaveHappened(): boolean {
-    return this.changes && (this.#attemptOpen || this.unclearAttempts > 0);
+    return this.changes && (this.#attemptOpen || this.indeterminateAttempts > 0);
   }
 
   /** Opening a session changes the store too, but a session that nobody knows of changes nothing for anybody. */
@@ -168,10 +171,10 @@ export class Call extends Pending {
         return 'again';
       case 'outcome_unknown':
       case 'internal':
-        return this.#unclear(error);
+        return this.#indeterminate(error);
       case 'session_expired':
         this.#attemptOpen = false;
-        if (this.#mark !== undefined && !this.mayHaveHappened) return 'expired';
+        if (this.#idempotencyKey !== undefined && !this.mayHaveHappened) return 'expired';
         break;
       default:
         this.#attemptOpen = false;
@@ -181,11 +184,11 @@ export class Call extends Pending {
     return 'settled';
   }
 
-  #unclear(error: SeaworthyError): Verdict {
+  #indeterminate(error: SeaworthyError): Verdict {
     this.#attemptOpen = false;
-    this.unclearAttempts++;
+    this.indeterminateAttempts++;
     this.#lastError = error;
-    if (!this.changes || this.#mark !== undefined) return 'again';
+    if (!this.changes || this.#idempotencyKey !== undefined) return 'again';
     this.#failUnknown('it is not retried without a session', error);
     return 'settled';
   }

@@ -4,7 +4,7 @@ import type { Endpoint } from '../system/endpoint.ts';
 import type { Cancel } from '../system/ports.ts';
 import type { Limits, ErrorReply, Reply, Welcome } from '../wire/index.ts';
 import type { Call } from './call.ts';
-import { Seeker, type SeekerOptions } from './leader-finder.ts';
+import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { LeaderProbe } from './leader-probe.ts';
 import type { Link, LinkOwner } from './link.ts';
 import type { ReadyWait } from './pending.ts';
@@ -24,9 +24,9 @@ const ITEM_HEADER_BYTES = 8;
  * one turn of the event loop leave in one frame.
  */
 export class Channel implements LinkOwner {
-  readonly #options: SeekerOptions;
+  readonly #options: LeaderFinderOptions;
   readonly #hooks: ChannelHooks;
-  readonly #seeker: Seeker;
+  readonly #finder: LeaderFinder;
   readonly #probe: LeaderProbe;
   readonly #readyWaits = new Set<ReadyWait>();
   /** Links that are used no more, but still owe answers. */
@@ -42,10 +42,10 @@ export class Channel implements LinkOwner {
   #orders = 0;
   #closed = false;
 
-  constructor(options: SeekerOptions, hooks: ChannelHooks) {
+  constructor(options: LeaderFinderOptions, hooks: ChannelHooks) {
     this.#options = options;
     this.#hooks = hooks;
-    this.#seeker = new Seeker(options, {
+    this.#finder = new LeaderFinder(options, {
       wanted: () => this.#wanted(),
       onFound: (link) => {
         this.#use(link);
@@ -61,7 +61,7 @@ export class Channel implements LinkOwner {
 
   /** Why there is no connection, where that is so and known. */
   get failure(): SeaworthyError | undefined {
-    return this.#current === undefined ? (this.#options.book.cluster.stranger ?? this.#failure) : undefined;
+    return this.#current === undefined ? (this.#options.book.cluster.mismatch ?? this.#failure) : undefined;
   }
 
   submit(call: Call): void {
@@ -82,7 +82,7 @@ export class Channel implements LinkOwner {
       return;
     }
     this.#readyWaits.add(wait);
-    this.#seeker.start();
+    this.#finder.start();
   }
 
   /** The client changes over to another cluster: drops the connections to the old one, and gives back all calls that are open. */
@@ -98,7 +98,7 @@ export class Channel implements LinkOwner {
   /** Ends all connections. `last`, if given, is sent first where that is possible at once. */
   close(last?: Uint8Array): void {
     this.#closed = true;
-    this.#seeker.stop();
+    this.#finder.stop();
     this.#probe.stop();
     this.#pause?.();
     for (const cancel of this.#delays.values()) cancel();
@@ -106,7 +106,7 @@ export class Channel implements LinkOwner {
     const link = this.#current;
     this.#current = undefined;
     if (link === undefined) return;
-    if (last !== undefined && link.room > 0) link.sendLast(last);
+    if (last !== undefined && link.capacity > 0) link.sendLast(last);
     else link.close();
   }
 
@@ -116,21 +116,21 @@ export class Channel implements LinkOwner {
 
   onReply(link: Link, call: Call, reply: Reply): void {
     if (reply.ok) {
-      this.#seeker.succeeded();
+      this.#finder.succeeded();
       this.#pauses = 0;
-      if (link.passesOn) this.#probe.look();
+      if (link.isForwarding) this.#probe.poll();
     }
     if (!call.settled) {
       const verdict = call.receive(reply);
       if (verdict === 'expired') this.#hooks.onSessionExpired(call);
-      else if (verdict === 'again') this.#again(call, reply.ok ? undefined : reply.refusal);
+      else if (verdict === 'again') this.#retry(call, reply.ok ? undefined : reply.refusal);
     }
-    if (!reply.ok && link === this.#current) this.#heed(link, reply.refusal);
+    if (!reply.ok && link === this.#current) this.#reactToRefusal(link, reply.refusal);
     if (this.#draining.has(link)) this.#drained(link);
     else if (this.#queue.length > 0) this.#flushSoon();
   }
 
-  onRoom(): void {
+  onWritable(): void {
     this.#flushSoon();
   }
 
@@ -139,7 +139,7 @@ export class Channel implements LinkOwner {
     for (const call of lost) if (!call.settled && call.lost(error) === 'again') this.#requeue(call);
     if (link === this.#current) {
       this.#leave(link, error);
-      this.#seeker.failed(link.endpoint, error);
+      this.#finder.failed(link.endpoint, error);
     }
     this.#wake();
   }
@@ -164,18 +164,22 @@ export class Channel implements LinkOwner {
   #wake(): void {
     if (this.#closed) return;
     if (this.#current !== undefined) this.#flushSoon();
-    else if (this.#queue.length > 0) this.#seeker.start();
+    else if (this.#queue.length > 0) this.#finder.start();
   }
 
   /** A call whose attempt was clearly refused goes back in line; after an unclear answer, and as long as an upgrade takes, it waits. */
-  #again(call: Call, refusal: ErrorReply | undefined): void {
+  #retry(call: Call, refusal: ErrorReply | undefined): void {
     const isUpgrade = refusal?.code === 'upgrade_incomplete';
     if (!isUpgrade && refusal?.code !== 'outcome_unknown' && refusal?.code !== 'internal') {
       this.#requeue(call);
       return;
     }
     const { backoff, ports } = this.#options;
-    const delayMs = backoffDelay(backoff, isUpgrade ? Infinity : call.unclearAttempts - 1, ports.random);
+    const delayMs = backoffDelay(
+      backoff,
+      isUpgrade ? Infinity : call.indeterminateAttempts - 1,
+      ports.random,
+    );
     const cancel = ports.clock.schedule(delayMs, () => {
       this.#delays.delete(call);
       if (!call.settled) this.#enqueue(call);
@@ -184,17 +188,17 @@ export class Channel implements LinkOwner {
   }
 
   /** What a refusal says about the server that gave it. */
-  #heed(link: Link, refusal: ErrorReply): void {
+  #reactToRefusal(link: Link, refusal: ErrorReply): void {
     const error = new SeaworthyError(refusal.code, `${link.endpoint}: ${refusal.message}`);
     if (refusal.code === 'busy') this.#pauseSending();
     if (refusal.code !== 'not_leader' && refusal.code !== 'shutting_down') return;
     this.#leave(link, error);
     this.#draining.add(link);
     // Watches need no leader: a server that refuses them is cut off, or does not keep up.
-    if (refusal.code === 'shutting_down' || !this.#options.leader) this.#seeker.failed(link.endpoint, error);
+    if (refusal.code === 'shutting_down' || !this.#options.leader) this.#finder.failed(link.endpoint, error);
     else {
       if (refusal.leader !== null) this.#hooks.onLeader(refusal.leader);
-      this.#seeker.follow(refusal, error);
+      this.#finder.follow(refusal, error);
     }
     this.#wake();
   }
@@ -208,7 +212,7 @@ export class Channel implements LinkOwner {
     this.#failure = undefined;
     this.#hooks.onConnect(link.endpoint, welcome);
     if (welcome.leader !== null) this.#hooks.onLeader(welcome.leader);
-    if (link.passesOn) this.#probe.begin(welcome);
+    if (link.isForwarding) this.#probe.begin(welcome);
     for (const wait of this.#readyWaits) wait.succeed();
     this.#readyWaits.clear();
     this.#flushSoon();
@@ -230,7 +234,7 @@ export class Channel implements LinkOwner {
 
   #leave(link: Link, error: SeaworthyError): void {
     const { book, leader, ports } = this.#options;
-    book.cluster.heard(ports.clock.monotonicNow());
+    book.cluster.markSeen(ports.clock.monotonicNow());
     if (leader) book.cluster.isConnected = false;
     this.#current = undefined;
     this.#probe.stop();
@@ -269,12 +273,12 @@ export class Channel implements LinkOwner {
     this.#sorted = true;
     const { limits } = link.welcome;
     const now = this.#options.ports.clock.monotonicNow();
-    const answerMs = link.answerMs(now);
-    const isTooLate = (call: Call): boolean => call.isTooLate(now, answerMs);
+    const latencyMs = link.latencyMs(now);
+    const isTooLate = (call: Call): boolean => call.isTooLate(now, latencyMs);
     let taken = 0;
-    while (taken < this.#queue.length && link.room > 0) {
+    while (taken < this.#queue.length && link.capacity > 0) {
       const batch: Call[] = [];
-      taken = this.#fill(batch, taken, link.room, limits, isTooLate);
+      taken = this.#fill(batch, taken, link.capacity, limits, isTooLate);
       if (batch.length > 0) link.send(batch);
     }
     this.#queue.splice(0, taken);
@@ -284,18 +288,18 @@ export class Channel implements LinkOwner {
   #fill(
     batch: Call[],
     from: number,
-    room: number,
+    capacity: number,
     limits: Limits,
     isTooLate: (call: Call) => boolean,
   ): number {
     let bytes = 1;
     let at = from;
-    for (; at < this.#queue.length && batch.length < room; at++) {
+    for (; at < this.#queue.length && batch.length < capacity; at++) {
       const call = this.#queue[at] as Call;
       if (call.settled) continue;
-      const misfit = exceeds(call, limits) ?? (isTooLate(call) ? tooLate() : undefined);
-      if (misfit !== undefined) {
-        call.refuse(misfit);
+      const rejection = exceeds(call, limits) ?? (isTooLate(call) ? tooLate() : undefined);
+      if (rejection !== undefined) {
+        call.refuse(rejection);
         continue;
       }
       const size = ITEM_HEADER_BYTES + call.bytes.length;

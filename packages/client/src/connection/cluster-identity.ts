@@ -5,7 +5,7 @@ import type { Welcome } from '../wire/index.ts';
 /** Another cluster must answer for so long, and the client's own not at all, before the client goes on with it. */
 const CONFIRM_MS = 1_000;
 /** A cluster whose servers were silent for so long is given up for any other of its name. */
-const FORGOTTEN_MS = 30_000;
+const ABANDON_AFTER_MS = 30_000;
 
 /** `isSuccessor`: the other cluster was restored or recovered later, so that no revision or id of the old one means anything there. */
 export type OnClusterChange = (endpoint: Endpoint, welcome: Welcome, isSuccessor: boolean) => void;
@@ -31,9 +31,9 @@ export class ClusterIdentity {
   #name: string | undefined;
   #identity: string | undefined;
   #floor = 0;
-  #heardAt = -Infinity;
+  #lastSeenAt = -Infinity;
   #candidate: Candidate | undefined;
-  #stranger: SeaworthyError | undefined;
+  #mismatch: SeaworthyError | undefined;
 
   constructor(endpoints: readonly Endpoint[], onChange: OnClusterChange) {
     this.#endpoints = endpoints;
@@ -41,8 +41,8 @@ export class ClusterIdentity {
   }
 
   /** Set while only servers of another cluster answer. */
-  get stranger(): SeaworthyError | undefined {
-    return this.#stranger;
+  get mismatch(): SeaworthyError | undefined {
+    return this.#mismatch;
   }
 
   /** Whether a server belongs to the client's cluster, as far as it tells. */
@@ -50,7 +50,7 @@ export class ClusterIdentity {
     if (this.#name === undefined) return true;
     if (cluster !== this.#name) return false;
     // A cluster that release 0.1.0 began has no identity, and its successor has a floor.
-    if (this.#identity === undefined) return floor === 0 || this.#heardAt === -Infinity;
+    if (this.#identity === undefined) return floor === 0 || this.#lastSeenAt === -Infinity;
     return identity === undefined || identity === this.#identity;
   }
 
@@ -60,7 +60,7 @@ export class ClusterIdentity {
   }
 
   /** Throws unless the client may work with the server, be it, with `mayChangeOver`, after changing over to its cluster. */
-  admit(endpoint: Endpoint, welcome: Welcome, now: number, mayChangeOver: boolean): void {
+  admit(endpoint: Endpoint, welcome: Welcome, now: number, maySwitch: boolean): void {
     const { cluster, identity, floor = 0, leader } = welcome;
     if (cluster !== (this.#name ??= cluster)) {
       const text = `${endpoint} belongs to cluster ${JSON.stringify(cluster)}, expected ${JSON.stringify(this.#name)}`;
@@ -69,29 +69,29 @@ export class ClusterIdentity {
     if (!this.includes(welcome)) {
       const text = `${endpoint} belongs to a different cluster with the same name, ${JSON.stringify(cluster)}, than the server that answered before`;
       const error = new SeaworthyError('cluster_changed', text);
-      if (!mayChangeOver || this.isConnected) throw error;
-      this.#stranger = error;
-      if (!this.#changeOver(endpoint, welcome, now)) throw error;
+      if (!maySwitch || this.isConnected) throw error;
+      this.#mismatch = error;
+      if (!this.#trySwitch(endpoint, welcome, now)) throw error;
     }
     this.#identity = identity ?? this.#identity;
     this.#floor = Math.max(this.#floor, floor);
-    if (!this.isUndecided(welcome)) this.heard(now);
+    if (!this.isUndecided(welcome)) this.markSeen(now);
     // What is left of a cluster that has lost its majority must not keep the client from the recovered one.
     if (leader !== null) this.#confirm();
   }
 
   /** A server of the client's cluster was there until now. */
-  heard(now: number): void {
-    this.#heardAt = now;
+  markSeen(now: number): void {
+    this.#lastSeenAt = now;
   }
 
   #confirm(): void {
     this.#candidate = undefined;
-    this.#stranger = undefined;
+    this.#mismatch = undefined;
   }
 
   /** Says whether it did. */
-  #changeOver(endpoint: Endpoint, welcome: Welcome, now: number): boolean {
+  #trySwitch(endpoint: Endpoint, welcome: Welcome, now: number): boolean {
     const { identity = '', floor = 0 } = welcome;
     // Back in the cluster that was replaced, revisions and fencing tokens would go back.
     if (this.#former.has(identity) && floor < this.#floor) return false;
@@ -101,7 +101,7 @@ export class ClusterIdentity {
     endpoints.add(endpoint);
     const isSuccessor = floor > this.#floor;
     const isTheOnlyOne =
-      this.#endpoints.every((each) => endpoints.has(each)) || now >= this.#heardAt + FORGOTTEN_MS;
+      this.#endpoints.every((each) => endpoints.has(each)) || now >= this.#lastSeenAt + ABANDON_AFTER_MS;
     if (!(isSuccessor || isTheOnlyOne) || now < firstSeenAt + CONFIRM_MS) return false;
     if (this.#identity !== undefined) this.#former.add(this.#identity);
     this.#identity = identity;

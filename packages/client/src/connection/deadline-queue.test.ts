@@ -1,18 +1,18 @@
 import { beforeEach, expect, it } from 'vitest';
 import { VirtualClock } from '../testing/virtual-clock.test.support.ts';
-import { OpenCalls, type Expiring, type Place } from './deadline-queue.ts';
+import { DeadlineQueue, type Expiring, type DeadlineEntry } from './deadline-queue.ts';
 
 let clock: VirtualClock;
-let open: OpenCalls<Expiring>;
+let open: DeadlineQueue<Expiring>;
 let expired: [name: string, at: number][];
 
 beforeEach(() => {
   clock = new VirtualClock();
-  open = new OpenCalls(clock, 100);
+  open = new DeadlineQueue(clock, 100);
   expired = [];
 });
 
-function add(name: string, timeoutMs = 100): Place<Expiring> {
+function add(name: string, timeoutMs = 100): DeadlineEntry<Expiring> {
   return open.add({
     timeoutMs,
     expire: () => {
@@ -59,7 +59,7 @@ it('is in order whichever of them is taken out', async () => {
     places.push(add(name));
     await clock.advance(10);
   }
-  for (const place of [0, 2, 4]) open.remove(places[place] as Place<Expiring>);
+  for (const place of [0, 2, 4]) open.remove(places[place] as DeadlineEntry<Expiring>);
   add('f');
   await clock.advance(1000);
   expect(expired).toEqual([

@@ -9,39 +9,39 @@ export interface Expiring {
 }
 
 /** The place of something that is open, between those of its line; without a line, it was taken out. */
-export interface Place<Item> {
+export interface DeadlineEntry<Item> {
   readonly item: Item;
   readonly deadline: number;
-  line: Line<Item> | undefined;
-  before: Place<Item> | undefined;
-  after: Place<Item> | undefined;
+  list: TimeoutList<Item> | undefined;
+  previous: DeadlineEntry<Item> | undefined;
+  next: DeadlineEntry<Item> | undefined;
 }
 
 /** Those with one timeout, in the order in which they were added, and so of their deadlines. */
-interface Line<Item> {
+interface TimeoutList<Item> {
   readonly timeoutMs: number;
-  first: Place<Item> | undefined;
-  last: Place<Item> | undefined;
+  first: DeadlineEntry<Item> | undefined;
+  last: DeadlineEntry<Item> | undefined;
   timer: Cancel | undefined;
 }
 
 /** To fail takes a while, and answers to others may come meanwhile. */
-const EXPIRED_PER_TURN = 1_000;
+const EXPIRED_PER_TICK = 1_000;
 
 /**
  * What is open, and ends at its deadline. Nearly all calls of a client have the same timeout, and so end in the order
  * in which they began: one timer for each timeout does for all of them. That of the usual timeout is left to run out
  * when nothing is open for the moment; {@link OpenCalls.clear} stops it.
  */
-export class OpenCalls<Item extends Expiring> {
+export class DeadlineQueue<Item extends Expiring> {
   readonly #clock: ClientClock;
-  readonly #usual: Line<Item>;
-  readonly #unusual = new Map<number, Line<Item>>();
+  readonly #defaultList: TimeoutList<Item>;
+  readonly #otherLists = new Map<number, TimeoutList<Item>>();
   #size = 0;
 
-  constructor(clock: ClientClock, usualTimeoutMs: number) {
+  constructor(clock: ClientClock, defaultTimeoutMs: number) {
     this.#clock = clock;
-    this.#usual = newLine(usualTimeoutMs);
+    this.#defaultList = newList(defaultTimeoutMs);
   }
 
   get size(): number {
@@ -49,84 +49,84 @@ export class OpenCalls<Item extends Expiring> {
   }
 
   /** Its time begins now. */
-  add(item: Item): Place<Item> {
+  add(item: Item): DeadlineEntry<Item> {
     const { timeoutMs } = item;
-    const line = this.#lineOf(timeoutMs);
+    const list = this.#listOf(timeoutMs);
     const deadline = this.#clock.monotonicNow() + timeoutMs;
-    const place: Place<Item> = { item, deadline, line, before: line.last, after: undefined };
-    if (line.last === undefined) line.first = place;
-    else line.last.after = place;
-    line.last = place;
+    const entry: DeadlineEntry<Item> = { item, deadline, list, previous: list.last, next: undefined };
+    if (list.last === undefined) list.first = entry;
+    else list.last.next = entry;
+    list.last = entry;
     this.#size++;
-    if (line.timer === undefined && timeoutMs !== Infinity) this.#arm(line, timeoutMs);
-    return place;
+    if (list.timer === undefined && timeoutMs !== Infinity) this.#arm(list, timeoutMs);
+    return entry;
   }
 
   /** Does nothing if it was taken out before. */
-  remove(place: Place<Item>): void {
-    const { line, before, after } = place;
-    if (line === undefined) return;
-    if (before === undefined) line.first = after;
-    else before.after = after;
-    if (after === undefined) line.last = before;
-    else after.before = before;
+  remove(entry: DeadlineEntry<Item>): void {
+    const { list, previous, next } = entry;
+    if (list === undefined) return;
+    if (previous === undefined) list.first = next;
+    else previous.next = next;
+    if (next === undefined) list.last = previous;
+    else next.previous = previous;
     // A place that garbage collections have moved among the old ones would else keep all that came after it.
-    place.line = undefined;
-    place.before = undefined;
-    place.after = undefined;
+    entry.list = undefined;
+    entry.previous = undefined;
+    entry.next = undefined;
     this.#size--;
-    if (line.first === undefined && line !== this.#usual) this.#drop(line);
+    if (list.first === undefined && list !== this.#defaultList) this.#drop(list);
   }
 
   /** Takes all of them out. */
   clear(): Item[] {
     const items: Item[] = [];
-    for (const line of [this.#usual, ...this.#unusual.values()]) {
-      for (let place = line.first; place !== undefined; place = line.first) {
-        items.push(place.item);
-        this.remove(place);
+    for (const list of [this.#defaultList, ...this.#otherLists.values()]) {
+      for (let entry = list.first; entry !== undefined; entry = list.first) {
+        items.push(entry.item);
+        this.remove(entry);
       }
-      line.timer?.();
+      list.timer?.();
     }
     return items;
   }
 
-  #lineOf(timeoutMs: number): Line<Item> {
-    if (timeoutMs === this.#usual.timeoutMs) return this.#usual;
-    const known = this.#unusual.get(timeoutMs);
+  #listOf(timeoutMs: number): TimeoutList<Item> {
+    if (timeoutMs === this.#defaultList.timeoutMs) return this.#defaultList;
+    const known = this.#otherLists.get(timeoutMs);
     if (known !== undefined) return known;
-    const line = newLine<Item>(timeoutMs);
-    this.#unusual.set(timeoutMs, line);
-    return line;
+    const list = newList<Item>(timeoutMs);
+    this.#otherLists.set(timeoutMs, list);
+    return list;
   }
 
-  #drop(line: Line<Item>): void {
-    line.timer?.();
-    this.#unusual.delete(line.timeoutMs);
+  #drop(list: TimeoutList<Item>): void {
+    list.timer?.();
+    this.#otherLists.delete(list.timeoutMs);
   }
 
-  #arm(line: Line<Item>, delayMs: number): void {
-    line.timer = this.#clock.schedule(delayMs, () => this.#expireSoon(line));
+  #arm(list: TimeoutList<Item>, delayMs: number): void {
+    list.timer = this.#clock.schedule(delayMs, () => this.#expireSoon(list));
   }
 
   /** Answers may wait unread where the process was busy, and it is better to know them than to give up. */
-  #expireSoon(line: Line<Item>): void {
-    this.#clock.defer(() => this.#expire(line));
+  #expireSoon(list: TimeoutList<Item>): void {
+    this.#clock.defer(() => this.#expire(list));
   }
 
-  #expire(line: Line<Item>): void {
+  #expire(list: TimeoutList<Item>): void {
     const now = this.#clock.monotonicNow();
     let count = 0;
-    for (let place = line.first; place !== undefined; place = line.first) {
-      if (place.deadline > now) return this.#arm(line, place.deadline - now);
-      if (count++ === EXPIRED_PER_TURN) return this.#expireSoon(line);
-      this.remove(place);
-      place.item.expire();
+    for (let entry = list.first; entry !== undefined; entry = list.first) {
+      if (entry.deadline > now) return this.#arm(list, entry.deadline - now);
+      if (count++ === EXPIRED_PER_TICK) return this.#expireSoon(list);
+      this.remove(entry);
+      entry.item.expire();
     }
-    line.timer = undefined;
+    list.timer = undefined;
   }
 }
 
-function newLine<Item>(timeoutMs: number): Line<Item> {
+function newList<Item>(timeoutMs: number): TimeoutList<Item> {
   return { timeoutMs, first: undefined, last: undefined, timer: undefined };
 }

@@ -147,34 +147,34 @@ describe('the search for the leader', () => {
 
   it('keeps away from another cluster, for sessions mean nothing there', async () => {
     const world = new World(1);
-    const stranger = new FakeServer('n1');
-    stranger.cluster = 'another';
+    const mismatch = new FakeServer('n1');
+    mismatch.cluster = 'another';
     const client = world.client({ endpoints: 'n1:1,n2:1' });
     await world.until(client.put('k', 'v'));
     world.network.place('n1:1', undefined);
-    world.network.place('n2:1', stranger);
+    world.network.place('n2:1', mismatch);
     expect(await world.failure(client.put('k', 'w'))).toMatchObject({ code: 'unavailable', outcome: 'none' });
-    expect(stranger.received).toEqual([]);
-    expect(stranger.connections).toBeGreaterThan(0);
+    expect(mismatch.received).toEqual([]);
+    expect(mismatch.connections).toBeGreaterThan(0);
   });
 
   it('keeps away from a cluster of the same name that was born apart, unless the first one has been gone for long', async () => {
     const world = new World(1);
-    const [first, stranger] = [new FakeServer('n1'), new FakeServer('n1')];
+    const [first, mismatch] = [new FakeServer('n1'), new FakeServer('n1')];
     first.identity = 'a';
-    stranger.identity = 'b';
+    mismatch.identity = 'b';
     world.network.place('n1:1', first);
     const client = world.client({ endpoints: 'n1:1,n2:1' });
     await world.until(client.put('k', 'v'));
     await world.clock.advance(60_000);
     world.network.place('n1:1', undefined);
-    world.network.place('n2:1', stranger);
+    world.network.place('n2:1', mismatch);
     const failure = await world.failure(client.put('k', 'w'));
     expect(failure).toMatchObject({ code: 'cluster_changed', outcome: 'none', retryable: false });
-    expect(stranger.received).toEqual([]);
+    expect(mismatch.received).toEqual([]);
     await world.clock.advance(30_000);
     await world.until(client.put('k', 'w'));
-    expect(stranger.received).not.toEqual([]);
+    expect(mismatch.received).not.toEqual([]);
   });
 
   it('rests when nobody waits for it', async () => {

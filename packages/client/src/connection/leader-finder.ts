@@ -6,7 +6,7 @@ import type { Welcome } from '../wire/index.ts';
 import type { AddressBook } from './address-book.ts';
 import { Link, type LinkOwner } from './link.ts';
 
-export interface SeekerOptions {
+export interface LeaderFinderOptions {
   readonly endpoints: readonly Endpoint[];
   /** Look for the leader; otherwise the first server that answers will do. */
   readonly leader: boolean;
@@ -23,7 +23,7 @@ export interface SeekerOptions {
   readonly book: AddressBook;
 }
 
-export interface SeekerHooks {
+export interface LeaderFinderHooks {
   /** Whether anybody still waits for a connection. */
   wanted(): boolean;
   /** A link to work with; its owner is to be set. */
@@ -41,7 +41,7 @@ export interface LeaderHint {
 /** The endpoint at an address that a server named, if it may be used; undefined otherwise. */
 export function namedEndpoint(
   url: string | null | undefined,
-  { discover, endpoints }: Pick<SeekerOptions, 'discover' | 'endpoints'>,
+  { discover, endpoints }: Pick<LeaderFinderOptions, 'discover' | 'endpoints'>,
 ): Endpoint | undefined {
   if (url === null || url === undefined) return undefined;
   try {
@@ -59,18 +59,18 @@ export function namedEndpoint(
  * round is quick, further ones wait longer and longer. Where the leader cannot be reached, a follower will do that passes
  * requests on to it.
  */
-export class Seeker implements LinkOwner {
-  readonly #options: SeekerOptions;
-  readonly #hooks: SeekerHooks;
+export class LeaderFinder implements LinkOwner {
+  readonly #options: LeaderFinderOptions;
+  readonly #hooks: LeaderFinderHooks;
   readonly #attempts = new Map<Endpoint, Link>();
   /** Endpoints that were asked in this search, and when first. */
-  readonly #asked = new Map<Endpoint, number>();
+  readonly #firstTriedAt = new Map<Endpoint, number>();
   #timer: Cancel | undefined;
   #cursor = 0;
   #misses = 0;
   #hops = 0;
 
-  constructor(options: SeekerOptions, hooks: SeekerHooks) {
+  constructor(options: LeaderFinderOptions, hooks: LeaderFinderHooks) {
     this.#options = options;
     this.#hooks = hooks;
   }
@@ -85,7 +85,7 @@ export class Seeker implements LinkOwner {
     this.#timer = undefined;
     for (const link of this.#attempts.values()) link.destroy();
     this.#attempts.clear();
-    this.#asked.clear();
+    this.#firstTriedAt.clear();
   }
 
   /** A request was carried out: the next search begins afresh. */
@@ -120,20 +120,20 @@ export class Seeker implements LinkOwner {
       return;
     }
     // A server names its cluster only once, so a link to an undecided one could carry a watch into another cluster unnoticed.
-    const willDo = this.#options.leader
+    const isSuitable = this.#options.leader
       ? welcome.leader === welcome.node
       : !book.cluster.isUndecided(welcome);
-    if (willDo) this.#found(link);
+    if (isSuitable) this.#found(link);
     else if (welcome.leader === null)
       this.#drop(link, new SeaworthyError('unavailable', `${welcome.node} knows no leader`));
-    else this.#goOn(link, welcome, welcome.leader);
+    else this.#redirect(link, welcome, welcome.leader);
   }
 
   onReply(): void {
     throw new Error('a link that is not in use yet got a reply');
   }
 
-  onRoom(): void {
+  onWritable(): void {
     throw new Error('a link that is not in use yet was full');
   }
 
@@ -145,11 +145,11 @@ export class Seeker implements LinkOwner {
   }
 
   /** `link` leads to a follower: goes to the leader if its address is known, else finds it out. */
-  #goOn(link: Link, { node, leaderUrl }: Welcome, leader: string): void {
+  #redirect(link: Link, { node, leaderUrl }: Welcome, leader: string): void {
     const known = this.#options.book.endpointOf(leader);
     const target = known ?? this.#unidentified() ?? namedEndpoint(leaderUrl, this.#options);
-    if (link.canPassOn && (target === undefined || this.#isOutOfReach(leader, target))) {
-      link.passOn();
+    if (link.canForward && (target === undefined || this.#isUnreachable(leader, target))) {
+      link.enableForwarding();
       this.#found(link);
     } else if (target === undefined) {
       // Its refusal of the first request will tell the leader's address.
@@ -165,14 +165,14 @@ export class Seeker implements LinkOwner {
   }
 
   /** Whether the leader, which is most likely at `target`, had its chance to answer in this search. */
-  #isOutOfReach(leader: string, target: Endpoint): boolean {
+  #isUnreachable(leader: string, target: Endpoint): boolean {
     const { attemptTimeoutMs, book, endpoints, ports } = this.#options;
-    const askedAt = this.#asked.get(target);
-    if (askedAt === undefined) return false;
-    const waitedMs = ports.clock.monotonicNow() - askedAt;
+    const triedAt = this.#firstTriedAt.get(target);
+    if (triedAt === undefined) return false;
+    const waitedMs = ports.clock.monotonicNow() - triedAt;
     // A leader within reach may have died just now: then another one is about to be elected, and nobody could pass anything on.
-    const wasInReach = book.endpointOf(leader) !== undefined;
-    if (wasInReach || endpoints.some((endpoint) => book.nodeAt(endpoint) === undefined))
+    const wasReachable = book.endpointOf(leader) !== undefined;
+    if (wasReachable || endpoints.some((endpoint) => book.nodeAt(endpoint) === undefined))
       return waitedMs >= attemptTimeoutMs;
     return !this.#attempts.has(target) || waitedMs >= attemptTimeoutMs / 4;
   }
@@ -225,7 +225,7 @@ export class Seeker implements LinkOwner {
     if (endpoint === undefined || this.#attempts.has(endpoint)) return;
     const { attemptTimeoutMs, ports } = this.#options;
     this.#attempts.set(endpoint, new Link(endpoint, this, ports, attemptTimeoutMs));
-    if (!this.#asked.has(endpoint)) this.#asked.set(endpoint, ports.clock.monotonicNow());
+    if (!this.#firstTriedAt.has(endpoint)) this.#firstTriedAt.set(endpoint, ports.clock.monotonicNow());
     this.#arm(attemptTimeoutMs / 4);
   }
 
@@ -234,11 +234,13 @@ export class Seeker implements LinkOwner {
     // Members may name addresses that lead nowhere from here, so every configured endpoint has its chance first.
     const { endpoints: configured, leader } = this.#options;
     const isExhausted = configured.every(
-      (each) => this.#asked.has(each) || (!leader && this.#isSuspect(each)),
+      (each) => this.#firstTriedAt.has(each) || (!leader && this.#isSuspect(each)),
     );
     const endpoints = isExhausted ? [...configured, ...this.#otherMembers()] : configured;
-    const turns = endpoints.map((_, step) => endpoints[(this.#cursor + step) % endpoints.length] as Endpoint);
-    const free = turns.filter((endpoint) => !this.#attempts.has(endpoint));
+    const rotation = endpoints.map(
+      (_, step) => endpoints[(this.#cursor + step) % endpoints.length] as Endpoint,
+    );
+    const free = rotation.filter((endpoint) => !this.#attempts.has(endpoint));
     const chosen = free.find((endpoint) => !this.#isSuspect(endpoint)) ?? free[0];
     if (chosen !== undefined) this.#cursor = (endpoints.indexOf(chosen) + 1) % endpoints.length;
     return chosen;

@@ -1,6 +1,6 @@
 import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
-import { namedEndpoint, type SeekerOptions } from './leader-finder.ts';
+import { namedEndpoint, type LeaderFinderOptions } from './leader-finder.ts';
 import { Link, type LinkOwner } from './link.ts';
 
 const FIRST_WAIT_MS = 1000;
@@ -11,17 +11,17 @@ const MAX_WAIT_MS = 60_000;
  * a request was carried out, so that a client that rests does so.
  */
 export class LeaderProbe implements LinkOwner {
-  readonly #options: SeekerOptions;
+  readonly #options: LeaderFinderOptions;
   readonly #onFound: (link: Link) => void;
   /** Who said last who leads. */
-  #witness: Welcome | undefined;
+  #lastHint: Welcome | undefined;
   #attempt: Link | undefined;
   #waitMs = 0;
   #nextAt = 0;
-  #turn = 0;
+  #cursor = 0;
 
   /** `onFound` is given a link to the leader; its owner is to be set. */
-  constructor(options: SeekerOptions, onFound: (link: Link) => void) {
+  constructor(options: LeaderFinderOptions, onFound: (link: Link) => void) {
     this.#options = options;
     this.#onFound = onFound;
   }
@@ -29,7 +29,7 @@ export class LeaderProbe implements LinkOwner {
   /** A follower passes requests on from now on; `welcome` is what it said. */
   begin(welcome: Welcome): void {
     this.stop();
-    this.#witness = welcome;
+    this.#lastHint = welcome;
     this.#waitMs = FIRST_WAIT_MS;
     this.#nextAt = this.#options.ports.clock.monotonicNow() + FIRST_WAIT_MS;
   }
@@ -37,19 +37,19 @@ export class LeaderProbe implements LinkOwner {
   stop(): void {
     this.#attempt?.destroy();
     this.#attempt = undefined;
-    this.#witness = undefined;
+    this.#lastHint = undefined;
   }
 
   /** A request was carried out: looks for the leader if it is time. */
-  look(): void {
+  poll(): void {
     const { attemptTimeoutMs, ports } = this.#options;
     const now = ports.clock.monotonicNow();
-    if (this.#witness === undefined || this.#attempt !== undefined || now < this.#nextAt) return;
+    if (this.#lastHint === undefined || this.#attempt !== undefined || now < this.#nextAt) return;
     this.#waitMs = Math.min(MAX_WAIT_MS, this.#waitMs * 2);
     this.#nextAt = now + this.#waitMs;
-    const places = this.#places(this.#witness);
-    const place = places[this.#turn++ % places.length];
-    if (place !== undefined) this.#attempt = new Link(place, this, ports, attemptTimeoutMs);
+    const candidates = this.#candidates(this.#lastHint);
+    const candidate = candidates[this.#cursor++ % candidates.length];
+    if (candidate !== undefined) this.#attempt = new Link(candidate, this, ports, attemptTimeoutMs);
   }
 
   onWelcome(link: Link, welcome: Welcome): void {
@@ -65,14 +65,14 @@ export class LeaderProbe implements LinkOwner {
       return;
     }
     link.close();
-    if (welcome.leader !== null) this.#witness = welcome;
+    if (welcome.leader !== null) this.#lastHint = welcome;
   }
 
   onReply(): void {
     throw new Error('a link that is not in use yet got a reply');
   }
 
-  onRoom(): void {
+  onWritable(): void {
     throw new Error('a link that is not in use yet was full');
   }
 
@@ -81,11 +81,11 @@ export class LeaderProbe implements LinkOwner {
   }
 
   /** Where the leader may be. */
-  #places({ leader, leaderUrl }: Welcome): Endpoint[] {
+  #candidates({ leader, leaderUrl }: Welcome): Endpoint[] {
     const { book, endpoints } = this.#options;
     const known = leader === null ? undefined : book.endpointOf(leader);
     const unidentified = endpoints.filter((endpoint) => book.nodeAt(endpoint) === undefined);
-    const places = [known, namedEndpoint(leaderUrl, this.#options), ...unidentified];
-    return [...new Set(places.filter((place) => place !== undefined))];
+    const candidates = [known, namedEndpoint(leaderUrl, this.#options), ...unidentified];
+    return [...new Set(candidates.filter((candidate) => candidate !== undefined))];
   }
 }

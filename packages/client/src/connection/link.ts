@@ -28,7 +28,7 @@ export interface LinkOwner {
   onWelcome(link: Link, welcome: Welcome): void;
   onReply(link: Link, call: Call, reply: Reply): void;
   /** There is room again after {@link Link.room} was 0 because bytes had not left the process. */
-  onRoom(link: Link): void;
+  onWritable(link: Link): void;
   /** Once, and last. `lost` are the calls without an answer, in the order they were sent. */
   onClose(link: Link, error: SeaworthyError, lost: readonly Call[]): void;
 }
@@ -52,11 +52,11 @@ export class Link {
   readonly #inFlight = new InFlight();
   #welcome: Welcome | undefined;
   #closed = false;
-  #passesOn = false;
+  #isForwarding = false;
   #unsentBytes = 0;
   /** A write that is under way, to see how long it takes. */
   #timed: { readonly call: Call; readonly since: number } | undefined;
-  #answerMs = 0;
+  #latencyMs = 0;
   #lastProgress: number;
   #timer: Cancel | undefined;
 
@@ -66,7 +66,7 @@ export class Link {
     this.#ports = ports;
     this.#attemptTimeoutMs = attemptTimeoutMs;
     this.#lastProgress = ports.clock.monotonicNow();
-    this.#watch(attemptTimeoutMs);
+    this.#armTimer(attemptTimeoutMs);
     this.#socket = ports.connectSocket(socketUrl(endpoint), {
       onMessage: (message) => {
         if (!this.#closed) this.#onMessage(message);
@@ -90,30 +90,30 @@ export class Link {
   }
 
   /** How many calls may be sent now. */
-  get room(): number {
+  get capacity(): number {
     if (this.#closed || this.#welcome === undefined || this.#unsentBytes >= MAX_UNSENT_BYTES) return 0;
     return this.#welcome.limits.inFlight - this.#inFlight.size;
   }
 
   /** How long writes take, as far as can be told at `now`; 0 where nothing tells. */
-  answerMs(now: number): number {
-    const latest = now - this.#lastProgress > this.#answerMs ? 0 : this.#answerMs;
+  latencyMs(now: number): number {
+    const latest = now - this.#lastProgress > this.#latencyMs ? 0 : this.#latencyMs;
     return this.#timed === undefined ? latest : Math.max(latest, now - this.#timed.since);
   }
 
   /** Whether the server can be asked to pass on to the leader what it cannot do itself. */
-  get canPassOn(): boolean {
+  get canForward(): boolean {
     return this.#welcome?.leaderUrl !== undefined;
   }
 
   /** Whether it was asked to. */
-  get passesOn(): boolean {
-    return this.#passesOn;
+  get isForwarding(): boolean {
+    return this.#isForwarding;
   }
 
   /** Asks the server, which does not lead, to pass requests on, until another node leads. */
-  passOn(): void {
-    this.#passesOn = true;
+  enableForwarding(): void {
+    this.#isForwarding = true;
     this.#transmit(Uint8Array.of(FRAME_FORWARD));
   }
 
@@ -131,7 +131,7 @@ export class Link {
     this.#transmit(encodeItems(FRAME_REQUESTS, items, frameMemory));
     const last = calls.at(-1);
     if (this.#timed === undefined && last?.changes === true) this.#timed = { call: last, since: now };
-    if (this.#timer === undefined) this.#watch(this.#attemptTimeoutMs);
+    if (this.#timer === undefined) this.#armTimer(this.#attemptTimeoutMs);
   }
 
   /** Ends a call that stays open, if it was sent here; it takes up its place until the server has said that it is over. */
@@ -169,7 +169,7 @@ export class Link {
     this.#socket.send(frame, () => {
       const wasFull = this.#unsentBytes >= MAX_UNSENT_BYTES;
       this.#unsentBytes -= frame.length;
-      if (wasFull && this.#unsentBytes < MAX_UNSENT_BYTES && !this.#closed) this.owner.onRoom(this);
+      if (wasFull && this.#unsentBytes < MAX_UNSENT_BYTES && !this.#closed) this.owner.onWritable(this);
     });
   }
 
@@ -208,18 +208,18 @@ export class Link {
     if (reply.ok || call.request.op === 'watch') this.#lastProgress = this.#ports.clock.monotonicNow();
     if (this.#timed?.call === call) {
       // A refusal is quick, and says nothing about how long it takes to do something.
-      if (reply.ok) this.#answerMs = this.#lastProgress - this.#timed.since;
+      if (reply.ok) this.#latencyMs = this.#lastProgress - this.#timed.since;
       this.#timed = undefined;
     }
     this.owner.onReply(this, call, reply);
   }
 
-  #watch(delayMs: number): void {
+  #armTimer(delayMs: number): void {
     const { clock } = this.#ports;
     const due = clock.monotonicNow() + delayMs;
     this.#timer = clock.schedule(delayMs, () => {
       this.#timer = undefined;
-      if (clock.monotonicNow() - due > LATE_MS) this.#watch(LATE_MS);
+      if (clock.monotonicNow() - due > LATE_MS) this.#armTimer(LATE_MS);
       else this.#onTimer();
     });
   }
@@ -233,7 +233,7 @@ export class Link {
     if (since === undefined) return;
     const quietMs = this.#ports.clock.monotonicNow() - Math.max(since, this.#lastProgress);
     if (quietMs < this.#attemptTimeoutMs) {
-      this.#watch(this.#attemptTimeoutMs - quietMs);
+      this.#armTimer(this.#attemptTimeoutMs - quietMs);
       return;
     }
     const text = `${this.endpoint} did not respond within ${this.#attemptTimeoutMs} ms`;
@@ -258,11 +258,11 @@ export class Link {
 function checkReply(op: Operation, reply: Reply): void {
   if (!reply.ok) return;
   const { succeeded, current, session } = reply.answer;
-  const sound =
+  const isValid =
     op === 'get'
       ? succeeded === (current !== null)
       : op === 'cas'
         ? !(succeeded && current !== null)
         : current === null && (op !== 'open-session' || session > 0);
-  if (!sound) throw new WireError('invalid_request', `an answer that does not belong to ${op}`);
+  if (!isValid) throw new WireError('invalid_request', `an answer that does not belong to ${op}`);
 }

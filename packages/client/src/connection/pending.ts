@@ -1,10 +1,10 @@
 import { SeaworthyError } from '../errors.ts';
 import { onAbort } from '../util/abort.ts';
-import type { Expiring, OpenCalls, Place } from './deadline-queue.ts';
+import type { Expiring, DeadlineQueue, DeadlineEntry } from './deadline-queue.ts';
 
 export interface PendingOptions {
   /** Where it is kept for as long as it is open. */
-  readonly open: OpenCalls<Pending>;
+  readonly open: DeadlineQueue<Pending>;
   /** From now; Infinity for none. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
@@ -14,8 +14,8 @@ export interface PendingOptions {
 export abstract class Pending implements Expiring {
   readonly promise: Promise<unknown>;
   readonly timeoutMs: number;
-  readonly #open: OpenCalls<Pending>;
-  readonly #place: Place<Pending>;
+  readonly #open: DeadlineQueue<Pending>;
+  readonly #entry: DeadlineEntry<Pending>;
   #resolve!: (result: unknown) => void;
   #reject!: (error: SeaworthyError) => void;
   #settled = false;
@@ -28,7 +28,7 @@ export abstract class Pending implements Expiring {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.#place = open.add(this);
+    this.#entry = open.add(this);
     if (signal !== undefined) this.#listen(signal);
   }
 
@@ -38,7 +38,7 @@ export abstract class Pending implements Expiring {
 
   /** When its time is over. */
   get deadline(): number {
-    return this.#place.deadline;
+    return this.#entry.deadline;
   }
 
   fail(error: SeaworthyError): void {
@@ -76,7 +76,7 @@ export abstract class Pending implements Expiring {
   #end(): boolean {
     if (this.#settled) return false;
     this.#settled = true;
-    this.#open.remove(this.#place);
+    this.#open.remove(this.#entry);
     this.#stopListening?.();
     this.onSettled();
     return true;
@@ -84,15 +84,15 @@ export abstract class Pending implements Expiring {
 }
 
 /** Tells why there is no connection, where that is so and known. */
-export interface Failing {
+export interface FailureSource {
   readonly failure: SeaworthyError | undefined;
 }
 
 /** Waits until a connection stands. */
 export class ReadyWait extends Pending {
-  readonly #channel: Failing;
+  readonly #channel: FailureSource;
 
-  constructor(options: PendingOptions, channel: Failing) {
+  constructor(options: PendingOptions, channel: FailureSource) {
     super(options);
     this.#channel = channel;
   }

@@ -4,7 +4,7 @@ import type { Cancel, ClientPorts } from '../system/ports.ts';
 import { encodeCommand, Session, type Answer } from '../wire/index.ts';
 import type { Call } from './call.ts';
 
-export interface SessionKeeperOptions {
+export interface SessionManagerOptions {
   readonly ports: ClientPorts;
   readonly backoff: Backoff;
   /** Asks for a new session, once; rejects with a {@link SeaworthyError}. */
@@ -14,25 +14,25 @@ export interface SessionKeeperOptions {
 }
 
 /** Opens a session when the first write needs one, gives every write its place in it, and replaces it when it expired. */
-export class SessionKeeper {
-  readonly #options: SessionKeeperOptions;
+export class SessionManager {
+  readonly #options: SessionManagerOptions;
   /** In the order they were made; without a session yet, or settled meanwhile. */
   #waiting: Call[] = [];
   #session: Session | undefined;
   #opening = false;
   #retry: Cancel | undefined;
   /** Sessions that were lost in a row, all but the first of them before they had carried a single write. */
-  #barren = 0;
+  #expiredInARow = 0;
   #closed = false;
 
-  constructor(options: SessionKeeperOptions) {
+  constructor(options: SessionManagerOptions) {
     this.#options = options;
   }
 
   submit(call: Call): void {
     if (this.#session?.exhausted === true) {
       this.#session = undefined;
-      this.#barren = 0;
+      this.#expiredInARow = 0;
     }
     if (this.#session === undefined) {
       this.#waiting.push(call);
@@ -45,9 +45,9 @@ export class SessionKeeper {
   /** The server does not know the session of `call`, which had no effect. */
   expired(call: Call): void {
     const session = this.#session;
-    if (session !== undefined && session.id === call.mark?.session) {
+    if (session !== undefined && session.id === call.idempotencyKey?.session) {
       this.#session = undefined;
-      this.#barren = session.used ? 1 : this.#barren + 1;
+      this.#expiredInARow = session.used ? 1 : this.#expiredInARow + 1;
     }
     this.submit(call);
   }
@@ -55,7 +55,7 @@ export class SessionKeeper {
   /** The session was one of another cluster, where the same id may be that of another client. Returns the calls that wait for one. */
   forget(): readonly Call[] {
     this.#session = undefined;
-    this.#barren = 0;
+    this.#expiredInARow = 0;
     return [...this.#waiting];
   }
 
@@ -77,11 +77,11 @@ export class SessionKeeper {
   #open(): void {
     if (this.#opening || this.#retry !== undefined || this.#closed) return;
     const { backoff, ports } = this.#options;
-    if (this.#barren < 2) {
+    if (this.#expiredInARow < 2) {
       void this.#openNow();
       return;
     }
-    this.#retry = ports.clock.schedule(backoffDelay(backoff, this.#barren - 2, ports.random), () => {
+    this.#retry = ports.clock.schedule(backoffDelay(backoff, this.#expiredInARow - 2, ports.random), () => {
       this.#retry = undefined;
       void this.#openNow();
     });

@@ -5,10 +5,10 @@ import type { WatchCall } from './watch-call.ts';
 import { WatchChannels } from './watch-channels.ts';
 
 it('has one question open to see that the server is there, however many watches follow each other', async () => {
-  const ask = vi.fn(() => new Promise(() => undefined));
+  const heartbeat = vi.fn(() => new Promise(() => undefined));
   const channel = { submit: vi.fn(), endWatch: vi.fn() } as unknown as Channel;
-  const channels = new WatchChannels({ create: () => channel, ask });
+  const channels = new WatchChannels({ create: () => channel, heartbeat });
   for (let count = 0; count < 5; count++)
     await channels.begin(() => ({ promise: Promise.resolve() }) as WatchCall).promise;
-  expect(ask).toHaveBeenCalledOnce();
+  expect(heartbeat).toHaveBeenCalledOnce();
 });

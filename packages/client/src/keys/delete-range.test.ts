@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 
 import { SeaworthyError } from '../errors.ts';
 import { toRange } from '../wire/index.ts';
-import { deleteAll } from './delete-range.ts';
-import { PLAIN, scripted } from './scripted-caller.test.support.ts';
+import { deleteRange } from './delete-range.ts';
+import { PLAIN, scripted } from './scripted-backend.test.support.ts';
 
 it('does not say that nothing happened when a later part fails', async () => {
   let deletions = 0;
-  const caller = scripted((action) => {
+  const backend = scripted((action) => {
     if (action.do === 'get')
       return {
         revision: 1,
@@ -16,7 +16,7 @@ it('does not say that nothing happened when a later part fails', async () => {
     if (++deletions === 2) return { revision: 2, outcome: { did: 'delete', deleted: 5_000, previous: [] } };
     throw new SeaworthyError(deletions === 1 ? 'transaction_too_large' : 'busy', 'no');
   });
-  await expect(deleteAll(caller, toRange({ prefix: 'a' }, PLAIN), {})).rejects.toMatchObject({
+  await expect(deleteRange(backend, toRange({ prefix: 'a' }, PLAIN), {})).rejects.toMatchObject({
     code: 'busy',
     outcome: 'unknown',
     message: 'no; 5000 keys of the range were deleted before that',

@@ -1,7 +1,7 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { encodeTransaction, type Action, type Answer, type KeyRange } from '../wire/index.ts';
-import type { Caller } from './caller.ts';
+import type { Backend } from './backend.ts';
 import type { WriteResult } from './single-results.ts';
 import { onlyOutcome } from './transaction-results.ts';
 
@@ -13,13 +13,13 @@ export interface DeleteRangeResult extends WriteResult {
 const DELETED_AT_ONCE = 5_000;
 
 /** Deletes a range, at one revision if the store can do that. */
-export async function deleteAll(
-  caller: Caller,
+export async function deleteRange(
+  backend: Backend,
   range: KeyRange,
   options: CallOptions,
 ): Promise<DeleteRangeResult> {
   try {
-    return toResult(await caller.transact(bodyOf({ do: 'delete', range, previous: false }), options));
+    return toResult(await backend.transact(bodyOf({ do: 'delete', range, previous: false }), options));
   } catch (error) {
     if (!isSeaworthyError(error) || error.code !== 'transaction_too_large') throw error;
   }
@@ -27,11 +27,11 @@ export async function deleteAll(
   try {
     for (let rest = range; ;) {
       const page = { do: 'get', range: rest, limit: DELETED_AT_ONCE, revision: 0, reverse: false } as const;
-      const found = await caller.query(bodyOf({ ...page, want: 'count' }), options);
+      const found = await backend.query(bodyOf({ ...page, want: 'count' }), options);
       const { next } = onlyOutcome(found, 'get');
       const part = next === null ? rest : { key: rest.key, end: next };
       const done = toResult(
-        await caller.transact(bodyOf({ do: 'delete', range: part, previous: false }), options),
+        await backend.transact(bodyOf({ do: 'delete', range: part, previous: false }), options),
       );
       deleted += done.deleted;
       if (next === null) return { deleted, revision: done.revision };

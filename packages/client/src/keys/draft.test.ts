@@ -2,16 +2,16 @@ import { expect, it } from 'vitest';
 
 import { Draft } from './draft.ts';
 import { transactOptimistically } from './optimistic.ts';
-import { found, PLAIN, scripted } from './scripted-caller.test.support.ts';
+import { found, PLAIN, scripted } from './scripted-backend.test.support.ts';
 
 it('reads at one revision, also where reads begin together', async () => {
   const asked: number[] = [];
-  const caller = scripted((action) => {
+  const backend = scripted((action) => {
     if (action.do === 'get') asked.push(action.revision);
     return { revision: 6 + asked.length, outcome: found() };
   });
   await transactOptimistically(
-    caller,
+    backend,
     PLAIN,
     (tx) => Promise.all([tx.get('a'), tx.get('b'), tx.get('c')]),
     {},

@@ -1,7 +1,7 @@
 import type { CallOptions } from '../options.ts';
 import type { Encoding } from '../wire/index.ts';
+import { bodyOf, type Backend, type TransactionPlan } from './backend.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
-import { bodyOf, type Caller, type TransactionPlan } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
 import { parseJson } from './single-results.ts';
 import { toTransactionResult, type TransactionPart } from './transaction-results.ts';
@@ -14,7 +14,7 @@ type Action = NonNullable<TransactionPlan['then']>[number];
  * changed before its function has returned.
  */
 export class Draft {
-  readonly #caller: Caller;
+  readonly #backend: Backend;
   readonly #encoding: Encoding<Bytes>;
   readonly #options: CallOptions;
   /** By keys as bytes of one character each. */
@@ -29,8 +29,8 @@ export class Draft {
   #choosing: Promise<unknown> | null = null;
 
   /** @internal */
-  constructor(caller: Caller, encoding: Encoding<Bytes>, options: CallOptions) {
-    this.#caller = caller;
+  constructor(backend: Backend, encoding: Encoding<Bytes>, options: CallOptions) {
+    this.#backend = backend;
     this.#encoding = encoding;
     this.#options = options;
   }
@@ -43,24 +43,24 @@ export class Draft {
     const known = this.#read.get(name);
     if (known !== undefined) return known.found;
     const found = await this.#find(key);
-    this.#read.set(name, { key: kept(key), found });
+    this.#read.set(name, { key: copyOf(key), found });
     return found;
   }
 
   /** Reads that begin together wait for the first of them, or each would see a revision of its own. */
   async #find(key: Bytes): Promise<KeyValue | null> {
     while (this.#choosing !== null) await this.#choosing;
-    const found = this.#ask(key);
+    const found = this.#query(key);
     const chosen = (): null => (this.#choosing = null);
     if (this.#revision === null) this.#choosing = found.then(chosen, chosen);
     return await found;
   }
 
-  async #ask(key: Bytes): Promise<KeyValue | null> {
+  async #query(key: Bytes): Promise<KeyValue | null> {
     // The store was empty, and 0 would ask for how it is now.
     if (this.#revision === 0) return null;
     const plan = { then: [{ get: key, revision: this.#revision ?? 0 }] };
-    const answer = await this.#caller.query(bodyOf(plan, this.#encoding), this.#options);
+    const answer = await this.#backend.query(bodyOf(plan, this.#encoding), this.#options);
     const { revision, results } = toTransactionResult(answer, this.#encoding.scope.length);
     this.#revision ??= revision;
     const [result] = results as readonly [Extract<TransactionPart, { did: 'get' }>];
@@ -68,11 +68,11 @@ export class Draft {
   }
 
   put(key: Bytes, value: Bytes, { lease = 0 }: { readonly lease?: number } = {}): void {
-    this.#written.set(this.#nameOf(key), { key: kept(key), value: kept(valueBytes(value)), lease });
+    this.#written.set(this.#nameOf(key), { key: copyOf(key), value: copyOf(valueBytes(value)), lease });
   }
 
   delete(key: Bytes): void {
-    this.#written.set(this.#nameOf(key), { key: kept(key), value: null, lease: 0 });
+    this.#written.set(this.#nameOf(key), { key: copyOf(key), value: null, lease: 0 });
   }
 
   /** @internal What makes it so, if nothing that was read has changed since. */
@@ -98,7 +98,7 @@ export class Draft {
 }
 
 /** The caller may use its memory again before the transaction is sent. */
-function kept(bytes: Bytes): Bytes {
+function copyOf(bytes: Bytes): Bytes {
   return typeof bytes === 'string' ? bytes : new Uint8Array(bytes);
 }
 

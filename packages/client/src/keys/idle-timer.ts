@@ -4,7 +4,7 @@ import type { Cancel, ClientClock } from '../system/ports.ts';
 const TICKS = 6;
 
 /** Calls back once when nothing was heard for a time. */
-export class SilenceTimer {
+export class IdleTimer {
   #silentTicks = 0;
   #cancel: Cancel = () => undefined;
 
@@ -17,7 +17,7 @@ export class SilenceTimer {
     if (limitMs !== Infinity) wait();
   }
 
-  heard(): void {
+  reset(): void {
     this.#silentTicks = 0;
   }
 

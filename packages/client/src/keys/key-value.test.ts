@@ -2,18 +2,18 @@ import { inspect } from 'node:util';
 
 import { describe, expect, it } from 'vitest';
 
-import { encodingOf } from './caller.ts';
+import { encodingOf } from './backend.ts';
 import type { KeyValue } from './key-value.ts';
 import { list } from './list.ts';
-import { found, item, scripted } from './scripted-caller.test.support.ts';
+import { found, item, scripted } from './scripted-backend.test.support.ts';
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 async function listed(): Promise<KeyValue[]> {
   const items = [{ ...item('app/é', 3, 7), value: bytesOf('{"a":1}') }, item('app/z', 4)];
-  const caller = scripted(() => ({ revision: 9, outcome: found(...items) }));
+  const backend = scripted(() => ({ revision: 9, outcome: found(...items) }));
   const all: KeyValue[] = [];
-  for await (const each of list(caller, encodingOf(bytesOf('app/')), {})) all.push(each);
+  for await (const each of list(backend, encodingOf(bytesOf('app/')), {})) all.push(each);
   return all;
 }
 

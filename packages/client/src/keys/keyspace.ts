@@ -1,8 +1,8 @@
 import type { CallOptions, GetOptions } from '../options.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
+import { bodyOf, encodingOf, type Backend, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import { bodyOf, encodingOf, type Caller, type TransactionPlan } from './caller.ts';
-import { deleteAll, type DeleteRangeResult } from './delete-range.ts';
+import { deleteRange, type DeleteRangeResult } from './delete-range.ts';
 import type { Draft } from './draft.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
@@ -22,12 +22,12 @@ export interface IncrementResult extends WriteResult {
 
 /** Keys that begin alike: those of a whole cluster, or of a scope within it. */
 export abstract class Keyspace {
-  readonly #caller: () => Caller;
+  readonly #backend: () => Backend;
   readonly #encoding: Encoding<Bytes>;
 
   /** @internal */
-  protected constructor(caller: () => Caller, scope: Uint8Array) {
-    this.#caller = caller;
+  protected constructor(backend: () => Backend, scope: Uint8Array) {
+    this.#backend = backend;
     this.#encoding = encodingOf(scope);
   }
 
@@ -53,22 +53,22 @@ export abstract class Keyspace {
 
   /** The keys of a range in order, however many: they are read page by page, all as they were at one revision. */
   list(options: ListOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
-    return list(this.#caller(), this.#encoding, options);
+    return list(this.#backend(), this.#encoding, options);
   }
 
   /** The number of keys in a range. */
   async count(options: RangeOptions & GetOptions = {}): Promise<number> {
-    return await count(this.#caller(), this.#encoding, options);
+    return await count(this.#backend(), this.#encoding, options);
   }
 
   /** Changes as they happen, of a key or a range. */
   watch(options: WatchOptions = {}): Watch {
-    return new Watch(this.#caller(), this.#encoding, options);
+    return new Watch(this.#backend(), this.#encoding, options);
   }
 
   /** Adds to a whole number, which is kept in decimal; a key that does not exist counts as 0. */
   async increment(key: Bytes, by = 1, options: CallOptions = {}): Promise<IncrementResult> {
-    const answer = await this.#caller().transact(this.#body({ then: [{ increment: key, by }] }), options);
+    const answer = await this.#backend().transact(this.#body({ then: [{ increment: key, by }] }), options);
     return { value: onlyOutcome(answer, 'add').value, revision: answer.revision };
   }
 
@@ -77,7 +77,7 @@ export abstract class Keyspace {
    */
   async deleteRange(range: RangeOptions, options: CallOptions = {}): Promise<DeleteRangeResult> {
     checkDeletion(range);
-    return await deleteAll(this.#caller(), toRange(keysIn(range), this.#encoding), options);
+    return await deleteRange(this.#backend(), toRange(keysIn(range), this.#encoding), options);
   }
 
   /**
@@ -93,46 +93,46 @@ export abstract class Keyspace {
     what: TransactionPlan | ((transaction: Draft) => unknown),
     options: CallOptions = {},
   ): Promise<unknown> {
-    const caller = this.#caller();
+    const backend = this.#backend();
     if (typeof what === 'function')
-      return await transactOptimistically(caller, this.#encoding, what, options);
+      return await transactOptimistically(backend, this.#encoding, what, options);
     checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
     const body = encodeTransaction(transaction);
     // What changes nothing need not go through the log.
     const answer = await (isReadOnly(transaction)
-      ? caller.query(body, options)
-      : caller.transact(body, options));
+      ? backend.query(body, options)
+      : backend.transact(body, options));
     return toTransactionResult(answer, this.#encoding.scope.length);
   }
 
   /** Begins a lease, which is renewed until it is released. Keys that are put with its `id` end with it. */
   async lease(options: LeaseOptions = {}): Promise<Lease> {
     checkLease(options);
-    return await Lease.begin(this.#caller(), this.#encoding, options);
+    return await Lease.begin(this.#backend(), this.#encoding, options);
   }
 
   /** The ids of all leases, of other scopes too. */
   async leases(options: CallOptions = {}): Promise<readonly number[]> {
     const body = encodeTransaction({ if: [], then: [{ do: 'leases' }], else: [] });
-    return onlyOutcome(await this.#caller().query(body, options), 'leases').leases;
+    return onlyOutcome(await this.#backend().query(body, options), 'leases').leases;
   }
 
   /** Waits for a lock and holds it until it is released: `await using lock = await kv.lock('name')`. */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
     checkLock(name, options);
-    return await Lock.acquire(this.#caller(), this.#encoding, name, options);
+    return await Lock.acquire(this.#backend(), this.#encoding, name, options);
   }
 
   /** Whoever holds a lock, and what it said of itself; null where nobody does. */
   async holderOf(name: string, options: CallOptions = {}): Promise<KeyValue | null> {
     checkLock(name);
-    return await holderOf(this.#caller(), this.#encoding, name, options);
+    return await holderOf(this.#backend(), this.#encoding, name, options);
   }
 
   /** The keys that begin with `prefix`, which is left out wherever they are named. */
   scope(prefix: Bytes): Keyspace {
-    return new Scope(this, this.#caller, this.#encoding, prefix);
+    return new Scope(this, this.#backend, this.#encoding, prefix);
   }
 
   #body(plan: TransactionPlan): Uint8Array {
@@ -144,8 +144,8 @@ class Scope extends Keyspace {
   readonly #parent: Keyspace;
   readonly #toParent: (key: Bytes) => Uint8Array;
 
-  constructor(parent: Keyspace, caller: () => Caller, encoding: Encoding<Bytes>, prefix: Bytes) {
-    super(caller, encoding.key(prefix));
+  constructor(parent: Keyspace, backend: () => Backend, encoding: Encoding<Bytes>, prefix: Bytes) {
+    super(backend, encoding.key(prefix));
     this.#parent = parent;
     this.#toParent = encodingOf(encodingOf(new Uint8Array(0)).key(prefix)).key;
   }

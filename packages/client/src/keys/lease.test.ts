@@ -4,9 +4,9 @@ import { SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS } from '../options.ts';
 import { VirtualClock } from '../testing/virtual-clock.test.support.ts';
 import { encodeOutcomes, type Answer } from '../wire/index.ts';
-import { encodingOf, type Caller } from './caller.ts';
+import { encodingOf, type Backend } from './backend.ts';
 import { Lease } from './lease.ts';
-import { leaseOf, PLAIN, scripted } from './scripted-caller.test.support.ts';
+import { leaseOf, PLAIN, scripted } from './scripted-backend.test.support.ts';
 
 const GRANTED: Answer = {
   ...{ succeeded: true, revision: 1, current: null, session: 0 },
@@ -24,13 +24,13 @@ describe('a lease', () => {
       clock.freeze(500);
       throw new SeaworthyError('quota_exceeded', 'for the test');
     };
-    const caller: Caller = {
+    const backend: Backend = {
       cluster: () => new AbortController().signal,
       ...{ transact, query: transact, timeoutMs: 5_000, clock },
       watch: () => ({ promise: Promise.resolve(), stop: () => undefined }),
       ...{ random: seededRandom(1), end: new AbortController().signal },
     };
-    const lease = await Lease.begin(caller, encodingOf(new Uint8Array(0)), { ttlMs: 9_000 });
+    const lease = await Lease.begin(backend, encodingOf(new Uint8Array(0)), { ttlMs: 9_000 });
     lease.signal.addEventListener('abort', () => (lostAt = clock.monotonicNow()));
     isReachable = false;
     await clock.advance(20_000);
@@ -39,19 +39,19 @@ describe('a lease', () => {
 
   it('is lost when its client is closed, as nobody renews it then', async () => {
     const end = new AbortController();
-    const caller = { ...scripted(() => ({ revision: 1, outcome: leaseOf(7, 9_000) })), end: end.signal };
-    const lease = await Lease.begin(caller, PLAIN, { ttlMs: 9_000 });
+    const backend = { ...scripted(() => ({ revision: 1, outcome: leaseOf(7, 9_000) })), end: end.signal };
+    const lease = await Lease.begin(backend, PLAIN, { ttlMs: 9_000 });
     end.abort();
-    await caller.clock.advance(1);
+    await backend.clock.advance(1);
     expect(lease.signal.reason).toMatchObject({ code: 'closed' });
   });
 
   it('is renewed within what timers can wait, when it lasts for a year', async () => {
     const ttlMs = 365 * 86_400_000;
-    const caller = scripted(() => ({ revision: 1, outcome: leaseOf(7, ttlMs) }));
-    const transact = vi.fn(caller.transact);
-    await Lease.begin({ ...caller, transact }, PLAIN, { ttlMs });
-    await caller.clock.advance(MAX_TIMER_MS);
+    const backend = scripted(() => ({ revision: 1, outcome: leaseOf(7, ttlMs) }));
+    const transact = vi.fn(backend.transact);
+    await Lease.begin({ ...backend, transact }, PLAIN, { ttlMs });
+    await backend.clock.advance(MAX_TIMER_MS);
     expect(transact.mock.calls[1]?.[1]).toMatchObject({ timeoutMs: MAX_TIMER_MS });
   });
 });

@@ -2,8 +2,8 @@ import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
 import { linkSignals } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
+import { bodyOf, sleepUnlessAborted, type Backend, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import { bodyOf, pause, type Caller, type TransactionPlan } from './caller.ts';
 import { onlyOutcome } from './transaction-results.ts';
 
 export interface LeaseOptions extends CallOptions {
@@ -27,7 +27,7 @@ const DEFAULT_TTL_MS = 10_000;
 export class Lease implements AsyncDisposable {
   readonly id: number;
   readonly ttlMs: number;
-  readonly #caller: Caller;
+  readonly #backend: Backend;
   readonly #encoding: Encoding<Bytes>;
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
@@ -36,22 +36,28 @@ export class Lease implements AsyncDisposable {
   /** When the lease ends as far as this process knows: its time began no earlier than the renewal was sent. */
   #endsAt: number;
 
-  private constructor(caller: Caller, encoding: Encoding<Bytes>, id: number, ttlMs: number, sentAt: number) {
-    this.#caller = caller;
+  private constructor(
+    backend: Backend,
+    encoding: Encoding<Bytes>,
+    id: number,
+    ttlMs: number,
+    sentAt: number,
+  ) {
+    this.#backend = backend;
     this.#encoding = encoding;
     this.id = id;
     this.ttlMs = ttlMs;
     this.#endsAt = sentAt + ttlMs;
-    this.#replaced = caller.cluster();
+    this.#replaced = backend.cluster();
     void this.#keepAlive();
   }
 
   /** @internal */
-  static async begin(caller: Caller, encoding: Encoding<Bytes>, options: LeaseOptions): Promise<Lease> {
+  static async begin(backend: Backend, encoding: Encoding<Bytes>, options: LeaseOptions): Promise<Lease> {
     const { ttlMs = DEFAULT_TTL_MS } = options;
-    const sentAt = caller.clock.monotonicNow();
-    const answer = await caller.transact(bodyOf({ then: [{ grant: ttlMs }] }, encoding), options);
-    return new Lease(caller, encoding, onlyOutcome(answer, 'lease').lease, ttlMs, sentAt);
+    const sentAt = backend.clock.monotonicNow();
+    const answer = await backend.transact(bodyOf({ then: [{ grant: ttlMs }] }, encoding), options);
+    return new Lease(backend, encoding, onlyOutcome(answer, 'lease').lease, ttlMs, sentAt);
   }
 
   /** Aborted when the lease has ended, or may have, without having been released. */
@@ -80,11 +86,11 @@ export class Lease implements AsyncDisposable {
   }
 
   async #keepAlive(): Promise<void> {
-    const { clock, end } = this.#caller;
+    const { clock, end } = this.#backend;
     const released = this.#released.signal;
     while (!released.aborted) {
       const untilEndMs = Math.max(0, this.#endsAt - clock.monotonicNow());
-      await pause(
+      await sleepUnlessAborted(
         clock,
         Math.min(this.ttlMs / RENEWALS, untilEndMs, MAX_TIMER_MS),
         released,
@@ -104,7 +110,7 @@ export class Lease implements AsyncDisposable {
 
   /** Tries for as long as there is time. Says whether the lease still is, or may be. */
   async #renew(leftMs: number): Promise<boolean> {
-    const { clock } = this.#caller;
+    const { clock } = this.#backend;
     const sentAt = clock.monotonicNow();
     try {
       const options = { timeoutMs: Math.min(leftMs, MAX_TIMER_MS), signal: this.#released.signal };
@@ -128,7 +134,7 @@ export class Lease implements AsyncDisposable {
   ): Promise<Answer> {
     const { signal, unlink } = linkSignals(options.signal, this.#replaced);
     try {
-      return await this.#caller.transact(bodyOf({ then: [action] }, this.#encoding), { ...options, signal });
+      return await this.#backend.transact(bodyOf({ then: [action] }, this.#encoding), { ...options, signal });
     } finally {
       unlink();
     }

@@ -1,7 +1,7 @@
 import type { GetOptions } from '../options.ts';
 import { toRange, encodeTransaction, type Encoding, type KeyRange, type Keys } from '../wire/index.ts';
+import type { Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import type { Caller } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
 import { onlyOutcome } from './transaction-results.ts';
 import { checkList } from './validate.ts';
@@ -30,7 +30,7 @@ export function keysIn({ prefix, from, to }: RangeOptions): Keys<Bytes> {
 
 /** Reads a range page by page, all at the revision of the first. */
 export async function* list(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   options: ListOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
@@ -43,18 +43,18 @@ export async function* list(
     const want = keysOnly ? 'keys' : 'values';
     const most = left === Infinity ? 0 : left;
     const page = { do: 'get', range, limit: most, revision, reverse, want } as const;
-    const answer = await caller.query(encodeTransaction({ if: [], then: [page], else: [] }), options);
+    const answer = await backend.query(encodeTransaction({ if: [], then: [page], else: [] }), options);
     // Changes may have come between, so the pages after the first read the past.
     if (revision === 0) revision = answer.revision;
     const { items, next } = onlyOutcome(answer, 'get', encoding.scope.length, revision);
     for (const item of items) yield item;
     left -= items.length;
-    range = rangeBehind(range, next, reverse);
+    range = rangeAfter(range, next, reverse);
   }
 }
 
 export async function count(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   options: ListOptions,
 ): Promise<number> {
@@ -64,17 +64,17 @@ export async function count(
   let sum = 0;
   while (range !== null) {
     const page = { do: 'get', range, limit: 0, revision, reverse: false, want: 'count' } as const;
-    const answer = await caller.query(encodeTransaction({ if: [], then: [page], else: [] }), options);
+    const answer = await backend.query(encodeTransaction({ if: [], then: [page], else: [] }), options);
     if (revision === 0) revision = answer.revision;
     const outcome = onlyOutcome(answer, 'get');
     sum += outcome.count;
-    range = rangeBehind(range, outcome.next, false);
+    range = rangeAfter(range, outcome.next, false);
   }
   return sum;
 }
 
 /** What is left of a range behind a page; null at its end. */
-export function rangeBehind(
+export function rangeAfter(
   { key, end }: KeyRange,
   next: Uint8Array | null,
   reverse: boolean,

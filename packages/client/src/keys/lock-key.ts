@@ -1,7 +1,7 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { FIRST_LONG_LEASE, type Encoding } from '../wire/index.ts';
+import { bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import { bodyOf, type Caller } from './caller.ts';
 import { onlyOutcome } from './transaction-results.ts';
 import { Watch } from './watch.ts';
 
@@ -25,15 +25,15 @@ export function isInQueue(suffix: string, lease: number): boolean {
 
 /** Resolves with why the key is, or may be, the holder's no more; with null if `signal` is aborted or the client closed before. */
 export async function untilLost(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   holder: Holder,
   signal: AbortSignal,
 ): Promise<SeaworthyError | null> {
-  const isOver = (): boolean => signal.aborted || caller.end.aborted;
-  const replaced = caller.cluster();
+  const isOver = (): boolean => signal.aborted || backend.end.aborted;
+  const replaced = backend.cluster();
   try {
-    await untilChanged(caller, encoding, holder, signal);
+    await untilChanged(backend, encoding, holder, signal);
     const message = `the key ${holder.key} of the lock was deleted, or taken from its lease`;
     return isOver() ? null : new SeaworthyError('lease_not_found', message);
   } catch (error) {
@@ -44,7 +44,7 @@ export async function untilLost(
 }
 
 async function untilChanged(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   { key, token, lease }: Holder,
   signal: AbortSignal,
@@ -52,14 +52,14 @@ async function untilChanged(
   for (let since = token + 1; ;) {
     try {
       // Without a server the lease ends, which aborts the signal.
-      const watch = new Watch(caller, encoding, { key, since, maxSilenceMs: Infinity, signal });
+      const watch = new Watch(backend, encoding, { key, since, maxSilenceMs: Infinity, signal });
       for await (const event of watch) if (event.type === 'delete' || event.lease !== lease) return;
       return;
     } catch (error) {
       if (!isSeaworthyError(error) || error.code !== 'compacted') throw error;
     }
     const body = bodyOf({ then: [{ get: key, want: 'keys' }] }, encoding);
-    const answer = await caller.query(body, { signal, timeoutMs: Infinity });
+    const answer = await backend.query(body, { signal, timeoutMs: Infinity });
     const [now] = onlyOutcome(answer, 'get').items;
     if (now?.createRevision !== token || now.lease !== lease) return;
     since = answer.revision + 1;

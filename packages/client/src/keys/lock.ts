@@ -2,8 +2,8 @@ import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
+import { bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import { bodyOf, type Caller } from './caller.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
 import { list, type ListOptions } from './list.ts';
@@ -38,25 +38,25 @@ export class Lock implements AsyncDisposable {
 
   /** @internal Waits in line, which is fair, until all before have gone. */
   static async acquire(
-    caller: Caller,
+    backend: Backend,
     encoding: Encoding<Bytes>,
     name: string,
     options: LockOptions,
   ): Promise<Lock> {
     const { value = '', timeoutMs = Infinity, signal } = options;
-    const lease = await Lease.begin(caller, encoding, { ...options, timeoutMs: undefined });
+    const lease = await Lease.begin(backend, encoding, { ...options, timeoutMs: undefined });
     const late = new AbortController();
     const cancel =
-      timeoutMs === Infinity ? () => undefined : caller.clock.schedule(timeoutMs, () => late.abort());
+      timeoutMs === Infinity ? () => undefined : backend.clock.schedule(timeoutMs, () => late.abort());
     const { signal: end, unlink } = linkSignals(late.signal, lease.signal, signal);
     try {
       const key = `${name}/${lease.id.toString(16).padStart(14, '0')}`;
       const plan = { then: [{ put: key, value, lease: lease.id }] };
-      const answer = await caller.transact(bodyOf(plan, encoding), { signal: end });
-      await waitForTurn(caller, encoding, name, answer.revision, end);
+      const answer = await backend.transact(bodyOf(plan, encoding), { signal: end });
+      await waitForPredecessors(backend, encoding, name, answer.revision, end);
       lease.signal.throwIfAborted();
       const lock = new Lock(key, answer.revision, lease);
-      void lock.#watchKey(caller, encoding);
+      void lock.#watchKey(backend, encoding);
       return lock;
     } catch (error) {
       await lease.release();
@@ -93,10 +93,10 @@ export class Lock implements AsyncDisposable {
   }
 
   /** Another client may delete the key, or take it from the lease, which then lives on while the next in line holds the lock. */
-  async #watchKey(caller: Caller, encoding: Encoding<Bytes>): Promise<void> {
+  async #watchKey(backend: Backend, encoding: Encoding<Bytes>): Promise<void> {
     const { signal, unlink } = linkSignals(this.#released.signal, this.#lease.signal);
     const holder = { key: this.key, token: this.token, lease: this.#lease.id };
-    const why = await untilLost(caller, encoding, holder, signal).finally(unlink);
+    const why = await untilLost(backend, encoding, holder, signal).finally(unlink);
     if (why === null) return;
     this.#lost.abort(why);
     // A holder that may only have lost sight of its key is still at work, so the key stays until the lock is released.
@@ -106,13 +106,13 @@ export class Lock implements AsyncDisposable {
 
 /** All who hold a lock or wait for it. Other keys may begin alike, as those of a lock of which it is a folder. */
 async function* queueOf(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   name: string,
   options: ListOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
   const prefix = `${name}/`;
-  for await (const each of list(caller, encoding, {
+  for await (const each of list(backend, encoding, {
     prefix,
     timeoutMs: options.timeoutMs,
     signal: options.signal,
@@ -121,8 +121,8 @@ async function* queueOf(
 }
 
 /** Whoever put its key first holds the lock. Each waits for the one before, so that an end wakes only the next. */
-async function waitForTurn(
-  caller: Caller,
+async function waitForPredecessors(
+  backend: Backend,
   encoding: Encoding<Bytes>,
   name: string,
   own: number,
@@ -131,7 +131,7 @@ async function waitForTurn(
   for (;;) {
     let before: KeyValue | undefined;
     let [revision, isThere] = [own, false];
-    for await (const each of queueOf(caller, encoding, name, { keysOnly: true, signal })) {
+    for await (const each of queueOf(backend, encoding, name, { keysOnly: true, signal })) {
       revision = each.revision;
       isThere ||= each.createRevision === own;
       if (each.createRevision < own && each.createRevision > (before?.createRevision ?? 0)) before = each;
@@ -143,7 +143,7 @@ async function waitForTurn(
         `the lease ended, or its key was deleted, before the lock ${name} was free`,
       );
     if (before === undefined) return;
-    await untilChanged(caller, encoding, before.keyBytes, revision, signal);
+    await untilChanged(backend, encoding, before.keyBytes, revision, signal);
     if (signal.aborted)
       throw new SeaworthyError('aborted', 'the wait for the lock was aborted', { cause: signal.reason });
   }
@@ -151,13 +151,13 @@ async function waitForTurn(
 
 /** Resolves when a key that was there at `revision` is changed or gone, or may be. */
 async function untilChanged(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   key: Uint8Array,
   revision: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const watch = new Watch(caller, encoding, { key, since: revision + 1, maxSilenceMs: Infinity, signal });
+  const watch = new Watch(backend, encoding, { key, since: revision + 1, maxSilenceMs: Infinity, signal });
   try {
     for await (const _ of watch) return;
   } catch (error) {
@@ -168,13 +168,13 @@ async function untilChanged(
 
 /** The one that holds a lock, or was elected, and what it said of itself; null where there is none. */
 export async function holderOf(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   name: string,
   options: CallOptions,
 ): Promise<KeyValue | null> {
   let first: KeyValue | null = null;
-  for await (const each of queueOf(caller, encoding, name, options))
+  for await (const each of queueOf(backend, encoding, name, options))
     if (first === null || each.createRevision < first.createRevision) first = each;
   return first;
 }

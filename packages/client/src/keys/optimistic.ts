@@ -1,8 +1,8 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import type { Encoding } from '../wire/index.ts';
+import { bodyOf, sleepUnlessAborted, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import { bodyOf, pause, type Caller } from './caller.ts';
 import { Draft } from './draft.ts';
 
 const FIRST_PAUSE_MS = 2;
@@ -13,39 +13,39 @@ const MAX_PAUSE_MS = 100;
  * may run several times, and must have no other effects.
  */
 export async function transactOptimistically<Result>(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   run: (draft: Draft) => Promise<Result> | Result,
   options: CallOptions,
 ): Promise<Result> {
-  const { timeoutMs = caller.timeoutMs, signal } = options;
-  const { clock, random, end } = caller;
+  const { timeoutMs = backend.timeoutMs, signal } = options;
+  const { clock, random, end } = backend;
   const deadline = clock.monotonicNow() + timeoutMs;
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(MAX_PAUSE_MS, pauseMs * 2)) {
     const leftMs = deadline - clock.monotonicNow();
     if (leftMs <= 0)
       throw new SeaworthyError('timeout', `others kept changing what was read, for ${timeoutMs} ms`);
-    const result = await attempt(caller, encoding, run, { signal, timeoutMs: leftMs });
+    const result = await attempt(backend, encoding, run, { signal, timeoutMs: leftMs });
     if (result !== CONFLICT) return result;
     // Those who are in each other's way are not to meet again at once.
-    await pause(clock, (pauseMs * random.uint32()) / 2 ** 32, signal, end);
+    await sleepUnlessAborted(clock, (pauseMs * random.uint32()) / 2 ** 32, signal, end);
   }
 }
 
 const CONFLICT = Symbol('conflict');
 
 async function attempt<Result>(
-  caller: Caller,
+  backend: Backend,
   encoding: Encoding<Bytes>,
   run: (draft: Draft) => Promise<Result> | Result,
   options: CallOptions,
 ): Promise<Result | typeof CONFLICT> {
-  const draft = new Draft(caller, encoding, options);
+  const draft = new Draft(backend, encoding, options);
   try {
     const result = await run(draft);
     const { plan } = draft;
     if (plan.then?.length === 0) return result;
-    const { succeeded } = await caller.transact(bodyOf(plan, encoding), options);
+    const { succeeded } = await backend.transact(bodyOf(plan, encoding), options);
     return succeeded ? result : CONFLICT;
   } catch (error) {
     // The first thing that it read is so long ago that the store has forgotten it.

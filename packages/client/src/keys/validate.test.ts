@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { createClient, type Client } from '../client.ts';
 import { toRange } from '../wire/index.ts';
-import { PLAIN } from './scripted-caller.test.support.ts';
+import { PLAIN } from './scripted-backend.test.support.ts';
 import { checkPlan } from './validate.ts';
 
 /** What plain JavaScript may pass. */

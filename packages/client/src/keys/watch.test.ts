@@ -2,15 +2,15 @@ import { expect, it, vi } from 'vitest';
 
 import { SeaworthyError } from '../errors.ts';
 import { encodeChange } from '../wire/index.ts';
-import { item, PLAIN, scripted } from './scripted-caller.test.support.ts';
+import { item, PLAIN, scripted } from './scripted-backend.test.support.ts';
 import { Watch } from './watch.ts';
 
 it('ends when it is aborted before it has begun', async () => {
   const query = vi.fn().mockRejectedValueOnce(new SeaworthyError('aborted', 'the call was aborted'));
   // A second try succeeds, so that a watch that keeps trying fails this test instead of hanging it.
   query.mockResolvedValue({ revision: 1 });
-  const caller = { ...scripted(() => expect.unreachable()), query };
-  const watch = new Watch(caller, PLAIN, { signal: AbortSignal.abort() });
+  const backend = { ...scripted(() => expect.unreachable()), query };
+  const watch = new Watch(backend, PLAIN, { signal: AbortSignal.abort() });
   expect(await watch.revisions().next()).toMatchObject({ done: true });
   expect(query).toHaveBeenCalledOnce();
 });
@@ -18,7 +18,7 @@ it('ends when it is aborted before it has begun', async () => {
 it('goes on in the middle of a revision, which counts as delivered only with its last event', async () => {
   const changes = ['a', 'b', 'c'].map((key) => encodeChange({ item: item(key, 5), previous: null }));
   const page = { succeeded: true, revision: 5, current: null, session: 0, result: Buffer.concat(changes) };
-  const caller = scripted(
+  const backend = scripted(
     () => expect.unreachable(),
     (_body, since, onPage) => {
       expect(since).toBe(5);
@@ -26,7 +26,7 @@ it('goes on in the middle of a revision, which counts as delivered only with its
       return { promise: new Promise(() => undefined), stop: () => undefined };
     },
   );
-  const watch = new Watch(caller, PLAIN, { since: 5 });
+  const watch = new Watch(backend, PLAIN, { since: 5 });
   const takeOne = async (): Promise<string> => {
     for await (const { key } of watch) return `${key} ${watch.revision}`;
     return 'nothing';

@@ -11,9 +11,9 @@ import {
   type WatchRequest,
 } from '../wire/index.ts';
 import { decodeChangesWith } from '../wire/watch.ts';
+import { sleepUnlessAborted, type Backend, type WatchHandle } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import { pause, type Caller, type Following } from './caller.ts';
-import { SilenceTimer } from './idle-timer.ts';
+import { IdleTimer } from './idle-timer.ts';
 import { ReadKey, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue } from './page-queue.ts';
@@ -55,10 +55,10 @@ export interface RevisionEvents {
 /** Between attempts where no server answers. */
 const RETRY_MS = 200;
 /** How often a watch that hears nothing is told how far the store has come. */
-const MARK_MS = 10_000;
+const PROGRESS_MS = 10_000;
 const MAX_SILENCE_MS = 30_000;
 /** A server tells a watch at least so many times within its limit of silence how far the store has come. */
-const MARKS = 3;
+const PROGRESS_PER_LIMIT = 3;
 const NO_BYTES = new Uint8Array(0);
 
 /**
@@ -68,7 +68,7 @@ const NO_BYTES = new Uint8Array(0);
  * server serves it for `maxSilenceMs`; a new watch can go on behind its `revision` then.
  */
 export class Watch implements AsyncIterable<KeyEvent> {
-  readonly #caller: Caller;
+  readonly #backend: Backend;
   readonly #options: WatchOptions;
   readonly #range: KeyRange;
   readonly #scopeBytes: number;
@@ -81,11 +81,11 @@ export class Watch implements AsyncIterable<KeyEvent> {
   #rest: KeyEvent[] = [];
 
   /** @internal */
-  constructor(caller: Caller, encoding: Encoding<Bytes>, options: WatchOptions) {
+  constructor(backend: Backend, encoding: Encoding<Bytes>, options: WatchOptions) {
     checkWatch(options);
-    this.#caller = caller;
+    this.#backend = backend;
     this.#options = options;
-    this.#replaced = caller.cluster();
+    this.#replaced = backend.cluster();
     this.#scopeBytes = encoding.scope.length;
     this.#range =
       options.key === undefined
@@ -121,58 +121,58 @@ export class Watch implements AsyncIterable<KeyEvent> {
     while (!this.#isOver) {
       if (this.#replaced.aborted) throw historyReplaced(this.#replaced.reason as SeaworthyError);
       const pages = new PageQueue();
-      const following = this.#follow(pages);
+      const handle = this.#open(pages);
       try {
         for (let page = await pages.next(); page !== null; page = await pages.next()) yield* this.#read(page);
       } catch (error) {
         if (!this.#isOver && !this.#replaced.aborted) throw error;
-        if (this.#caller.end.aborted) throw error;
+        if (this.#backend.end.aborted) throw error;
       } finally {
-        following.stop();
+        handle.stop();
       }
     }
-    if (this.#caller.end.aborted)
+    if (this.#backend.end.aborted)
       throw new SeaworthyError('closed', 'the client was closed during the watch');
   }
 
   get #isOver(): boolean {
-    return this.#caller.end.aborted || this.#options.signal?.aborted === true;
+    return this.#backend.end.aborted || this.#options.signal?.aborted === true;
   }
 
-  #follow(pages: PageQueue): Following {
+  #open(pages: PageQueue): WatchHandle {
     const { previous = false, only = 'all', maxSilenceMs = MAX_SILENCE_MS } = this.#options;
     const request: WatchRequest = {
       range: this.#range,
       since: this.#next,
-      waitMs: Math.min(MARK_MS, Math.ceil(maxSilenceMs / MARKS)),
+      waitMs: Math.min(PROGRESS_MS, Math.ceil(maxSilenceMs / PROGRESS_PER_LIMIT)),
       previous,
       only,
       stays: true,
     };
     const { signal, unlink } = linkSignals(this.#options.signal, this.#replaced);
-    const silence = new SilenceTimer(this.#caller.clock, maxSilenceMs, () => {
+    const silence = new IdleTimer(this.#backend.clock, maxSilenceMs, () => {
       pages.end(notServed(maxSilenceMs));
-      following.stop();
+      handle.stop();
     });
     const onPage = (answer: Answer): void => {
-      silence.heard();
+      silence.reset();
       // Who reads slowly is to have little in memory, and reads on from the history of the store.
-      if (!pages.add(answer)) following.stop();
+      if (!pages.add(answer)) handle.stop();
     };
     const end = (error?: Error): void => {
       silence.stop();
       unlink();
       pages.end(error);
     };
-    let following: Following;
+    let handle: WatchHandle;
     try {
-      following = this.#caller.watch(encodeWatch(request), this.#next, onPage, { signal });
+      handle = this.#backend.watch(encodeWatch(request), this.#next, onPage, { signal });
     } catch (error) {
       end();
       throw error;
     }
-    following.promise.then(() => end(), end);
-    return following;
+    handle.promise.then(() => end(), end);
+    return handle;
   }
 
   *#read({ revision, result = NO_BYTES }: Answer): Generator<RevisionEvents, void, undefined> {
@@ -185,20 +185,20 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   async #findNow(): Promise<number> {
-    const { clock } = this.#caller;
+    const { clock } = this.#backend;
     const { maxSilenceMs = MAX_SILENCE_MS, signal } = this.#options;
     const givesUpAt = clock.monotonicNow() + maxSilenceMs;
     for (;;) {
       try {
         const leftMs = Math.max(1, Math.ceil(givesUpAt - clock.monotonicNow()));
-        const timeoutMs = Math.min(this.#caller.timeoutMs, leftMs);
-        const { revision } = await this.#caller.query(encodeTransaction(NOTHING), { signal, timeoutMs });
-        this.#replaced = this.#caller.cluster();
+        const timeoutMs = Math.min(this.#backend.timeoutMs, leftMs);
+        const { revision } = await this.#backend.query(encodeTransaction(NOTHING), { signal, timeoutMs });
+        this.#replaced = this.#backend.cluster();
         return revision + 1;
       } catch (error) {
         if (!this.#isOver && clock.monotonicNow() >= givesUpAt)
           throw isSeaworthyError(error) && error.code === 'timeout' ? notServed(maxSilenceMs, error) : error;
-        if (!(await this.#goesOn(error))) throw error;
+        if (!(await this.#waitToRetry(error))) throw error;
         // It ends before it has begun, and tells nothing.
         if (this.#isOver) return 0;
       }
@@ -206,10 +206,10 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   /** Nobody may be there for a while; a watch waits until somebody is. */
-  async #goesOn(error: unknown): Promise<boolean> {
-    if (this.#isOver) return !this.#caller.end.aborted;
+  async #waitToRetry(error: unknown): Promise<boolean> {
+    if (this.#isOver) return !this.#backend.end.aborted;
     if (!isSeaworthyError(error) || !error.retryable) return false;
-    await pause(this.#caller.clock, RETRY_MS, this.#options.signal, this.#caller.end);
+    await sleepUnlessAborted(this.#backend.clock, RETRY_MS, this.#options.signal, this.#backend.end);
     return true;
   }
 }

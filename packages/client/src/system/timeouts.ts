@@ -4,7 +4,7 @@ import type { Endpoint } from './endpoint.ts';
 import type { Cancel, ClientClock } from './ports.ts';
 
 /** How long a server may take to answer. */
-export interface AnswerTime {
+export interface TimeLimit {
   readonly clock: ClientClock;
   /** Infinity for no limit. */
   readonly timeoutMs: number;
@@ -16,10 +16,10 @@ export interface AnswerTime {
  * What a server answers to `ask`. Rejects with `unavailable` if that fails or takes too long, and with `aborted` when a
  * signal is, or with the {@link SeaworthyError} that the signal was aborted with.
  */
-export async function answerWithin<Result>(
+export async function withTimeout<Result>(
   endpoint: Endpoint,
-  { clock, timeoutMs, signals }: AnswerTime,
-  ask: (signal: AbortSignal) => Promise<Result>,
+  { clock, timeoutMs, signals }: TimeLimit,
+  request: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const aborted = signals.find((signal) => signal.aborted);
   if (aborted !== undefined) throw abortedBy(aborted);
@@ -33,7 +33,7 @@ export async function answerWithin<Result>(
         });
   const { signal, unlink } = linkSignals(controller.signal, ...signals);
   try {
-    return await untilAborted(ask(signal), signal);
+    return await untilAborted(request(signal), signal);
   } catch (error) {
     if (error instanceof SeaworthyError) throw error;
     throw new SeaworthyError('unavailable', `${endpoint}: ${messageOf(error)}`, { cause: error });

@@ -1,7 +1,7 @@
 import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
 
 /** A member as servers tell it. */
-export interface ToldMember {
+export interface MemberJson {
   readonly id: string;
   readonly name: string;
   readonly role: string;
@@ -15,7 +15,7 @@ export interface ToldMember {
 
 /** A cluster as its HTTP door shows it: whoever is asked does what is asked, as long as nothing speaks against it. */
 export class MemberModel {
-  members: ToldMember[];
+  members: MemberJson[];
   /** What was asked, as `GET /v1/members`. */
   readonly asked: string[] = [];
   readonly bodies: unknown[] = [];
@@ -34,7 +34,7 @@ export class MemberModel {
   }
 
   /** Changes what is told of one member. */
-  set(id: string, change: Partial<ToldMember>): void {
+  set(id: string, change: Partial<MemberJson>): void {
     this.members = this.members.map((each) => (each.id === id ? { ...each, ...change } : each));
   }
 
@@ -70,7 +70,7 @@ export class MemberModel {
     return { status: 202, body: { member: added } };
   }
 
-  #find(id: string | undefined): ToldMember | undefined {
+  #find(id: string | undefined): MemberJson | undefined {
     return this.members.find((each) => each.id === id || each.name === id);
   }
 
@@ -80,7 +80,7 @@ export class MemberModel {
   }
 }
 
-export function member(id: string, more: Partial<ToldMember> = {}): ToldMember {
+export function member(id: string, more: Partial<MemberJson> = {}): MemberJson {
   return {
     ...{ id, name: id, role: 'voter', leader: false, active: true, match: 100, last: 100 },
     ...{ peerAddress: `${id}:2`, clientUrl: `http://${id}:1` },

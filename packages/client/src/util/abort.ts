@@ -1,7 +1,7 @@
 /** Who waits for each signal. They share one listener: Node warns of an eleventh, and takes longer to add each. */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
-function tellAll(this: AbortSignal): void {
+function notifyAll(this: AbortSignal): void {
   for (const listener of waiting.get(this) ?? []) listener();
 }
 
@@ -10,11 +10,11 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const listeners = waiting.get(signal) ?? new Set();
   if (listeners.size === 0) {
     waiting.set(signal, listeners);
-    signal.addEventListener('abort', tellAll, { once: true });
+    signal.addEventListener('abort', notifyAll, { once: true });
   }
   listeners.add(listener);
   return () => {
-    if (listeners.delete(listener) && listeners.size === 0) signal.removeEventListener('abort', tellAll);
+    if (listeners.delete(listener) && listeners.size === 0) signal.removeEventListener('abort', notifyAll);
   };
 }
 

@@ -6,9 +6,9 @@ const SHARED_BYTES = 4_096;
 const CONTINUES = 0x80;
 const MAX_INT32 = 0x7fff_ffff;
 /** So many times what was written may the memory be that it is kept in. */
-const MOST_SPARE = 1.25;
+const MAX_OVERHEAD = 1.25;
 
-const MOST_SHARED = 16;
+const MAX_POOLED = 16;
 const NOTHING = new Uint8Array(0);
 
 /** Memory that no writer has. Most of what is written is short, and new memory for it would cost more than all else. */
@@ -21,7 +21,7 @@ const slab = new Slab(SHARED_BYTES);
 
 /** The same for a page of keys, which is copied elsewhere as soon as it is complete. */
 let spare: Uint8Array<ArrayBuffer> | null = null;
-const MOST_SPARE_BYTES = 2_097_152;
+const MAX_SPARE_BYTES = 2_097_152;
 
 /** Writes numbers and bytes behind one another, as {@link ByteReader} reads them. */
 export class ByteWriter {
@@ -100,14 +100,14 @@ export class ByteWriter {
       this.#moveTo(written);
       return written;
     }
-    const isTight = this.#length * MOST_SPARE >= this.#bytes.length;
+    const isTight = this.#length * MAX_OVERHEAD >= this.#bytes.length;
     return isTight ? this.#bytes.subarray(0, this.#length) : this.#bytes.slice(0, this.#length);
   }
 
   /** Adds what was written to `other` instead, without a copy in between. */
   finishInto(other: ByteWriter): void {
     other.raw(this.#bytes, 0, this.#length);
-    if (!this.#isShared && this.#bytes.length <= MOST_SPARE_BYTES) spare = this.#bytes;
+    if (!this.#isShared && this.#bytes.length <= MAX_SPARE_BYTES) spare = this.#bytes;
     // Whoever writes or reads on here would otherwise do so in memory that is another's.
     this.#moveTo(NOTHING);
     this.#length = 0;
@@ -129,7 +129,7 @@ export class ByteWriter {
   }
 
   #moveTo(bytes: Uint8Array<ArrayBuffer>): void {
-    if (this.#isShared && shared.length < MOST_SHARED) shared.push(this.#bytes);
+    if (this.#isShared && shared.length < MAX_POOLED) shared.push(this.#bytes);
     this.#isShared = false;
     this.#bytes = bytes;
   }

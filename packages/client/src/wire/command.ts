@@ -99,10 +99,10 @@ export interface Command extends IdempotencyKey {
 
 const EMPTY = new Uint8Array(0);
 
-export function encodeCommand(request: Request, mark: IdempotencyKey = NO_SESSION): Uint8Array {
+export function encodeCommand(request: Request, idempotencyKey: IdempotencyKey = NO_SESSION): Uint8Array {
   const bytes = new Uint8Array(commandBytes(request));
   writeCommand(request, bytes);
-  stampSession(bytes, mark);
+  stampSession(bytes, idempotencyKey);
   return bytes;
 }
 
@@ -144,10 +144,10 @@ function flagsOf(request: Request): number {
  * Makes an encoded command one of a session's, in place. Only the client that encoded it does this, before it sends
  * the command for the first time; what is sent again must be the same bytes.
  */
-export function stampSession(encoded: Uint8Array, mark: IdempotencyKey): void {
-  writeUint32(encoded, OFFSET.sequence, mark.sequence);
-  writeFloat64(encoded, OFFSET.session, mark.session);
-  writeUint32(encoded, OFFSET.floor, mark.floor);
+export function stampSession(encoded: Uint8Array, idempotencyKey: IdempotencyKey): void {
+  writeUint32(encoded, OFFSET.sequence, idempotencyKey.sequence);
+  writeFloat64(encoded, OFFSET.session, idempotencyKey.session);
+  writeUint32(encoded, OFFSET.floor, idempotencyKey.floor);
 }
 
 /** Sets the log time of the command that begins at `start`, in place. Only a leader does this, before it appends the command. */

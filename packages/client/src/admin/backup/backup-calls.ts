@@ -1,8 +1,8 @@
 import type { BackupHeader } from '../../backup/backup-header.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
-import type { Fields } from '../http/fields.ts';
-import type { AskOptions, JsonApi, JsonCall } from '../http/json-api.ts';
-import type { KeptConnection } from '../http/sticky-connection.ts';
+import type { JsonCallOptions, JsonApi, JsonCall } from '../http/json-api.ts';
+import type { JsonFields } from '../http/json-fields.ts';
+import type { StickyConnection } from '../http/sticky-connection.ts';
 
 type Source = NonNullable<BackupHeader['source']>;
 
@@ -15,15 +15,15 @@ const NOT_FOUND = 404;
 const MISDIRECTED = 421;
 /** A balancer that picks one of seven servers by chance misses the right one so often in less than one of 10^12 searches. */
 const MAX_MISSES = 200;
-const MISSES_A_PAUSE = 20;
+const MISSES_PER_PAUSE = 20;
 
 /** The requests of one backup. Only the server that began it has its pieces, and an endpoint may lead to several servers. */
 export class BackupCalls {
   readonly #api: JsonApi;
-  readonly #connection: KeptConnection;
-  readonly #options: AskOptions;
+  readonly #connection: StickyConnection;
+  readonly #options: JsonCallOptions;
 
-  constructor(api: JsonApi, connection: KeptConnection, signal: AbortSignal | undefined) {
+  constructor(api: JsonApi, connection: StickyConnection, signal: AbortSignal | undefined) {
     this.#api = api;
     this.#connection = connection;
     this.#options = { signal, timeoutMs: PIECE_MS };
@@ -35,12 +35,15 @@ export class BackupCalls {
     // A deposed leader of an earlier release gives its own state without asking anybody; its revision then shows that.
     const least = serializable ? Infinity : await this.#currentRevision(options);
     const path = serializable ? 'backups?consistency=serializable' : 'backups';
-    const { endpoint, answer } = await this.#api.ask({ method: 'POST', path, isHarmless: true }, options);
+    const { endpoint, answer } = await this.#api.request(
+      { method: 'POST', path, isIdempotent: true },
+      options,
+    );
     const revision = answer.whole('revision');
     // Earlier releases name the cluster in their status only.
     const named = answer.has('cluster')
       ? answer
-      : (await this.#api.ask({ method: 'GET', path: 'status' }, options)).answer;
+      : (await this.#api.request({ method: 'GET', path: 'status' }, options)).answer;
     return {
       cluster: named.text('cluster'),
       createdAt: Date.now(),
@@ -54,7 +57,7 @@ export class BackupCalls {
 
   /** The piece of this number; null behind the end. */
   async read(source: Source, number: number, timeoutMs = PIECE_MS): Promise<Buffer | null> {
-    const answer = await this.#askHolder(
+    const answer = await this.#requestFromHolder(
       source,
       { method: 'GET', path: `backups/${source.id}/${number}` },
       timeoutMs,
@@ -77,35 +80,35 @@ export class BackupCalls {
 
   /** Frees the server's memory. */
   async end(source: Source): Promise<void> {
-    await this.#askHolder(
+    await this.#requestFromHolder(
       source,
-      { method: 'DELETE', path: `backups/${source.id}`, isHarmless: true },
+      { method: 'DELETE', path: `backups/${source.id}`, isIdempotent: true },
       PIECE_MS / 10,
     );
   }
 
   /** By a linearizable read. Infinity for a user who may not read: the refusal of the backup names the right that it lacks. */
-  async #currentRevision(options: AskOptions): Promise<number> {
+  async #currentRevision(options: JsonCallOptions): Promise<number> {
     const call = {
       method: 'GET',
       path: 'kv?prefix=%00&limit=1&keysOnly=true',
       expected: [FORBIDDEN],
     } as const;
-    const { status, answer } = await this.#api.ask(call, options);
+    const { status, answer } = await this.#api.request(call, options);
     return status === FORBIDDEN ? Infinity : answer.whole('revision');
   }
 
   /** Asks over the connection that is open, and then over new ones until one leads to the server that holds the backup. */
-  async #askHolder({ endpoint }: Source, call: JsonCall, timeoutMs: number): Promise<Fields> {
+  async #requestFromHolder({ endpoint }: Source, call: JsonCall, timeoutMs: number): Promise<JsonFields> {
     const options = { ...this.#options, timeoutMs, attemptMs: timeoutMs, connection: this.#connection };
     const expected = [NOT_FOUND, MISDIRECTED];
     for (let misses = 1; misses <= MAX_MISSES; misses++) {
-      const { status, answer } = await this.#api.ask({ ...call, expected }, options, [endpoint]);
+      const { status, answer } = await this.#api.request({ ...call, expected }, options, [endpoint]);
       if (!expected.includes(status)) return answer;
       // Servers of an earlier release answer 404 to the backups of others too, and name no holder.
       if (answer.has('holder')) break;
       this.#connection.close();
-      if (misses % MISSES_A_PAUSE === 0) await this.#api.pause(options);
+      if (misses % MISSES_PER_PAUSE === 0) await this.#api.pause(options);
     }
     throw new SeaworthyError(
       'unavailable',

@@ -45,7 +45,7 @@ async function take(calls: BackupCalls, file: string, options: BackupOptions): P
   const serializable = isSerializable(options);
   const part = `${file}.part`;
   const writer =
-    (await goOn(calls, part, key, serializable)) ??
+    (await resume(calls, part, key, serializable)) ??
     (await BackupWriter.create(part, await calls.begin(serializable), key));
   const { source, revision } = writer.header;
   if (source === undefined) throw new Error('a backup that was begun has a source');
@@ -89,7 +89,7 @@ async function syncName(file: string): Promise<void> {
  * Null where there is nothing to go on with: no file, one of another key, one whose server has given it up, or a possibly stale one
  * where a current one is wanted.
  */
-async function goOn(
+async function resume(
   calls: BackupCalls,
   part: string,
   key: BackupKey | null,

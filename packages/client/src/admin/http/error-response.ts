@@ -8,14 +8,14 @@ const CODES: ReadonlySet<string> = new Set([...ERROR_CODES, ...MEMBER_ERROR_CODE
 const TOO_OLD: ReadonlySet<unknown> = new Set(['not_found', 'method_not_allowed']);
 
 /** An answer that is an error, as the error it stands for. */
-export function refusalOf(
+export function errorOf(
   endpoint: Endpoint,
   { status, body }: JsonAnswer,
-  what = 'members',
+  feature = 'members',
 ): SeaworthyError {
   const { code, error } = fieldsOf(body);
   if (TOO_OLD.has(code)) {
-    const text = `${endpoint} runs an old release that does not support ${what}; upgrade it first`;
+    const text = `${endpoint} runs an old release that does not support ${feature}; upgrade it first`;
     return new SeaworthyError('unsupported', text);
   }
   if (typeof code !== 'string' || typeof error !== 'string') {
@@ -24,12 +24,12 @@ export function refusalOf(
   }
   if (CODES.has(code)) return new SeaworthyError(code as SeaworthyErrorCode, error);
   // A code of HTTP alone, such as `not_ready`, or of a later release.
-  const passing = status >= 500 || fieldsOf(body)['retryable'] === true;
-  return new SeaworthyError(passing ? 'unavailable' : 'invalid_request', `${endpoint}: ${error}`);
+  const isTransient = status >= 500 || fieldsOf(body)['retryable'] === true;
+  return new SeaworthyError(isTransient ? 'unavailable' : 'invalid_request', `${endpoint}: ${error}`);
 }
 
 /** Whether an error says for certain that nothing was done: the request was at fault, or it may be made again. */
-export function isClear({ status, body }: JsonAnswer): boolean {
+export function isDefinite({ status, body }: JsonAnswer): boolean {
   return status < 500 || fieldsOf(body)['retryable'] === true;
 }
 

@@ -28,6 +28,6 @@ it('sends a change to the next server where the first hangs', async () => {
     },
   };
   const api = new JsonApi({ ...settings, ports }, new AbortController().signal, 'backups');
-  await api.ask({ method: 'POST', path: 'backups' }, {});
+  await api.request({ method: 'POST', path: 'backups' }, {});
   expect(asked).toEqual(['a', 'b', 'b']);
 });

@@ -2,31 +2,31 @@ import { SeaworthyError } from '../../errors.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
-import { answerWithin, pause, type AnswerTime } from '../../system/timeouts.ts';
-import { isClear, refusalOf } from './error-response.ts';
-import { Fields } from './fields.ts';
-import { withConnection, type KeptConnection } from './sticky-connection.ts';
+import { withTimeout, pause, type TimeLimit } from '../../system/timeouts.ts';
+import { isDefinite, errorOf } from './error-response.ts';
+import { JsonFields } from './json-fields.ts';
+import { withConnection, type StickyConnection } from './sticky-connection.ts';
 
 /** A request to whichever server answers. `path` follows `/v1/`. */
 export type JsonCall = Pick<JsonRequest, 'method' | 'body'> & {
   readonly path: string;
   /** It changes no data, so it may be repeated when its answer is lost, as every GET. */
-  readonly isHarmless?: boolean;
+  readonly isIdempotent?: boolean;
   /** Statuses of errors that the caller deals with itself. */
   readonly expected?: readonly number[];
 };
 
-export interface AskOptions extends CallOptions {
+export interface JsonCallOptions extends CallOptions {
   /** How long one server may take for what can be repeated. Default: its share of `timeoutMs`. */
   readonly attemptMs?: number;
   /** Stays open to the server that answered; the caller closes it. Default: one for this call alone. */
-  readonly connection?: KeptConnection;
+  readonly connection?: StickyConnection;
 }
 
-export interface Answered {
+export interface JsonResponse {
   readonly endpoint: Endpoint;
   readonly status: number;
-  readonly answer: Fields;
+  readonly answer: JsonFields;
 }
 
 const STATUS: JsonCall = { method: 'GET', path: 'status' };
@@ -35,15 +35,15 @@ const STATUS: JsonCall = { method: 'GET', path: 'status' };
 export class JsonApi {
   readonly #settings: Settings;
   readonly #end: AbortSignal;
-  readonly #what: string;
+  readonly #feature: string;
   /** The server that answered last is asked first. */
-  #answered: Endpoint = '';
+  #lastGood: Endpoint = '';
 
   /** `end` is aborted when the client is closed. `what`: for servers of a release that does not know it. */
-  constructor(settings: Settings, end: AbortSignal, what: string) {
+  constructor(settings: Settings, end: AbortSignal, feature: string) {
     this.#settings = settings;
     this.#end = end;
-    this.#what = what;
+    this.#feature = feature;
   }
 
   knows(endpoint: Endpoint): boolean {
@@ -51,15 +51,15 @@ export class JsonApi {
   }
 
   /** Asks one server after the other, or only `endpoints`, until one answers or time is up. */
-  async ask(
+  async request(
     call: JsonCall,
-    options: AskOptions,
+    options: JsonCallOptions,
     endpoints: readonly Endpoint[] = this.#settings.endpoints,
-  ): Promise<Answered> {
+  ): Promise<JsonResponse> {
     const { connection } = options;
     return await (connection === undefined
-      ? withConnection((own) => this.#ask(call, options, endpoints, own))
-      : this.#ask(call, options, endpoints, connection));
+      ? withConnection((own) => this.#request(call, options, endpoints, own))
+      : this.#request(call, options, endpoints, connection));
   }
 
   /** Lets the longest backoff pass. */
@@ -68,12 +68,12 @@ export class JsonApi {
     await pause(ports.clock, backoff.maxMs, this.#end, ...(signal === undefined ? [] : [signal]));
   }
 
-  async #ask(
+  async #request(
     call: JsonCall,
-    options: AskOptions,
+    options: JsonCallOptions,
     endpoints: readonly Endpoint[],
-    connection: KeptConnection,
-  ): Promise<Answered> {
+    connection: StickyConnection,
+  ): Promise<JsonResponse> {
     const { signal, timeoutMs = this.#settings.timeoutMs } = options;
     const { backoff, ports } = this.#settings;
     const { clock } = ports;
@@ -81,12 +81,12 @@ export class JsonApi {
     const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
     // A server that hangs must leave time for the others, which may also be behind the same address.
     const { attemptMs = Math.ceil(timeoutMs / Math.max(2, endpoints.length)) } = options;
-    const within = (ms: number): AnswerTime => ({
+    const within = (ms: number): TimeLimit => ({
       clock,
       timeoutMs: Math.max(1, Math.min(ms, endsAt - clock.monotonicNow())),
       signals,
     });
-    const first = Math.max(0, endpoints.indexOf(this.#answered));
+    const first = Math.max(0, endpoints.indexOf(this.#lastGood));
     for (let attempt = 0; ; attempt++) {
       const endpoint = endpoints[(first + attempt) % endpoints.length] as Endpoint;
       try {
@@ -94,13 +94,13 @@ export class JsonApi {
         if (!isRepeatable(call)) await this.#send(endpoint, STATUS, within(attemptMs), connection);
         const time = within(isRepeatable(call) ? attemptMs : Infinity);
         const answered = await this.#attempt(endpoint, call, time, connection);
-        this.#answered = endpoint;
+        this.#lastGood = endpoint;
         return answered;
       } catch (error) {
-        this.#answered = '';
+        this.#lastGood = '';
         connection.close();
-        const mayGoOn = error instanceof SeaworthyError && error.retryable;
-        if (!mayGoOn || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
+        const mayRetry = error instanceof SeaworthyError && error.retryable;
+        if (!mayRetry || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
       }
       if ((attempt + 1) % endpoints.length === 0) await this.pause(options);
     }
@@ -109,37 +109,37 @@ export class JsonApi {
   async #attempt(
     endpoint: Endpoint,
     call: JsonCall,
-    time: AnswerTime,
-    connection: KeptConnection,
-  ): Promise<Answered> {
+    time: TimeLimit,
+    connection: StickyConnection,
+  ): Promise<JsonResponse> {
     const answer = await this.#send(endpoint, call, time, connection).catch((error: unknown) => {
       // A server that was not reached has done nothing.
       const isLost = error instanceof SeaworthyError && error.code === 'unavailable' && !wasRefused(error);
-      throw isRepeatable(call) || !isLost ? error : unclear(error);
+      throw isRepeatable(call) || !isLost ? error : indeterminate(error);
     });
     const { status, body } = answer;
     if (status < 300 || call.expected?.includes(status) === true)
-      return { endpoint, status, answer: new Fields(endpoint, 'the answer', body) };
-    const refusal = refusalOf(endpoint, answer, this.#what);
-    throw isRepeatable(call) || isClear(answer) ? refusal : unclear(refusal);
+      return { endpoint, status, answer: new JsonFields(endpoint, 'the answer', body) };
+    const refusal = errorOf(endpoint, answer, this.#feature);
+    throw isRepeatable(call) || isDefinite(answer) ? refusal : indeterminate(refusal);
   }
 
   async #send(
     endpoint: Endpoint,
     { method, path, body }: JsonCall,
-    time: AnswerTime,
-    connection: KeptConnection,
+    time: TimeLimit,
+    connection: StickyConnection,
   ): Promise<JsonAnswer> {
     const request = { method, url: `${endpoint}/v1/${path}`, body, connection: connection.signal };
-    return await answerWithin(endpoint, time, (signal) => this.#settings.ports.requestJson(request, signal));
+    return await withTimeout(endpoint, time, (signal) => this.#settings.ports.requestJson(request, signal));
   }
 }
 
-function isRepeatable({ method, isHarmless = false }: JsonCall): boolean {
-  return method === 'GET' || isHarmless;
+function isRepeatable({ method, isIdempotent = false }: JsonCall): boolean {
+  return method === 'GET' || isIdempotent;
 }
 
-function unclear(cause: SeaworthyError): SeaworthyError {
+function indeterminate(cause: SeaworthyError): SeaworthyError {
   const text = 'the change may or may not have happened; look before you repeat it';
   return new SeaworthyError('outcome_unknown', text, { outcome: 'unknown', cause });
 }

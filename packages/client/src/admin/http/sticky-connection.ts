@@ -1,5 +1,5 @@
 /** Names one HTTP connection for several requests to one endpoint. Behind a balancer they then reach the same server. */
-export class KeptConnection {
+export class StickyConnection {
   #current = new AbortController();
 
   /** For the `connection` of a request. */
@@ -16,9 +16,9 @@ export class KeptConnection {
 
 /** Closes the connection when `run` has ended. */
 export async function withConnection<Result>(
-  run: (connection: KeptConnection) => Promise<Result>,
+  run: (connection: StickyConnection) => Promise<Result>,
 ): Promise<Result> {
-  const connection = new KeptConnection();
+  const connection = new StickyConnection();
   try {
     return await run(connection);
   } finally {

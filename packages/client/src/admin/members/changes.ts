@@ -1,6 +1,6 @@
 import { invalidArgument } from '../../errors.ts';
 import { parsePeerAddress, type Endpoint } from '../../system/endpoint.ts';
-import { Fields } from '../http/fields.ts';
+import { JsonFields } from '../http/json-fields.ts';
 import { findMember, readMember, readMembers, type Member, type Members } from './member.ts';
 
 export const MEMBERS_PATH = '/v1/members';
@@ -35,7 +35,7 @@ export function addition(
       ...(unstarted ? { unstarted } : {}),
     },
     read: (endpoint, body) =>
-      readMember(new Fields(endpoint, 'the answer', body).object('member', 'a member')),
+      readMember(new JsonFields(endpoint, 'the answer', body).object('member', 'a member')),
     seen: ({ members }, before) => {
       const known = new Set(before.members.map(({ id }) => id));
       return members.find((member) => member.peerAddress === peerAddress && !known.has(member.id));
@@ -75,7 +75,7 @@ export function leaderMove(to: string | undefined): Change<LeaderResult> {
     method: 'POST',
     path: '/v1/leader',
     body: to === undefined ? {} : { to: checkId(to) },
-    read: (endpoint, body) => ({ leader: new Fields(endpoint, 'the answer', body).text('leader') }),
+    read: (endpoint, body) => ({ leader: new JsonFields(endpoint, 'the answer', body).text('leader') }),
     seen: (now, before) => {
       const { leader } = now;
       const moved = to === undefined ? leader !== before.leader : leader === findMember(now, to)?.id;

@@ -2,16 +2,16 @@ import { SeaworthyError } from '../../errors.ts';
 import type { Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
-import { abortedBy, answerWithin, pause } from '../../system/timeouts.ts';
-import { isClear, refusalOf } from '../http/error-response.ts';
-import type { KeptConnection } from '../http/sticky-connection.ts';
+import { abortedBy, withTimeout, pause } from '../../system/timeouts.ts';
+import { isDefinite, errorOf } from '../http/error-response.ts';
+import type { StickyConnection } from '../http/sticky-connection.ts';
 import { MEMBERS_PATH, type Change } from './changes.ts';
 import { readMembers, type Members } from './member.ts';
 
 /** Between two looks at whether a change took effect, and before one that was refused for now is tried again. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /** After so many looks there is no more hope, deadline or not. */
-const MAX_LOOKS = 40;
+const MAX_POLLS = 40;
 
 /** A server that has told the members. */
 export interface Found {
@@ -25,14 +25,14 @@ export class MemberCall {
   readonly #endpoints: Endpoint[];
   readonly #signal: AbortSignal;
   /** To the server that told the members last. Behind a balancer, a new one might lead to a server that is down. */
-  readonly #connection: KeptConnection;
+  readonly #connection: StickyConnection;
   /** Why the last attempt failed. */
   #failure: SeaworthyError | undefined;
   /** Why no clear answer came to a change that was sent. */
   #lost: SeaworthyError | undefined;
 
   /** `endpoints` are those of all calls: whoever fails goes to their end. `signal` ends the call. The caller closes `connection`. */
-  constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal, connection: KeptConnection) {
+  constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal, connection: StickyConnection) {
     this.#connection = connection;
     this.#settings = settings;
     this.#endpoints = endpoints;
@@ -69,12 +69,12 @@ export class MemberCall {
       if (!(result instanceof SeaworthyError)) return result;
       if (result.outcome === 'unknown') {
         this.#lost = result;
-        return await this.#look(change, before);
+        return await this.#pollUntilApplied(change, before);
       }
       // Servers have waited already for another change to end.
       if (!result.retryable || result.code === 'change_in_progress') throw result;
       this.#failure = result;
-      await this.#pause(LOOK_MS);
+      await this.#pause(POLL_MS);
       // A server that was removed, or leads no more, may have refused to tell of it only.
       const found = await this.find();
       const seen = change.seen(found.members, before);
@@ -101,7 +101,7 @@ export class MemberCall {
     try {
       const request = { method: 'GET', url: `${endpoint}${MEMBERS_PATH}` } as const;
       const answer = await this.#request(endpoint, request, this.#settings.attemptTimeoutMs);
-      return answer.status === 200 ? readMembers(endpoint, answer.body) : refusalOf(endpoint, answer);
+      return answer.status === 200 ? readMembers(endpoint, answer.body) : errorOf(endpoint, answer);
     } catch (error) {
       if (this.#signal.aborted || !(error instanceof SeaworthyError)) throw error;
       return error;
@@ -114,29 +114,29 @@ export class MemberCall {
     try {
       const answer = await this.#request(endpoint, { method, url: `${endpoint}${path}`, body }, Infinity);
       if (answer.status < 300) return read(endpoint, answer.body);
-      const refusal = refusalOf(endpoint, answer);
-      return isClear(answer) ? refusal : unclear(refusal);
+      const refusal = errorOf(endpoint, answer);
+      return isDefinite(answer) ? refusal : indeterminate(refusal);
     } catch (error) {
       if (!(error instanceof SeaworthyError)) throw error;
-      return unclear(error);
+      return indeterminate(error);
     }
   }
 
   async #request(endpoint: Endpoint, request: JsonRequest, timeoutMs: number): Promise<JsonAnswer> {
     const { clock, requestJson } = this.#settings.ports;
     const time = { clock, timeoutMs, signals: [this.#signal] };
-    return await answerWithin(endpoint, time, (signal) =>
+    return await withTimeout(endpoint, time, (signal) =>
       requestJson({ ...request, connection: this.#connection.signal }, signal),
     );
   }
 
   /** Looks whether a change took effect that nobody answered. */
-  async #look<Result>({ seen }: Change<Result>, before: Members): Promise<Result> {
-    for (let look = 0; look < MAX_LOOKS; look++) {
+  async #pollUntilApplied<Result>({ seen }: Change<Result>, before: Members): Promise<Result> {
+    for (let poll = 0; poll < MAX_POLLS; poll++) {
       const { members } = await this.find();
       const result = seen(members, before);
       if (result !== undefined) return result;
-      await this.#pause(LOOK_MS);
+      await this.#pause(POLL_MS);
     }
     throw this.#lost ?? new Error('a change that was answered was looked for');
   }
@@ -146,6 +146,6 @@ export class MemberCall {
   }
 }
 
-function unclear(error: SeaworthyError): SeaworthyError {
+function indeterminate(error: SeaworthyError): SeaworthyError {
   return new SeaworthyError(error.code, error.message, { outcome: 'unknown', cause: error.cause });
 }

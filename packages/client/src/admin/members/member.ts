@@ -1,5 +1,5 @@
 import type { Endpoint } from '../../system/endpoint.ts';
-import { Fields } from '../http/fields.ts';
+import { JsonFields } from '../http/json-fields.ts';
 
 const ROLES = ['voter', 'learner', 'leaving'] as const;
 
@@ -41,7 +41,7 @@ export interface Members {
 }
 
 export function readMembers(endpoint: Endpoint, body: unknown): Members {
-  const fields = new Fields(endpoint, 'the list of members', body);
+  const fields = new JsonFields(endpoint, 'the list of members', body);
   return {
     cluster: fields.text('cluster'),
     identity: fields.text('identity'),
@@ -50,7 +50,7 @@ export function readMembers(endpoint: Endpoint, body: unknown): Members {
   };
 }
 
-export function readMember(fields: Fields): Member {
+export function readMember(fields: JsonFields): Member {
   const match = fields.wholeOrNull('match');
   const last = fields.whole('last');
   return {

@@ -3,7 +3,7 @@ import { checkTimeout, type CallOptions, type Settings } from '../../options.ts'
 import type { Endpoint } from '../../system/endpoint.ts';
 import { abortedBy, pause } from '../../system/timeouts.ts';
 import { linkSignals } from '../../util/abort.ts';
-import { withConnection, type KeptConnection } from '../http/sticky-connection.ts';
+import { withConnection, type StickyConnection } from '../http/sticky-connection.ts';
 import { readStatus, type ServerStatus } from '../status.ts';
 import {
   addition,
@@ -16,7 +16,7 @@ import {
 } from './changes.ts';
 import { MemberCall } from './member-call.ts';
 import { findMember, type Member, type Members } from './member.ts';
-import { askThroughEndpoints } from './relayed-status.ts';
+import { fetchRelayedStatus } from './relayed-status.ts';
 
 export interface AddOptions extends CallOptions {
   /** What it becomes once it has caught up. Default `voter`; a `learner` does not vote until it is promoted. */
@@ -80,9 +80,9 @@ export class Membership {
     { signal, timeoutMs = this.#settings.timeoutMs }: CallOptions = {},
   ): Promise<ServerStatus> {
     const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
-    const told = await askThroughEndpoints(this.#settings, member, checkTimeout(timeoutMs), signals);
-    if ('failure' in told) throw new SeaworthyError('unavailable', told.failure);
-    return readStatus(told.endpoint, told.status);
+    const relayed = await fetchRelayedStatus(this.#settings, member, checkTimeout(timeoutMs), signals);
+    if ('failure' in relayed) throw new SeaworthyError('unavailable', relayed.failure);
+    return readStatus(relayed.endpoint, relayed.status);
   }
 
   /**
@@ -116,7 +116,7 @@ export class Membership {
   async untilVoter(id: string, options: WaitOptions = {}): Promise<Member> {
     checkId(id);
     const { onProgress, signal, timeoutMs = Infinity } = options;
-    return await this.#within({ signal, timeoutMs }, `${id} did not become a voter`, async (end) => {
+    return await this.#withDeadline({ signal, timeoutMs }, `${id} did not become a voter`, async (end) => {
       let member: Member | null = null;
       for (;;) {
         const answer = await this.#tryList(end);
@@ -161,10 +161,10 @@ export class Membership {
 
   async #call<Result>(
     options: CallOptions,
-    connection: KeptConnection,
+    connection: StickyConnection,
     run: (call: MemberCall) => Promise<Result>,
   ): Promise<Result> {
-    return await this.#within(options, 'no server accepted the request', async (end) => {
+    return await this.#withDeadline(options, 'no server accepted the request', async (end) => {
       const call = new MemberCall(this.#settings, this.#endpoints, end, connection);
       try {
         return await run(call);
@@ -175,7 +175,7 @@ export class Membership {
   }
 
   /** Gives `run` a signal that is aborted by the caller, with the client, or with `late` at the deadline. */
-  async #within<Result>(
+  async #withDeadline<Result>(
     options: CallOptions,
     late: string,
     run: (end: AbortSignal) => Promise<Result>,

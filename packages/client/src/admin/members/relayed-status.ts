@@ -2,7 +2,7 @@ import { isSeaworthyError } from '../../errors.ts';
 import type { Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import type { JsonAnswer } from '../../system/ports.ts';
-import { answerWithin } from '../../system/timeouts.ts';
+import { withTimeout } from '../../system/timeouts.ts';
 import { MEMBERS_PATH } from './changes.ts';
 import type { Member } from './member.ts';
 
@@ -19,15 +19,15 @@ export interface RelayedStatus {
 export interface NoStatus {
   readonly failure: string;
   /** Whether a server asked the member in vain. Otherwise nobody asked it. */
-  readonly isSilent: boolean;
+  readonly isUnresponsive: boolean;
 }
 
 /** Enough to meet each of seven servers behind a balancer that picks by chance, in all but one of 10,000 cases. */
 const MAX_ATTEMPTS = 60;
 /** One server may be cut off itself. A member counts as silent when two say so, or when the answers of one are so many. */
-const MAX_SILENCES = 8;
+const MAX_UNREACHABLE_REPORTS = 8;
 /** Without any events, which would only make the answer long. */
-const OWN_LOOK = `/v1/look?since=${Number.MAX_SAFE_INTEGER}`;
+const OWN_REPORT_PATH = `/v1/look?since=${Number.MAX_SAFE_INTEGER}`;
 
 interface Body {
   readonly status?: { readonly node?: unknown; readonly applied?: unknown };
@@ -38,24 +38,24 @@ interface Body {
 }
 
 /** Asks the endpoints how a member is. Each attempt has a new connection, which a balancer may lead to another server. */
-export async function askThroughEndpoints(
+export async function fetchRelayedStatus(
   { endpoints, ports, attemptTimeoutMs }: Settings,
   { id, name }: Member,
   timeoutMs: number,
   signals: readonly AbortSignal[],
 ): Promise<RelayedStatus | NoStatus> {
-  if (name === '') return { failure: `${id} has not been started yet`, isSilent: true };
+  if (name === '') return { failure: `${id} has not been started yet`, isUnresponsive: true };
   const { clock, requestJson } = ports;
   const endsAt = clock.monotonicNow() + timeoutMs;
   const get = (endpoint: Endpoint, path: string): Promise<JsonAnswer> => {
     // The server that is asked waits a second for the member.
     const leftMs = Math.max(1, Math.min(1.5 * attemptTimeoutMs, endsAt - clock.monotonicNow()));
     const request = { method: 'GET', url: `${endpoint}${path}` } as const;
-    return answerWithin(endpoint, { clock, timeoutMs: leftMs, signals }, (signal) =>
+    return withTimeout(endpoint, { clock, timeoutMs: leftMs, signals }, (signal) =>
       requestJson(request, signal),
     );
   };
-  const witnesses: unknown[] = [];
+  const reporters: unknown[] = [];
   let failure = `no endpoint tells the status of ${id}`;
   let path = `${MEMBERS_PATH}/${encodeURIComponent(id)}/status`;
   for (let attempt = 0; attempt < MAX_ATTEMPTS && clock.monotonicNow() < endsAt; attempt++) {
@@ -74,14 +74,14 @@ export async function askThroughEndpoints(
         };
       }
       // A server of an earlier release tells only of itself, so the client asks until the member itself answers.
-      if (code === 'not_found') path = OWN_LOOK;
+      if (code === 'not_found') path = OWN_REPORT_PATH;
       if (code !== 'node_unreachable') continue;
       failure = String(error);
-      witnesses.push(askedBy);
-      if (new Set(witnesses).size > 1 || witnesses.length >= MAX_SILENCES) break;
+      reporters.push(askedBy);
+      if (new Set(reporters).size > 1 || reporters.length >= MAX_UNREACHABLE_REPORTS) break;
     } catch (error) {
       if (!isSeaworthyError(error) || error.code !== 'unavailable') throw error;
     }
   }
-  return { failure, isSilent: witnesses.length > 0 };
+  return { failure, isUnresponsive: reporters.length > 0 };
 }

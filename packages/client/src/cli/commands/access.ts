@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander';
 import type { AccessRight, AccessStatus, Permission } from '../../admin/access-control.ts';
 import type { CallOptions } from '../../options.ts';
 import { table } from '../output/table.ts';
-import { inTimeUnits, timeParser } from '../times.ts';
+import { formatDuration, timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 
 /** Adds the commands on who may do what. */
@@ -55,7 +55,7 @@ function addUserCommands(program: Command, context: CommandContext): void {
     .command('set')
     .description('create a user, or change its password or roles')
     .argument('<name>', NAME)
-    .option('--role <role>', 'a role of the user, instead of those before; can be repeated', gather)
+    .option('--role <role>', 'a role of the user, instead of those before; can be repeated', collect)
     .option('--no-roles', 'take all roles from the user')
     .addOption(new Option('--password', 'ask for a new password, or read it from standard input'))
     .option('--no-password', 'the user has no password, but tokens or a certificate')
@@ -77,15 +77,15 @@ interface UserFlags {
 }
 
 function setUser(context: CommandContext): (name: string, flags: UserFlags) => Promise<void> {
-  return async (name, { role, roles: keepsRoles, password: wish }) => {
+  return async (name, { role, roles: keepsRoles, password: passwordFlag }) => {
     const { access } = context.client();
     const roles = keepsRoles ? role : [];
     // One that is new, and whose password nobody spoke of, gets one.
-    const isNew = wish === undefined && roles !== undefined && !(await exists(context, name));
+    const isNew = passwordFlag === undefined && roles !== undefined && !(await exists(context, name));
     const password =
-      wish === false
+      passwordFlag === false
         ? null
-        : wish === true || isNew || roles === undefined
+        : passwordFlag === true || isNew || roles === undefined
           ? await context.newPassword(name)
           : undefined;
     await access.setUser(name, { ...callOptions(context), password, roles });
@@ -108,7 +108,7 @@ function addRoleCommands(program: Command, context: CommandContext): void {
       const rows = roles.flatMap(({ name, permissions }) =>
         permissions.length === 0
           ? [[name, 'nothing', '']]
-          : permissions.map((permission) => [name, permission.access, inWords(permission)]),
+          : permissions.map((permission) => [name, permission.access, format(permission)]),
       );
       const all = [['root', 'everything', ''], ...rows];
       context.printer().result(table(['role', 'access', 'keys'], all), { roles });
@@ -117,16 +117,16 @@ function addRoleCommands(program: Command, context: CommandContext): void {
     .command('set')
     .description('create a role, or replace all that it may do')
     .argument('<name>', NAME)
-    .option('--read <prefix>', 'may read keys with this prefix; can be repeated', gather)
-    .option('--write <prefix>', 'may write them', gather)
-    .option('--readwrite <prefix>', 'may read and write them', gather)
-    .option('--read-key <key>', 'may read a single key', gather)
-    .option('--write-key <key>', 'may write a single key', gather)
+    .option('--read <prefix>', 'may read keys with this prefix; can be repeated', collect)
+    .option('--write <prefix>', 'may write them', collect)
+    .option('--readwrite <prefix>', 'may read and write them', collect)
+    .option('--read-key <key>', 'may read a single key', collect)
+    .option('--write-key <key>', 'may write a single key', collect)
     .addHelpText('after', '\nThe prefix "" is that of every key.')
     .action(async (name: string, flags: RoleFlags) => {
       const permissions = permissionsIn(flags);
       await context.client().access.setRole(name, permissions, callOptions(context));
-      const what = permissions.map((each) => `${each.access} ${inWords(each)}`).join(', ');
+      const what = permissions.map((each) => `${each.access} ${format(each)}`).join(', ');
       context
         .printer()
         .result(`the role ${name} may ${what === '' ? 'do nothing' : what}`, { name, permissions });
@@ -157,7 +157,7 @@ function permissionsIn({ read, write, readwrite, readKey, writeKey }: RoleFlags)
   ];
 }
 
-function inWords({ key, prefix, from, to }: Permission): string {
+function format({ key, prefix, from, to }: Permission): string {
   if (key !== undefined) return JSON.stringify(key);
   if (prefix !== undefined) return prefix === '' ? 'all keys' : `${JSON.stringify(prefix)}…`;
   return `from ${JSON.stringify(from ?? '')}${to === undefined ? '' : ` to ${JSON.stringify(to)}`}`;
@@ -186,7 +186,7 @@ function addTokenCommands(program: Command, context: CommandContext): void {
     .action(async () => {
       const tokens = await context.client().access.tokens(callOptions(context));
       const rows = tokens.map(({ id, user, leftMs, note }) => {
-        return [id, user, leftMs === null ? 'never' : `in ${inTimeUnits(leftMs)}`, note];
+        return [id, user, leftMs === null ? 'never' : `in ${formatDuration(leftMs)}`, note];
       });
       context.printer().result(table(['token', 'user', 'expires', 'note'], rows), { tokens });
     });
@@ -202,7 +202,7 @@ function addTokenCommands(program: Command, context: CommandContext): void {
 
 const NAME = '1 to 128 characters';
 
-function gather(value: string, before: readonly string[] = []): readonly string[] {
+function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }
 

@@ -69,7 +69,7 @@ async function takeOne(context: CommandContext, file: string, flags: BackupFlags
   if (flags.keep !== undefined) throw new UsageError('--keep needs --every');
   await untilInterrupted(context, async (signal) => {
     const header = await take(context, file, optionsIn(flags), signal);
-    context.printer().result(`${file}: ${inWords(header)}`, describe(file, header));
+    context.printer().result(`${file}: ${format(header)}`, describe(file, header));
   });
 }
 
@@ -107,7 +107,7 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
       try {
         await removeUnfinished(directory);
         const header = await take(context, file, options, signal);
-        printer.result(`${file}: ${inWords(header)}`, describe(file, header));
+        printer.result(`${file}: ${format(header)}`, describe(file, header));
         await removeOld(directory, keep);
       } catch (error) {
         if (signal.aborted) throw error;
@@ -142,7 +142,7 @@ async function verify(context: CommandContext, file: string, flags: BackupFlags)
   try {
     const { header, bytes, hasWeakKey } = await verifyBackup(file, keyIn(flags) ?? null);
     if (hasWeakKey) context.stderr.write(`${file}: ${WEAK_KEY}\n`);
-    printer.result(`${file} is whole: ${inWords(header)}`, { ...describe(file, header), bytes });
+    printer.result(`${file} is whole: ${format(header)}`, { ...describe(file, header), bytes });
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
     const { code, message } = error;
@@ -164,7 +164,7 @@ function keyIn({ keyFile }: BackupFlags): Uint8Array | undefined {
   }
 }
 
-function inWords({ cluster, keys, revision, createdAt, salt, possiblyStale }: BackupHeader): string {
+function format({ cluster, keys, revision, createdAt, salt, possiblyStale }: BackupHeader): string {
   const of = `${keys} ${keys === 1 ? 'key' : 'keys'} of the cluster ${cluster} at revision ${revision}`;
   const stale =
     possiblyStale === true

@@ -4,7 +4,7 @@ import { UsageError } from '../io.ts';
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
 /** A command with what may follow it. */
-interface Place {
+interface CommandNode {
   /** The words that lead to it; empty for the program itself. */
   readonly path: readonly string[];
   readonly words: readonly string[];
@@ -20,32 +20,32 @@ export function addCompletion(program: Command, print: (text: string) => void): 
 }
 
 function completionFor(program: Command, shell: string): string {
-  const places = placesOf(program, []);
+  const nodes = nodesOf(program, []);
   switch (shell) {
     case 'bash':
-      return bash(places);
+      return bash(nodes);
     case 'zsh':
-      return `autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n${bash(places)}`;
+      return `autoload -U +X compinit && compinit\nautoload -U +X bashcompinit && bashcompinit\n${bash(nodes)}`;
     case 'fish':
-      return fish(places);
+      return fish(nodes);
     default:
       throw new UsageError(`expected ${SHELLS.join(', ')}, got ${JSON.stringify(shell)}`);
   }
 }
 
 /** `common` are the options that every command takes. */
-function placesOf(command: Command, path: readonly string[], common: readonly string[] = []): Place[] {
+function nodesOf(command: Command, path: readonly string[], common: readonly string[] = []): CommandNode[] {
   const help = command.createHelp();
   const visible = help.visibleCommands(command);
   const options = help
     .visibleOptions(command)
     .flatMap(({ long }) => (long === null || long === undefined ? [] : [long]));
   const own = { path, words: [...new Set([...visible.map((each) => each.name()), ...options, ...common])] };
-  const passedOn = path.length > 0 ? common : options.filter((each) => each !== '--version');
+  const inherited = path.length > 0 ? common : options.filter((each) => each !== '--version');
   const inner = visible
     .filter((each) => each.name() !== 'help')
     .flatMap((each) =>
-      [each.name(), ...each.aliases()].flatMap((name) => placesOf(each, [...path, name], passedOn)),
+      [each.name(), ...each.aliases()].flatMap((name) => nodesOf(each, [...path, name], inherited)),
     );
   return [own, ...inner];
 }
@@ -54,21 +54,21 @@ function placesOf(command: Command, path: readonly string[], common: readonly st
 export function completeLine(program: Command, line: string): [string[], string] {
   const words = line.trimStart().split(/\s+/);
   const last = words.pop() ?? '';
-  const places = new Map(placesOf(program, []).map((place) => [place.path.join(' '), place.words]));
+  const nodes = new Map(nodesOf(program, []).map((node) => [node.path.join(' '), node.words]));
   let at = '';
   for (const word of words) {
     const next = at === '' ? word : `${at} ${word}`;
-    if (places.has(next)) at = next;
+    if (nodes.has(next)) at = next;
   }
   // Most that stands behind a command is keys and values; options are offered to those who begin one.
-  const offered = places.get(at)?.filter((word) => word.startsWith('-') === last.startsWith('-')) ?? [];
+  const offered = nodes.get(at)?.filter((word) => word.startsWith('-') === last.startsWith('-')) ?? [];
   return [offered.filter((word) => word.startsWith(last)).map((word) => `${word} `), last];
 }
 
 /** Finds out by the words before it which command a word belongs to. */
-function bash(places: readonly Place[]): string {
-  const paths = places.map(({ path }) => `"${path.join(' ')}"`).slice(1);
-  const cases = places.map(({ path, words }) => `    "${path.join(' ')}") words="${words.join(' ')}" ;;`);
+function bash(nodes: readonly CommandNode[]): string {
+  const paths = nodes.map(({ path }) => `"${path.join(' ')}"`).slice(1);
+  const cases = nodes.map(({ path, words }) => `    "${path.join(' ')}") words="${words.join(' ')}" ;;`);
   return `_seaworthy() {
   local at= word words=
   for word in "\${COMP_WORDS[@]:1:$((COMP_CWORD - 1))}"; do
@@ -86,9 +86,9 @@ complete -F _seaworthy seaworthy
 }
 
 /** The same for fish: `__seaworthy_at` says whether the words before belong to a command. */
-function fish(places: readonly Place[]): string {
-  const paths = places.map(({ path }) => `'${path.join(' ')}'`).slice(1);
-  const lines = places.flatMap(({ path, words }) =>
+function fish(nodes: readonly CommandNode[]): string {
+  const paths = nodes.map(({ path }) => `'${path.join(' ')}'`).slice(1);
+  const lines = nodes.flatMap(({ path, words }) =>
     words.map((word) => {
       const what = word.startsWith('--') ? `-l ${word.slice(2)}` : `-a ${word}`;
       return `complete -c seaworthy -n "__seaworthy_at '${path.join(' ')}'" ${what}`;

@@ -188,13 +188,13 @@ async function cas(
   const { succeeded, revision, current } = result;
   const words = succeeded
     ? `ok, revision ${revision}`
-    : `refused: ${inWords(current, expected)}, revision ${revision}`;
+    : `refused: ${format(current, expected)}, revision ${revision}`;
   const object = { key, succeeded, revision, current: current === null ? null : describe(current) };
   context.printer().result(words, object);
   if (!succeeded) context.exit(EXIT.no);
 }
 
-function inWords(current: StoredValue | null, expected: string | Expected | null): string {
+function format(current: StoredValue | null, expected: string | Expected | null): string {
   if (current === null) return 'the key does not exist';
   const value = `the value is ${quoted(current.text)}`;
   const isByRevision = typeof expected === 'object' && expected !== null;

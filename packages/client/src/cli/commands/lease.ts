@@ -8,7 +8,7 @@ import { EXIT } from '../io.ts';
 import { parsePositive } from '../numbers.ts';
 import { describeBytes } from '../output/printer.ts';
 import { inLine } from '../output/safe-text.ts';
-import { inTimeUnits, timeParser } from '../times.ts';
+import { formatDuration, timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 
 type LeaseState = Extract<TransactionPart, { did: 'lease' }>;
@@ -64,17 +64,17 @@ const ID = 'id of the lease';
 
 async function grant(context: CommandContext, ttl: number): Promise<void> {
   const ttlMs = Math.ceil(ttl);
-  const { lease } = await ask(context, { grant: ttlMs });
+  const { lease } = await sendAction(context, { grant: ttlMs });
   context.printer().result(String(lease), { lease, ttlMs });
 }
 
 async function renew(context: CommandContext, id: number): Promise<void> {
-  report(context, await ask(context, { renew: id }));
+  report(context, await sendAction(context, { renew: id }));
 }
 
 async function revoke(context: CommandContext, id: number): Promise<void> {
   try {
-    const { keys } = await ask(context, { revoke: id });
+    const { keys } = await sendAction(context, { revoke: id });
     const deleted = `${keys.length} ${keys.length === 1 ? 'key' : 'keys'}`;
     context.printer().result(`lease ${id} ended, ${deleted} deleted`, { lease: id, deleted: keys.length });
   } catch (error) {
@@ -84,7 +84,7 @@ async function revoke(context: CommandContext, id: number): Promise<void> {
 }
 
 async function show(context: CommandContext, id: number): Promise<void> {
-  report(context, await ask(context, { lease: id, keys: true }));
+  report(context, await sendAction(context, { lease: id, keys: true }));
 }
 
 async function list(context: CommandContext): Promise<void> {
@@ -107,7 +107,7 @@ async function keep(context: CommandContext, id: number): Promise<void> {
     for (;;) {
       const sentAt = performance.now();
       try {
-        const state = await ask(context, { renew: id }, signal);
+        const state = await sendAction(context, { renew: id }, signal);
         if (state.ttlMs === 0) return reportMissing(context, id);
         if (!isKept) report(context, state);
         isKept = true;
@@ -115,8 +115,8 @@ async function keep(context: CommandContext, id: number): Promise<void> {
         await setTimeout(Math.min(state.ttlMs / RENEWALS, MAX_TIMER_MS), undefined, { signal });
       } catch (error) {
         // Nobody may lead for a while; the lease lasts on, and renewing it twice does no harm.
-        const mayGoOn = isSeaworthyError(error) && (error.retryable || error.outcome === 'unknown');
-        if (!mayGoOn || performance.now() >= endsAt) throw error;
+        const mayRetry = isSeaworthyError(error) && (error.retryable || error.outcome === 'unknown');
+        if (!mayRetry || performance.now() >= endsAt) throw error;
         await setTimeout(RETRY_MS, undefined, { signal });
       }
     }
@@ -126,7 +126,7 @@ async function keep(context: CommandContext, id: number): Promise<void> {
 type LeaseAction =
   { readonly grant: number } | { renew: number } | { revoke: number } | { lease: number; keys: true };
 
-async function ask(
+async function sendAction(
   context: CommandContext,
   action: LeaseAction,
   signal: AbortSignal | undefined = context.signal(),
@@ -137,7 +137,7 @@ async function ask(
 
 function report(context: CommandContext, { lease, ttlMs, leftMs, keys }: LeaseState): void {
   if (ttlMs === 0) return reportMissing(context, lease);
-  const head = `lease ${lease}: ${inTimeUnits(leftMs)} of ${inTimeUnits(ttlMs)} left`;
+  const head = `lease ${lease}: ${formatDuration(leftMs)} of ${formatDuration(ttlMs)} left`;
   const names = keys.map((key) => describeBytes('key', key));
   context.printer().result([head, ...keys.map(inLine)].join('\n'), { lease, ttlMs, leftMs, keys: names });
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { startKeysCli, type KeysCli } from '../keys-cli.test.support.ts';
-import { runHeldCommand } from '../subprocess/supervise.ts';
 import { untilShown } from '../../testing/until-shown.test.support.ts';
+import { supervise } from '../subprocess/supervise.ts';
 
 let kv: KeysCli;
 let folder: string;
@@ -99,7 +99,7 @@ describe('lock', () => {
   it('ends what outlives a command that was signalled, before the lock is free', async () => {
     const stopped = join(folder, 'stopped');
     const worker = script(`trap ": > ${stopped}; exit" TERM`, WAIT);
-    const ended = await runHeldCommand('sh', ['-c', '"$@"; true', 'sh', ...worker], {
+    const ended = await supervise('sh', ['-c', '"$@"; true', 'sh', ...worker], {
       env: process.env,
       ownsTerminal: true,
       lost: new AbortController().signal,
@@ -154,7 +154,7 @@ describe('lock', () => {
   it.runIf(process.platform === 'linux')('ends what the command has started, too', async () => {
     const lost = new AbortController();
     const inner = script(`trap "touch ${folder}/told; exit" TERM`, WAIT);
-    const ended = runHeldCommand('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
+    const ended = supervise('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
       ...{ env: process.env, ownsTerminal: true, lost: lost.signal, onStart: () => undefined },
     });
     await begun();
@@ -169,7 +169,7 @@ describe('lock', () => {
     // The orphan goes on when the command has ended, and then takes longer than one search for processes.
     const work = `while kill -0 $COMMAND 2>/dev/null; do :; done; i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > ${done}`;
     writeFileSync(join(folder, 'orphan'), `#!/bin/sh\n${work}\n`, { mode: 0o755 });
-    await runHeldCommand('env', ['-i', '/bin/sh', '-c', `export COMMAND=$$; ${orphan}`], {
+    await supervise('env', ['-i', '/bin/sh', '-c', `export COMMAND=$$; ${orphan}`], {
       ...{
         env: process.env,
         ownsTerminal: true,
@@ -183,7 +183,7 @@ describe('lock', () => {
   it('kills a command that does not end when it should', async () => {
     const lost = new AbortController();
     const [command = '', ...args] = script('trap "" TERM', 'exec sleep 60');
-    const ended = runHeldCommand(command, args, {
+    const ended = supervise(command, args, {
       ...{ env: process.env, ownsTerminal: false, lost: lost.signal, graceMs: 10, onStart: () => undefined },
     });
     await begun();

@@ -9,7 +9,7 @@ import { describeBytes } from '../output/printer.ts';
 import { inLine, printable, quoted } from '../output/safe-text.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
 import { exitCodeOf, reachesChildren } from '../signals.ts';
-import { NotStarted, runHeldCommand } from '../subprocess/supervise.ts';
+import { SpawnError, supervise } from '../subprocess/supervise.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 
@@ -69,12 +69,12 @@ async function lock(
       return;
     }
     const { key, token, signal: lost } = held.lock;
-    const code = await runHeldCommand(command, args, {
+    const code = await supervise(command, args, {
       env: { ...process.env, SEAWORTHY_LOCK_KEY: key, SEAWORTHY_LOCK_TOKEN: String(token) },
       ownsTerminal: context.ownsTerminal,
       lost,
-      onStart: (pass) => {
-        held.receive = (signal) => pass(signal, context.ownsTerminal && reachesChildren(signal));
+      onStart: (forward) => {
+        held.receive = (signal) => forward(signal, context.ownsTerminal && reachesChildren(signal));
       },
     });
     checkNotLost(held.lock, `no longer holding ${name}`);
@@ -132,7 +132,7 @@ async function withLock(
       await release(context, lock);
     }
   } catch (error) {
-    if (error instanceof NotStarted) {
+    if (error instanceof SpawnError) {
       context.printer().error(new UsageError(error.message));
       context.exit(error.exitCode);
     } else if (!stop.signal.aborted) throw error;
@@ -182,7 +182,7 @@ async function watchLeader(context: CommandContext, name: string, value: string 
   await untilInterrupted(context, async (signal) => {
     const watch = await client.watch({ prefix: `${name}/`, maxSilenceMs: Infinity, signal }).ready();
     let last: number | null | undefined;
-    const tell = async (): Promise<void> => {
+    const printLeader = async (): Promise<void> => {
       // Servers may come and go meanwhile, as for the watch.
       const leader = await client.holderOf(name, { signal, timeoutMs: Infinity });
       const token = leader?.createRevision ?? null;
@@ -194,8 +194,8 @@ async function watchLeader(context: CommandContext, name: string, value: string 
         signal,
       );
     };
-    await tell();
-    for await (const _ of watch.revisions()) await tell();
+    await printLeader();
+    for await (const _ of watch.revisions()) await printLeader();
   });
 }
 

@@ -5,7 +5,7 @@ import { TerminalLine } from '../output/terminal-line.ts';
 import type { CommandContext } from '../context.ts';
 
 /** Progress is told about twice a second. Where no line can be drawn over itself, one in so many is printed. */
-const REPORTS_A_LINE = 20;
+const REPORTS_PER_LINE = 20;
 
 /** Waits until a newcomer votes, and shows how far it has come. Null if the user gave up waiting. */
 export async function waitForVote(context: CommandContext, { id }: Member): Promise<Member | null> {
@@ -53,11 +53,11 @@ class Reporter {
     if (printer().json) return;
     this.#silent = progress.member?.active === false ? this.#silent + 1 : 0;
     const isSilent = this.#silent >= SILENT_REPORTS;
-    const text = `${this.#id} ${isSilent ? 'does not respond to the leader; is it running?' : inWords(progress)}`;
+    const text = `${this.#id} ${isSilent ? 'does not respond to the leader; is it running?' : format(progress)}`;
     const seconds = Math.floor((performance.now() - this.#began) / 1000);
     // While a snapshot is sent the count stands still; the time shows that the wait does not.
     if (stderr.isTTY === true) this.#line.show(seconds === 0 ? text : `${text}, ${seconds} s`);
-    else if (this.#reports++ % REPORTS_A_LINE === 0) stderr.write(`${text}\n`);
+    else if (this.#reports++ % REPORTS_PER_LINE === 0) stderr.write(`${text}\n`);
   }
 
   clear(): void {
@@ -65,7 +65,7 @@ class Reporter {
   }
 }
 
-function inWords({ failure, member }: JoinProgress): string {
+function format({ failure, member }: JoinProgress): string {
   if (failure !== null || member === null) return 'is catching up; its progress is currently unknown';
   const { behind, last, match } = member;
   if (behind === 0) return 'has all data and is about to vote';

@@ -103,12 +103,12 @@ async function add(
 
 async function remove(context: CommandContext, id: string): Promise<void> {
   const left = await context.client().members.remove(id, callOptions(context));
-  context.printer().result(`removed ${id}; ${inWords(left)}`, left);
+  context.printer().result(`removed ${id}; ${format(left)}`, left);
 }
 
 async function promote(context: CommandContext, id: string): Promise<void> {
   const members = await context.client().members.promote(id, callOptions(context));
-  context.printer().result(`${id} votes now; ${inWords(members)}`, members);
+  context.printer().result(`${id} votes now; ${format(members)}`, members);
 }
 
 async function moveLeader(context: CommandContext, id: string | undefined): Promise<void> {
@@ -120,7 +120,7 @@ function callOptions({ signal, timeoutMs }: CommandContext): CallOptions {
   return { signal: signal(), timeoutMs: timeoutMs() };
 }
 
-function inWords({ members }: Members): string {
+function format({ members }: Members): string {
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   return `voters are ${voters.join(', ')}`;
 }

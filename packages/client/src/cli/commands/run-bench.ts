@@ -7,7 +7,7 @@ import {
   type LoadResult,
 } from '../../bench/index.ts';
 import { EXIT, type ExitCode } from '../io.ts';
-import { benchTable, planInWords, remarks } from '../output/bench-report.ts';
+import { benchTable, formatPlan, remarks } from '../output/bench-report.ts';
 import { ProgressLine } from '../output/progress-line.ts';
 import type { BenchContext, BenchOptions } from './bench.ts';
 
@@ -57,7 +57,7 @@ function planOf({ shape, warmup, duration, ...others }: BenchOptions): LoadPlan 
 function report(result: LoadResult): string {
   const notes = remarks(result).map((remark) => `- ${remark}`);
   const table = result.rounds.length === 0 ? 'interrupted before the first round' : benchTable(result);
-  return [planInWords(result.plan), '', table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n');
+  return [formatPlan(result.plan), '', table, ...(notes.length > 0 ? ['', ...notes] : [])].join('\n');
 }
 
 function exitCodeOf({ errors, interrupted, operations }: LoadResult): ExitCode {

@@ -81,10 +81,11 @@ async function statusOf(
     if (clientUrl === null) throw new SeaworthyError('unavailable', 'no server knows its client address');
     if (isDowngrade(clientUrl, client.endpoints))
       throw new SeaworthyError('unavailable', 'its advertised address has no TLS');
-    const told = await client.status(clientUrl, options);
+    const reported = await client.status(clientUrl, options);
     // Members may all advertise one address, such as that of a balancer.
-    if (told.node !== id) throw new SeaworthyError('unavailable', `${told.node} answers at this address`);
-    return told;
+    if (reported.node !== id)
+      throw new SeaworthyError('unavailable', `${reported.node} answers at this address`);
+    return reported;
   } catch (error) {
     if (!isSeaworthyError(error)) throw error;
     return { endpoint: clientUrl ?? id, reachable: false, error };

@@ -10,8 +10,8 @@ import { toJson } from '../output/safe-text.ts';
 import type { CommandContext } from '../context.ts';
 
 /** Keys that are on their way at a time. */
-const TOGETHER = 512;
-const BYTES_TOGETHER = 8 * 1_048_576;
+const MAX_IN_FLIGHT = 512;
+const MAX_BYTES_IN_FLIGHT = 8 * 1_048_576;
 
 /** Adds the commands that bring keys out of a cluster, and into one. */
 export function addTransferCommands(program: Command, context: CommandContext): void {
@@ -64,7 +64,12 @@ async function importKeys(context: CommandContext, file: string | undefined, ski
       const item = itemIn(line, own);
       const name = Buffer.from(item.key).toString('latin1');
       // Writes that are on their way together may pass each other.
-      if (failure !== null || pending.has(name) || pending.size >= TOGETHER || pendingBytes >= BYTES_TOGETHER)
+      if (
+        failure !== null ||
+        pending.has(name) ||
+        pending.size >= MAX_IN_FLIGHT ||
+        pendingBytes >= MAX_BYTES_IN_FLIGHT
+      )
         await finish();
       pendingBytes += line.length;
       const writing = write(client, item, skips, options).then(

@@ -1,7 +1,7 @@
 import { MAX_DEPTH, type PlainTransaction } from '../../wire/index.ts';
 import { UsageError } from '../io.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
+type JsonFields = Readonly<Record<string, unknown>>;
 /** Checks a value; `at` is where it stands, such as `then[0].value`. */
 type Check = (value: unknown, at: string, depth: number) => void;
 
@@ -115,7 +115,12 @@ function listOf(check: Check): Check {
   };
 }
 
-function checkFields(fields: Fields, at: string, checks: Readonly<Record<string, Check>>, depth = 0): void {
+function checkFields(
+  fields: JsonFields,
+  at: string,
+  checks: Readonly<Record<string, Check>>,
+  depth = 0,
+): void {
   for (const [name, value] of Object.entries(fields)) {
     const check = Object.hasOwn(checks, name) ? checks[name] : undefined;
     const place = at === '' ? name : `${at}.${name}`;
@@ -125,9 +130,9 @@ function checkFields(fields: Fields, at: string, checks: Readonly<Record<string,
   }
 }
 
-function fieldsOf(value: unknown, at: string, expected: string): Fields {
+function fieldsOf(value: unknown, at: string, expected: string): JsonFields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) throw wrong(at, expected, value);
-  return value as Fields;
+  return value as JsonFields;
 }
 
 const SHOWN = 60;

@@ -34,7 +34,7 @@ async function run(context: CommandContext, transaction = '-'): Promise<void> {
   const json = transaction === '-' ? new TextDecoder().decode(await context.readStdin()) : transaction;
   const plan = readTransaction(json);
   const result = await context.client().transaction(plan, { signal: context.signal() });
-  context.printer().result(inWords(result), {
+  context.printer().result(format(result), {
     succeeded: result.succeeded,
     revision: result.revision,
     results: result.results.map(describePart),
@@ -42,7 +42,7 @@ async function run(context: CommandContext, transaction = '-'): Promise<void> {
   if (!result.succeeded) context.exit(EXIT.no);
 }
 
-function inWords({ succeeded, revision, results }: TransactionResult): string {
+function format({ succeeded, revision, results }: TransactionResult): string {
   const head = succeeded ? 'ok' : 'the conditions did not hold';
   return [`${head}, revision ${revision}`, ...results.flatMap(linesOf)].join('\n');
 }

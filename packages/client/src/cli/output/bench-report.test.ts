@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Histogram, parsePlan, type LoadResult, type RoundResult } from '../../bench/index.ts';
-import { benchTable, planInWords, progressInWords, remarks } from './bench-report.ts';
+import { benchTable, formatPlan, formatProgress, remarks } from './bench-report.ts';
 
 const LATENCIES = { mean: 2, p50: 0.5214, p90: 2.25, p99: 12.34, p999: 123.4, max: 1234.5 };
 const ROUND: RoundResult = {
@@ -79,7 +79,7 @@ describe('the remarks', () => {
 
 describe('the load in words', () => {
   it('tells of a rate', () => {
-    expect(planInWords(parsePlan({ mix: { get: 9, put: 1 }, rate: 5000, connections: 2, keys: 1 }))).toBe(
+    expect(formatPlan(parsePlan({ mix: { get: 9, put: 1 }, rate: 5000, connections: 2, keys: 1 }))).toBe(
       'get=9,put=1: values of 256 bytes, 1 key (uniform), 5,000 per second, up to 64 in flight over ' +
         '2 connections, 3 rounds of 5 s after 2 s of warm-up',
     );
@@ -92,18 +92,18 @@ describe('the progress', () => {
 
   it('is told by what has happened since the last time', () => {
     const before = { ...progress, seconds: 2, operations: 8000 };
-    expect(progressInWords(progress, before, plan)).toBe('round 2 of 3: 1,000 ops/s');
-    expect(progressInWords({ ...progress, failures: 1 }, undefined, plan)).toBe(
+    expect(formatProgress(progress, before, plan)).toBe('round 2 of 3: 1,000 ops/s');
+    expect(formatProgress({ ...progress, failures: 1 }, undefined, plan)).toBe(
       'round 2 of 3: 3,000 ops/s, 1 error',
     );
   });
 
   it('begins afresh with every round', () => {
-    expect(progressInWords(progress, { ...progress, round: 1 }, plan)).toBe('round 2 of 3: 3,000 ops/s');
+    expect(formatProgress(progress, { ...progress, round: 1 }, plan)).toBe('round 2 of 3: 3,000 ops/s');
   });
 
   it('of the fill is a share of the keys', () => {
-    expect(progressInWords({ ...progress, phase: 'fill', round: 0, operations: 3000 }, undefined, plan)).toBe(
+    expect(formatProgress({ ...progress, phase: 'fill', round: 0, operations: 3000 }, undefined, plan)).toBe(
       'filling, 75 %: 1,000 ops/s',
     );
   });

@@ -8,7 +8,7 @@ const REACHED = 0.99;
 const HEADS = ['round', 'ops/s', 'errors', 'p50', 'p90', 'p99', 'p99.9', 'max', 'stall', 'cpu s'];
 
 /** The load in a sentence. */
-export function planInWords(plan: LoadPlan): string {
+export function formatPlan(plan: LoadPlan): string {
   const { connections, distribution, inFlight, keys, mix, rate, rounds, seconds, valueBytes, warmupSeconds } =
     plan;
   const flight =
@@ -23,7 +23,7 @@ export function planInWords(plan: LoadPlan): string {
 }
 
 /** One line for people who wait. `before` is the progress that was reported last. */
-export function progressInWords(
+export function formatProgress(
   progress: LoadProgress,
   before: LoadProgress | undefined,
   { keys, rounds }: LoadPlan,
@@ -39,8 +39,8 @@ export function progressInWords(
 
 /** The figures of all rounds; latencies and stalls in milliseconds. */
 export function benchTable({ rounds, spread }: LoadResult): string {
-  const rows = rounds.map((round, place) => [
-    String(place + 1),
+  const rows = rounds.map((round, index) => [
+    String(index + 1),
     whole(round.opsPerSecond),
     whole(sum(Object.values(round.errors))),
     ...(['p50', 'p90', 'p99', 'p999', 'max'] as const).map((name) =>
@@ -62,35 +62,35 @@ export function benchTable({ rounds, spread }: LoadResult): string {
 
 /** What a reader of the figures must know besides. */
 export function remarks({ errors, plan, rounds, spread }: LoadResult): string[] {
-  const said: string[] = [];
-  for (const [code, count] of Object.entries(errors)) said.push(`${counted(count, 'error')}: ${code}`);
+  const lines: string[] = [];
+  for (const [code, count] of Object.entries(errors)) lines.push(`${counted(count, 'error')}: ${code}`);
   const busiest = Math.max(0, ...rounds.map(({ busy }) => busy));
   if (busiest >= BUSY)
-    said.push(
+    lines.push(
       `the load generator used ${Math.round(busiest * 100)} % of its CPU core and may be the bottleneck`,
     );
-  return plan.rate === null ? said : [...said, ...remarksOnRate(plan.rate, rounds, spread)];
+  return plan.rate === null ? lines : [...lines, ...remarksOnRate(plan.rate, rounds, spread)];
 }
 
 function remarksOnRate(rate: number, rounds: LoadResult['rounds'], spread: LoadResult['spread']): string[] {
-  const said: string[] = [];
+  const lines: string[] = [];
   const lags = rounds.map(({ lagMs }) => lagMs).filter((lag) => lag !== null);
   const worst = (name: 'p50' | 'p99' | 'max'): string => ms(Math.max(...lags.map((lag) => lag[name])));
   if (lags.length > 0)
-    said.push(
+    lines.push(
       `the load generator started operations late (included in the latencies): ` +
         `p50 ${worst('p50')}, p99 ${worst('p99')}, max ${worst('max')} ms in the worst round`,
     );
   const heldBack = sum(rounds.map((round) => round.heldBack));
   if (heldBack > 0)
-    said.push(`${counted(heldBack, 'operation')} had to wait for a free slot (included in the latencies)`);
+    lines.push(`${counted(heldBack, 'operation')} had to wait for a free slot (included in the latencies)`);
   const reached = spread?.opsPerSecond.median ?? 0;
   if (reached < REACHED * rate)
-    said.push(
+    lines.push(
       `the rate was not reached: ${whole(reached)} of ${whole(rate)} per second; ` +
         `${counted(rounds.at(-1)?.backlog ?? 0, 'operation')} were not started`,
     );
-  return said;
+  return lines;
 }
 
 function aligned(rows: readonly (readonly string[])[]): string {

@@ -1,6 +1,6 @@
 import type { LoadPlan, LoadProgress } from '../../bench/index.ts';
 import type { CliIo } from '../io.ts';
-import { progressInWords } from './bench-report.ts';
+import { formatProgress } from './bench-report.ts';
 import { TerminalLine } from './terminal-line.ts';
 
 /** A line that tells how far a load has come. */
@@ -15,7 +15,7 @@ export class ProgressLine {
   }
 
   show(progress: LoadProgress): void {
-    this.#line.show(progressInWords(progress, this.#last, this.#plan));
+    this.#line.show(formatProgress(progress, this.#last, this.#plan));
     this.#last = progress;
   }
 

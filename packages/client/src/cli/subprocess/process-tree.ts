@@ -31,7 +31,7 @@ export class ProcessTree {
   }
 
   /** The ids of those that run now. */
-  look(): readonly number[] {
+  scan(): readonly number[] {
     if (this.#starts.size === 0) return [];
     const all = readdirSync('/proc')
       .map(Number)

@@ -5,7 +5,7 @@ import type { KeyItem } from '../wire/index.ts';
 import { Draft } from './draft.ts';
 import { Lease } from './lease.ts';
 import { holderOf, Lock } from './lock.ts';
-import { found, item, leaseOf, PLAIN, scripted } from './scripted-caller.test.support.ts';
+import { found, item, leaseOf, PLAIN, scripted } from './scripted-backend.test.support.ts';
 
 /** A store in which lease 7 is granted and keys are put at revision 9. */
 const storeWith = (...items: KeyItem[]) =>
@@ -18,17 +18,17 @@ const storeWith = (...items: KeyItem[]) =>
 describe('a lock', () => {
   it('does not wait for other locks and keys whose names begin like its own', async () => {
     const own = item('jobs/00000000000007', 9, 7);
-    const caller = storeWith(item('jobs/00000000000003', 2), item('jobs/1/00000000000005', 3, 5), own);
-    const lock = await caller.clock.until(Lock.acquire(caller, PLAIN, 'jobs', {}));
+    const backend = storeWith(item('jobs/00000000000003', 2), item('jobs/1/00000000000005', 3, 5), own);
+    const lock = await backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}));
     expect(lock.token).toBe(9);
-    expect((await holderOf(caller, PLAIN, 'jobs', {}))?.createRevision).toBe(9);
+    expect((await holderOf(backend, PLAIN, 'jobs', {}))?.createRevision).toBe(9);
     await lock.release();
   });
 
   it('is waited for though the past is forgotten meanwhile', async () => {
     const own = item('jobs/00000000000007', 9, 7);
     let line = [item('jobs/00000000000003', 2, 3), own];
-    const caller = scripted(
+    const backend = scripted(
       (action) => {
         if (action.do === 'get') return { revision: 9, outcome: found(...line) };
         if (action.do === 'put') return { revision: 9, outcome: { did: 'put', previous: null } };
@@ -41,7 +41,7 @@ describe('a lock', () => {
         return { promise: Promise.reject(error), stop: () => undefined };
       },
     );
-    const lock = await caller.clock.until(Lock.acquire(caller, PLAIN, 'jobs', {}));
+    const lock = await backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}));
     expect(lock.token).toBe(9);
     await lock.release();
   });
@@ -51,13 +51,13 @@ describe('a lock', () => {
     ['the elections of etcd3', 'jobs/31', 31],
     ['an id of 63 bits', 'jobs/694d7a2b3c4d5e6f', 2 ** 52 + 5],
   ])('is held by a client of etcd: %s', async (_, key, lease) => {
-    const caller = storeWith(item('jobs/7', 1, 12), item(key, 2, lease), item('jobs/00000000000007', 9, 7));
-    expect((await holderOf(caller, PLAIN, 'jobs', {}))?.key).toBe(key);
+    const backend = storeWith(item('jobs/7', 1, 12), item(key, 2, lease), item('jobs/00000000000007', 9, 7));
+    expect((await holderOf(backend, PLAIN, 'jobs', {}))?.key).toBe(key);
   });
 
   it('is lost where its key went while history was forgotten', async () => {
     let line = [item('jobs/00000000000007', 9, 7)];
-    const caller = scripted(
+    const backend = scripted(
       (action) => {
         if (action.do === 'get') return { revision: 12, outcome: found(...line) };
         if (action.do === 'put') return { revision: 9, outcome: { did: 'put', previous: null } };
@@ -68,14 +68,14 @@ describe('a lock', () => {
         return { promise: Promise.reject(new SeaworthyError('compacted', 'gone')), stop: () => undefined };
       },
     );
-    const lock = await caller.clock.until(Lock.acquire(caller, PLAIN, 'jobs', {}));
-    await caller.clock.advance(1);
+    const lock = await backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}));
+    await backend.clock.advance(1);
     expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
   });
 
   it('is not held by one whose lease ended while it waited', async () => {
-    const caller = storeWith();
-    await expect(caller.clock.until(Lock.acquire(caller, PLAIN, 'jobs', {}))).rejects.toMatchObject({
+    const backend = storeWith();
+    await expect(backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}))).rejects.toMatchObject({
       code: 'lease_not_found',
     });
   });
@@ -83,12 +83,12 @@ describe('a lock', () => {
 
 describe('a lease', () => {
   it('is lost when its time is over, however soon a renewal failed', async () => {
-    const caller = scripted(({ do: what }) => {
+    const backend = scripted(({ do: what }) => {
       if (what === 'renew') throw new Error('no');
       return { revision: 1, outcome: leaseOf(7, 1_000) };
     });
-    const { clock } = caller;
-    const begun = Lease.begin(caller, PLAIN, { ttlMs: 1_000 });
+    const { clock } = backend;
+    const begun = Lease.begin(backend, PLAIN, { ttlMs: 1_000 });
     // The answer was long on its way.
     clock.freeze(500);
     const lease = await begun;
@@ -102,8 +102,8 @@ describe('a lease', () => {
 describe('a transaction that reads an empty store', () => {
   it('does not see what came later', async () => {
     let revision = 0;
-    const caller = scripted(() => ({ revision, outcome: revision === 0 ? found() : found(item('b', 1)) }));
-    const draft = new Draft(caller, PLAIN, {});
+    const backend = scripted(() => ({ revision, outcome: revision === 0 ? found() : found(item('b', 1)) }));
+    const draft = new Draft(backend, PLAIN, {});
     expect(await draft.get('a')).toBeNull();
     revision = 1;
     expect(await draft.get('b')).toBeNull();

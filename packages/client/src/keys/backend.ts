@@ -12,14 +12,14 @@ import { keyBytes, valueBytes, type Bytes } from './bytes.ts';
 import { checkPlan } from './validate.ts';
 
 /** A watch that is under way. */
-export interface Following {
+export interface WatchHandle {
   /** Resolves when it was stopped. */
   readonly promise: Promise<unknown>;
   stop(): void;
 }
 
 /** What a client does for those who ask for more than a single key. */
-export interface Caller {
+export interface Backend {
   readonly transact: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
   readonly query: (body: Uint8Array, options: GetOptions) => Promise<Answer>;
   /** Begins a watch at revision `since`, on any server. `onPage` hears of changes until the watch is stopped, or fails. */
@@ -28,7 +28,7 @@ export interface Caller {
     since: number,
     onPage: (answer: Answer) => void,
     options: Pick<CallOptions, 'signal'>,
-  ) => Following;
+  ) => WatchHandle;
   readonly timeoutMs: number;
   readonly clock: ClientClock;
   readonly random: ClientRandom;
@@ -64,7 +64,7 @@ export function bodyOf(plan: TransactionPlan, encoding: Encoding<Bytes>): Uint8A
 const NOTHING = new Uint8Array(0);
 
 /** Resolves after `delayMs`, or at once when a signal is aborted. */
-export function pause(
+export function sleepUnlessAborted(
   clock: ClientClock,
   delayMs: number,
   ...signals: readonly (AbortSignal | undefined)[]

@@ -2,7 +2,7 @@ import { SeaworthyError } from '../../errors.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 
 /** A JSON object that a server answered. Whoever asks for a field that is not as it must be gets a `protocol` error. */
-export class Fields {
+export class JsonFields {
   readonly #endpoint: Endpoint;
   readonly #name: string;
   readonly #values: Readonly<Record<string, unknown>>;
@@ -59,15 +59,15 @@ export class Fields {
   }
 
   /** An object within this one, which people call `name`. */
-  object(field: string, name: string): Fields {
-    return new Fields(this.#endpoint, name, this.#values[field]);
+  object(field: string, name: string): JsonFields {
+    return new JsonFields(this.#endpoint, name, this.#values[field]);
   }
 
   /** Objects in a list, each of which people call `name`. */
-  objects(field: string, name: string): Fields[] {
+  objects(field: string, name: string): JsonFields[] {
     const value = this.#values[field];
     if (!Array.isArray(value)) throw this.#fault(`a list as ${field}`);
-    return value.map((each: unknown) => new Fields(this.#endpoint, name, each));
+    return value.map((each: unknown) => new JsonFields(this.#endpoint, name, each));
   }
 
   #fault(expected: string): SeaworthyError {

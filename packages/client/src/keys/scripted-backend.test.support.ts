@@ -8,7 +8,7 @@ import {
   type KeyItem,
   type Outcome,
 } from '../wire/index.ts';
-import { encodingOf, type Caller } from './caller.ts';
+import { encodingOf, type Backend } from './backend.ts';
 
 /** What a store answers to a transaction of one action. */
 export type Script = (action: Action) => { readonly revision: number; readonly outcome: Outcome };
@@ -18,8 +18,8 @@ export const PLAIN = encodingOf(new Uint8Array(0));
 /** A caller whose store does what a script says. Watches wait for ever, unless told otherwise. */
 export function scripted(
   script: Script,
-  watch: Caller['watch'] = () => ({ promise: new Promise(() => undefined), stop: () => undefined }),
-): Caller & { readonly clock: VirtualClock } {
+  watch: Backend['watch'] = () => ({ promise: new Promise(() => undefined), stop: () => undefined }),
+): Backend & { readonly clock: VirtualClock } {
   const ask = (body: Uint8Array): Promise<Answer> => {
     const [action] = decodeTransaction(body).then;
     if (action === undefined) throw new Error('expected an action');
