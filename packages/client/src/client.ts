@@ -15,7 +15,7 @@ import { ReadyWait, type Pending } from './connection/pending.ts';
 import { SessionManager } from './connection/session-manager.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
-import { invalidArgument, isSeaworthyError, SeaworthyError } from './errors.ts';
+import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
 import { Keyspace } from './keys/keyspace.ts';
@@ -24,7 +24,7 @@ import type { CasResult, DeleteResult, ReadValue, WriteResult } from './keys/sin
 import { casIf, isExpectation, putWith } from './keys/single.ts';
 import type { Expected, PutOptions, PutResult } from './keys/single.ts';
 import { onlyOutcome } from './keys/transaction-results.ts';
-import { checkTimeout, resolveOptions } from './options.ts';
+import { isSerializable, checkTimeout, resolveOptions } from './options.ts';
 import type { CallOptions, ClientOptions, GetOptions, Settings } from './options.ts';
 import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
 import { traceCall } from './system/tracing.ts';
@@ -88,7 +88,7 @@ export class Client extends Keyspace {
         this.#channel.submit(call);
       },
     });
-    this.#channel = this.#newChannel(endpoints, true, {
+    this.#channel = this.#newChannel(endpoints, 'leader', {
       onConnect: (endpoint, { node }) => {
         this.#events.emit('connect', { endpoint, node });
       },
@@ -100,7 +100,7 @@ export class Client extends Keyspace {
       },
     });
     this.#watching = new WatchChannels({
-      create: () => this.#newChannel(endpoints, false, NO_HOOKS),
+      create: () => this.#newChannel(endpoints, 'any', NO_HOOKS),
       heartbeat: (channel) => this.#heartbeat(channel),
     });
     this.#backend = this.#createBackend();
@@ -353,7 +353,7 @@ export class Client extends Keyspace {
   async #status(endpoint: Endpoint, options: CallOptions): Promise<ServerStatus> {
     if (this.closed) throw new SeaworthyError('closed', 'the client is closed');
     const { ports, timeoutMs } = this.#settings;
-    const signals = [this.#end.signal, ...(options.signal === undefined ? [] : [options.signal])];
+    const signals = [this.#end.signal, options.signal];
     return await fetchStatus(endpoint, ports, checkTimeout(options.timeoutMs ?? timeoutMs), signals);
   }
 
@@ -363,20 +363,21 @@ export class Client extends Keyspace {
     const key = endpoints.join();
     const known = this.#local.get(key);
     if (known !== undefined) return known;
-    const channel = this.#newChannel(endpoints, false, NO_HOOKS);
+    const channel = this.#newChannel(endpoints, 'any', NO_HOOKS);
     this.#local.set(key, channel);
     return channel;
   }
 
   #newChannel(
     endpoints: readonly Endpoint[],
-    leader: boolean,
+    target: 'leader' | 'any',
     hooks: Omit<ChannelHooks, 'onSessionExpired'>,
   ): Channel {
     const { attemptTimeoutMs, backoff, discover, ports } = this.#settings;
     // A read that was sent to an endpoint of choice is not to be answered by another one.
     const anyMember = endpoints === this.#settings.endpoints;
     const book = this.#book;
+    const leader = target === 'leader';
     const options = { endpoints, leader, discover, anyMember, attemptTimeoutMs, backoff, ports, book };
     return new Channel(options, {
       ...hooks,
@@ -443,17 +444,6 @@ function promised<Result>(begin: () => CallFor<Result>): Promise<Result> {
 
 async function rejected(error: unknown): Promise<never> {
   throw error;
-}
-
-function isSerializable({ consistency = 'linearizable', endpoint }: GetOptions): boolean {
-  if (consistency !== 'linearizable' && consistency !== 'serializable') {
-    throw invalidArgument(
-      `expected consistency to be linearizable or serializable, got ${JSON.stringify(consistency)}`,
-    );
-  }
-  if (consistency === 'linearizable' && endpoint !== undefined)
-    throw invalidArgument('only a serializable read can be sent to an endpoint of choice');
-  return consistency === 'serializable';
 }
 
 /** A client that connects when its first call needs it. Throws `invalid_argument` if the options are not sound. */

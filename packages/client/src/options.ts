@@ -135,6 +135,17 @@ function noRequestJson(): Promise<never> {
   return Promise.reject(new SeaworthyError('unsupported', text));
 }
 
+/** Throws `invalid_argument` for an unknown consistency, and for an endpoint on a linearizable read. */
+export function isSerializable({ consistency = 'linearizable', endpoint }: GetOptions): boolean {
+  if (consistency !== 'linearizable' && consistency !== 'serializable')
+    throw invalidArgument(
+      `expected consistency to be linearizable or serializable, got ${JSON.stringify(consistency)}`,
+    );
+  if (consistency === 'linearizable' && endpoint !== undefined)
+    throw invalidArgument('only a serializable read can be sent to an endpoint of choice');
+  return consistency === 'serializable';
+}
+
 /** A deadline may also be Infinity. */
 export function checkTimeout(timeoutMs: number): number {
   return timeoutMs === Infinity ? timeoutMs : checkMs('timeoutMs', timeoutMs);

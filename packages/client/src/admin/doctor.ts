@@ -2,7 +2,8 @@ import { isSeaworthyError, messageOf } from '../errors.ts';
 import type { CallOptions, Settings } from '../options.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import { isDowngrade } from '../system/endpoint.ts';
-import { withTimeout } from '../system/timeouts.ts';
+import type { TimeLimit } from '../system/timeouts.ts';
+import { send } from './http/send.ts';
 import { StickyConnection } from './http/sticky-connection.ts';
 import type { Member } from './members/member.ts';
 import { fetchRelayedStatus } from './members/relayed-status.ts';
@@ -59,7 +60,7 @@ export async function examine(
   end: AbortSignal,
   { signal }: CallOptions,
 ): Promise<readonly Finding[]> {
-  const signals = [end, ...(signal === undefined ? [] : [signal])];
+  const signals = [end, signal];
   const reports = await Promise.all(members.map((member) => probe(settings, member, signals)));
   return [
     ...findNodes(reports),
@@ -79,32 +80,32 @@ export async function examine(
 async function probe(
   settings: Settings,
   member: Member,
-  signals: readonly AbortSignal[],
+  signals: TimeLimit['signals'],
 ): Promise<MemberReport> {
   const own = await probeDirectly(settings, member, signals);
   if (own.status !== null) return own;
-  const details = await fetchRelayedStatus(settings, member, settings.timeoutMs, signals);
-  if ('failure' in details) {
+  const relayed = await fetchRelayedStatus(settings, member, settings.timeoutMs, signals);
+  if ('failure' in relayed) {
     // From outside of the cluster's network the advertised address fails for healthy members too, so it explains nothing alone.
-    const failure = details.isUnresponsive ? `${own.failure}; ${details.failure}` : own.failure;
-    return { ...own, failure, isRunning: member.active && !details.isUnresponsive };
+    const failure = relayed.isUnresponsive ? `${own.failure}; ${relayed.failure}` : own.failure;
+    return { ...own, failure, isRunning: member.active && !relayed.isUnresponsive };
   }
-  const status = details.status as Status;
+  const status = relayed.status as Status;
   return {
     member,
     status,
     failure: null,
     isRunning: true,
     isRelayed: true,
-    conditions: details.conditions as readonly Condition[],
-    clockOffsetMs: clockOffsetOf(status, details.tookMs, details.answeredAt),
+    conditions: relayed.conditions as readonly Condition[],
+    clockOffsetMs: clockOffsetOf(status, relayed.tookMs, relayed.answeredAt),
   };
 }
 
 async function probeDirectly(
   { ports, attemptTimeoutMs, endpoints }: Settings,
   member: Member,
-  signals: readonly AbortSignal[],
+  signals: TimeLimit['signals'],
 ): Promise<MemberReport> {
   const nothing = {
     member,
@@ -117,12 +118,11 @@ async function probeDirectly(
   const url = member.clientUrl;
   if (url === null) return { ...nothing, failure: 'nobody knows where its clients go' };
   if (isDowngrade(url, endpoints)) return { ...nothing, failure: `its advertised address ${url} has no TLS` };
-  const { clock, requestJson } = ports;
+  const { clock } = ports;
   const connection = new StickyConnection();
   const get = async (path: string): Promise<unknown> => {
-    const time = { clock, timeoutMs: 2 * attemptTimeoutMs, signals };
-    const request = { method: 'GET', url: `${url}${path}`, connection: connection.signal } as const;
-    return (await withTimeout(url, time, (until) => requestJson(request, until))).body;
+    const options = { timeoutMs: 2 * attemptTimeoutMs, signals, connection };
+    return (await send(ports, url, { method: 'GET', path }, options)).body;
   };
   try {
     // The first answer waits for the connection; the second shows how long one takes.

@@ -1,7 +1,7 @@
 import type { SeaworthyError } from '../errors.ts';
 import { statusUrl, type Endpoint } from '../system/endpoint.ts';
 import type { ClientPorts } from '../system/ports.ts';
-import { withTimeout } from '../system/timeouts.ts';
+import { withTimeout, type TimeLimit } from '../system/timeouts.ts';
 import { JsonFields } from './http/json-fields.ts';
 
 /** What one server says of itself. Log positions are indices, from 0 for none. */
@@ -31,7 +31,7 @@ export async function fetchStatus(
   endpoint: Endpoint,
   { clock, fetchJson }: ClientPorts,
   timeoutMs: number,
-  signals: readonly AbortSignal[],
+  signals: TimeLimit['signals'],
 ): Promise<ServerStatus> {
   const time = { clock, timeoutMs, signals };
   const body = await withTimeout(endpoint, time, (signal) => fetchJson(statusUrl(endpoint), signal));

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 
 import type { Client } from '../client.ts';
+import type { CallOptions } from '../options.ts';
 import type { CliIo, OnSignal } from './io.ts';
 import type { Printer } from './output/printer.ts';
 
@@ -28,4 +29,9 @@ export interface CommandContext {
   readonly onSignal: OnSignal;
   /** Whether the command has the terminal to itself, and not a prompt. */
   readonly ownsTerminal: boolean;
+}
+
+/** The options of a call that ends when the command is interrupted. */
+export function callOptions(context: CommandContext): CallOptions {
+  return { signal: context.signal() };
 }

@@ -1,10 +1,9 @@
 import { InvalidArgumentError } from 'commander';
+import { MAX_TIMER_MS } from '../options.ts';
 import type { CliIo } from './io.ts';
 
 const EXPECTED = 'Expected a time such as 500ms, 5s or 1m.';
 const DAY_MS = 86_400_000;
-/** The longest wait of a timer of Node. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** No server on the other side of a network answers within less. */
 const LIKELY_SECONDS = 100;

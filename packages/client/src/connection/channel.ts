@@ -2,6 +2,7 @@ import { SeaworthyError } from '../errors.ts';
 import { backoffDelay } from '../system/backoff.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import type { Cancel } from '../system/ports.ts';
+import { ITEM_HEADER_BYTES } from '../wire/frame.ts';
 import type { Limits, ErrorReply, Reply, Welcome } from '../wire/index.ts';
 import type { Call } from './call.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
@@ -16,8 +17,6 @@ export interface ChannelHooks {
   /** The call had no effect, for its session is not known any more. */
   onSessionExpired(call: Call): void;
 }
-
-const ITEM_HEADER_BYTES = 8;
 
 /**
  * The way that calls take: a queue, the connection in use, and the search for one when there is none. Calls made in

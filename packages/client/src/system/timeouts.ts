@@ -9,7 +9,7 @@ export interface TimeLimit {
   /** Infinity for no limit. */
   readonly timeoutMs: number;
   /** Any of them ends the wait. */
-  readonly signals: readonly AbortSignal[];
+  readonly signals: readonly (AbortSignal | undefined)[];
 }
 
 /**
@@ -21,7 +21,7 @@ export async function withTimeout<Result>(
   { clock, timeoutMs, signals }: TimeLimit,
   request: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const aborted = signals.find((signal) => signal.aborted);
+  const aborted = signals.find((signal) => signal?.aborted);
   if (aborted !== undefined) throw abortedBy(aborted);
   const controller = new AbortController();
   const late = new SeaworthyError('unavailable', `${endpoint} did not answer within ${timeoutMs} ms`);
@@ -54,7 +54,7 @@ export function abortedBy(signal: AbortSignal): SeaworthyError {
 export async function pause(
   clock: ClientClock,
   ms: number,
-  ...signals: readonly AbortSignal[]
+  ...signals: readonly (AbortSignal | undefined)[]
 ): Promise<void> {
   const { signal, unlink } = linkSignals(...signals);
   let cancel: Cancel | undefined;

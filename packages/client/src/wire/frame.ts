@@ -47,7 +47,7 @@ export interface Item {
   readonly bytes: Uint8Array;
 }
 
-const ITEM_HEADER_BYTES = 8;
+export const ITEM_HEADER_BYTES = 8;
 
 /** Puts requests or replies into one frame, which `memory` gives. */
 export function encodeItems(

@@ -5,7 +5,8 @@ import { BackupError } from '../../backup/backup-error.ts';
 import { BackupWriter } from '../../backup/backup-file.ts';
 import type { BackupHeader } from '../../backup/backup-header.ts';
 import type { BackupKey } from '../../backup/backup-key.ts';
-import { invalidArgument, SeaworthyError } from '../../errors.ts';
+import { SeaworthyError } from '../../errors.ts';
+import { isSerializable } from '../../options.ts';
 import type { JsonApi } from '../http/json-api.ts';
 import { withConnection } from '../http/sticky-connection.ts';
 import { BackupCalls } from './backup-calls.ts';
@@ -42,7 +43,7 @@ export async function takeBackup(api: JsonApi, file: string, options: BackupOpti
 
 async function take(calls: BackupCalls, file: string, options: BackupOptions): Promise<BackupHeader> {
   const { key = null, onProgress } = options;
-  const serializable = isSerializable(options);
+  const serializable = isSerializable({ consistency: options.consistency });
   const part = `${file}.part`;
   const writer =
     (await resume(calls, part, key, serializable)) ??
@@ -68,14 +69,6 @@ async function take(calls: BackupCalls, file: string, options: BackupOptions): P
   // It would end by itself.
   await calls.end(source).catch(() => undefined);
   return writer.header;
-}
-
-function isSerializable({ consistency = 'linearizable' }: BackupOptions): boolean {
-  if (consistency !== 'linearizable' && consistency !== 'serializable')
-    throw invalidArgument(
-      `expected consistency to be linearizable or serializable, got ${JSON.stringify(consistency)}`,
-    );
-  return consistency === 'serializable';
 }
 
 /** Older backups may be deleted next. Not every system lets a directory be synced. */

@@ -1,20 +1,20 @@
 import { SeaworthyError } from '../../errors.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
-import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
-import { withTimeout, pause, type TimeLimit } from '../../system/timeouts.ts';
+import { pause } from '../../system/timeouts.ts';
 import { isDefinite, errorOf } from './error-response.ts';
+import { failover } from './failover.ts';
 import { JsonFields } from './json-fields.ts';
+import { send, type HttpRequest, type SendOptions } from './send.ts';
 import { withConnection, type StickyConnection } from './sticky-connection.ts';
 
 /** A request to whichever server answers. `path` follows `/v1/`. */
-export type JsonCall = Pick<JsonRequest, 'method' | 'body'> & {
-  readonly path: string;
+export interface JsonCall extends HttpRequest {
   /** It changes no data, so it may be repeated when its answer is lost, as every GET. */
   readonly isIdempotent?: boolean;
   /** Statuses of errors that the caller deals with itself. */
   readonly expected?: readonly number[];
-};
+}
 
 export interface JsonCallOptions extends CallOptions {
   /** How long one server may take for what can be repeated. Default: its share of `timeoutMs`. */
@@ -58,17 +58,17 @@ export class JsonApi {
   ): Promise<JsonResponse> {
     const { connection } = options;
     return await (connection === undefined
-      ? withConnection((own) => this.#request(call, options, endpoints, own))
-      : this.#request(call, options, endpoints, connection));
+      ? withConnection((own) => this.#failover(call, options, endpoints, own))
+      : this.#failover(call, options, endpoints, connection));
   }
 
   /** Lets the longest backoff pass. */
   async pause({ signal }: CallOptions): Promise<void> {
     const { backoff, ports } = this.#settings;
-    await pause(ports.clock, backoff.maxMs, this.#end, ...(signal === undefined ? [] : [signal]));
+    await pause(ports.clock, backoff.maxMs, this.#end, signal);
   }
 
-  async #request(
+  async #failover(
     call: JsonCall,
     options: JsonCallOptions,
     endpoints: readonly Endpoint[],
@@ -78,41 +78,39 @@ export class JsonApi {
     const { backoff, ports } = this.#settings;
     const { clock } = ports;
     const endsAt = clock.monotonicNow() + checkTimeout(timeoutMs);
-    const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
+    const signals = [this.#end, signal];
     // A server that hangs must leave time for the others, which may also be behind the same address.
     const { attemptMs = Math.ceil(timeoutMs / Math.max(2, endpoints.length)) } = options;
-    const within = (ms: number): TimeLimit => ({
-      clock,
+    const within = (ms: number): SendOptions => ({
       timeoutMs: Math.max(1, Math.min(ms, endsAt - clock.monotonicNow())),
       signals,
+      connection,
     });
     const first = Math.max(0, endpoints.indexOf(this.#lastGood));
-    for (let attempt = 0; ; attempt++) {
-      const endpoint = endpoints[(first + attempt) % endpoints.length] as Endpoint;
-      try {
+    return await failover({
+      endpoints: () => [...endpoints.slice(first), ...endpoints.slice(0, first)],
+      attempt: async (endpoint) => {
         // A change cannot be repeated elsewhere, so it goes over a connection on which a server has just answered.
-        if (!isRepeatable(call)) await this.#send(endpoint, STATUS, within(attemptMs), connection);
-        const time = within(isRepeatable(call) ? attemptMs : Infinity);
-        const answered = await this.#attempt(endpoint, call, time, connection);
+        if (!isRepeatable(call)) await send(ports, endpoint, STATUS, within(attemptMs));
+        const response = await this.#attempt(
+          endpoint,
+          call,
+          within(isRepeatable(call) ? attemptMs : Infinity),
+        );
         this.#lastGood = endpoint;
-        return answered;
-      } catch (error) {
+        return response;
+      },
+      onFailure: (error) => {
         this.#lastGood = '';
         connection.close();
-        const mayRetry = error instanceof SeaworthyError && error.retryable;
-        if (!mayRetry || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
-      }
-      if ((attempt + 1) % endpoints.length === 0) await this.pause(options);
-    }
+        if (!error.retryable || clock.monotonicNow() + backoff.maxMs >= endsAt) throw error;
+      },
+      afterRound: () => this.pause(options),
+    });
   }
 
-  async #attempt(
-    endpoint: Endpoint,
-    call: JsonCall,
-    time: TimeLimit,
-    connection: StickyConnection,
-  ): Promise<JsonResponse> {
-    const answer = await this.#send(endpoint, call, time, connection).catch((error: unknown) => {
+  async #attempt(endpoint: Endpoint, call: JsonCall, options: SendOptions): Promise<JsonResponse> {
+    const answer = await send(this.#settings.ports, endpoint, call, options).catch((error: unknown) => {
       // A server that was not reached has done nothing.
       const isLost = error instanceof SeaworthyError && error.code === 'unavailable' && !wasRefused(error);
       throw isRepeatable(call) || !isLost ? error : indeterminate(error);
@@ -122,16 +120,6 @@ export class JsonApi {
       return { endpoint, status, answer: new JsonFields(endpoint, 'the answer', body) };
     const refusal = errorOf(endpoint, answer, this.#feature);
     throw isRepeatable(call) || isDefinite(answer) ? refusal : indeterminate(refusal);
-  }
-
-  async #send(
-    endpoint: Endpoint,
-    { method, path, body }: JsonCall,
-    time: TimeLimit,
-    connection: StickyConnection,
-  ): Promise<JsonAnswer> {
-    const request = { method, url: `${endpoint}/v1/${path}`, body, connection: connection.signal };
-    return await withTimeout(endpoint, time, (signal) => this.#settings.ports.requestJson(request, signal));
   }
 }
 

@@ -16,12 +16,13 @@ export interface Change<Result> {
   readonly seen: (now: Members, before: Members) => Result | undefined;
 }
 
-export function addition(
-  address: string,
-  role: string,
-  replaces: string | undefined,
-  unstarted = false,
-): Change<Member> {
+interface Addition {
+  readonly role: string;
+  readonly replaces: string | undefined;
+  readonly unstarted?: boolean | undefined;
+}
+
+export function addition(address: string, { role, replaces, unstarted = false }: Addition): Change<Member> {
   const peerAddress = parsePeerAddress(address);
   if (role !== 'voter' && role !== 'learner')
     throw invalidArgument(`expected role to be voter or learner, got ${JSON.stringify(role)}`);

@@ -1,9 +1,11 @@
 import { SeaworthyError } from '../../errors.ts';
 import type { Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
-import type { JsonAnswer, JsonRequest } from '../../system/ports.ts';
-import { abortedBy, withTimeout, pause } from '../../system/timeouts.ts';
+import type { JsonAnswer } from '../../system/ports.ts';
+import { abortedBy, pause } from '../../system/timeouts.ts';
 import { isDefinite, errorOf } from '../http/error-response.ts';
+import { failover } from '../http/failover.ts';
+import { send, type HttpRequest } from '../http/send.ts';
 import type { StickyConnection } from '../http/sticky-connection.ts';
 import { MEMBERS_PATH, type Change } from './changes.ts';
 import { readMembers, type Members } from './member.ts';
@@ -41,20 +43,21 @@ export class MemberCall {
 
   /** Asks one server after the other for the members, until one tells them. */
   async find(): Promise<Found> {
-    for (;;) {
-      const failures: SeaworthyError[] = [];
-      for (const endpoint of [...this.#endpoints]) {
-        const members = await this.#list(endpoint);
-        if (!(members instanceof SeaworthyError)) return { endpoint, members };
-        failures.push(members);
-        this.#failure = members;
+    return await failover({
+      endpoints: () => [...this.#endpoints],
+      attempt: async (endpoint) => ({ endpoint, members: await this.#list(endpoint) }),
+      onFailure: (error, endpoint) => {
+        if (this.#signal.aborted) throw error;
+        this.#failure = error;
         this.#endpoints.push(...this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1));
-      }
-      // A server that cannot be reached may come back; one that is too old stays so.
-      const final = failures.find(({ retryable }) => !retryable);
-      if (final !== undefined) throw final;
-      await this.#pause(this.#settings.backoff.maxMs);
-    }
+      },
+      afterRound: async (failures) => {
+        // A server that cannot be reached may come back; one that is too old stays so.
+        const final = failures.find(({ retryable }) => !retryable);
+        if (final !== undefined) throw final;
+        await this.#pause(this.#settings.backoff.maxMs);
+      },
+    });
   }
 
   /**
@@ -96,24 +99,22 @@ export class MemberCall {
     return new SeaworthyError('unavailable', end.message, { cause: this.#failure });
   }
 
-  async #list(endpoint: Endpoint): Promise<Members | SeaworthyError> {
+  async #list(endpoint: Endpoint): Promise<Members> {
     this.#connection.close();
-    try {
-      const request = { method: 'GET', url: `${endpoint}${MEMBERS_PATH}` } as const;
-      const answer = await this.#request(endpoint, request, this.#settings.attemptTimeoutMs);
-      return answer.status === 200 ? readMembers(endpoint, answer.body) : errorOf(endpoint, answer);
-    } catch (error) {
-      if (this.#signal.aborted || !(error instanceof SeaworthyError)) throw error;
-      return error;
-    }
+    const answer = await this.#send(
+      endpoint,
+      { method: 'GET', path: MEMBERS_PATH },
+      this.#settings.attemptTimeoutMs,
+    );
+    if (answer.status !== 200) throw errorOf(endpoint, answer);
+    return readMembers(endpoint, answer.body);
   }
 
   /** What a change came to, or why it did not; `unknown` as the outcome says that it may have happened all the same. */
   async #attempt<Result>(endpoint: Endpoint, change: Change<Result>): Promise<Result | SeaworthyError> {
-    const { method, path, body, read } = change;
     try {
-      const answer = await this.#request(endpoint, { method, url: `${endpoint}${path}`, body }, Infinity);
-      if (answer.status < 300) return read(endpoint, answer.body);
+      const answer = await this.#send(endpoint, change, Infinity);
+      if (answer.status < 300) return change.read(endpoint, answer.body);
       const refusal = errorOf(endpoint, answer);
       return isDefinite(answer) ? refusal : indeterminate(refusal);
     } catch (error) {
@@ -122,12 +123,12 @@ export class MemberCall {
     }
   }
 
-  async #request(endpoint: Endpoint, request: JsonRequest, timeoutMs: number): Promise<JsonAnswer> {
-    const { clock, requestJson } = this.#settings.ports;
-    const time = { clock, timeoutMs, signals: [this.#signal] };
-    return await withTimeout(endpoint, time, (signal) =>
-      requestJson({ ...request, connection: this.#connection.signal }, signal),
-    );
+  #send(endpoint: Endpoint, request: HttpRequest, timeoutMs: number): Promise<JsonAnswer> {
+    return send(this.#settings.ports, endpoint, request, {
+      timeoutMs,
+      signals: [this.#signal],
+      connection: this.#connection,
+    });
   }
 
   /** Looks whether a change took effect that nobody answered. */

@@ -79,7 +79,7 @@ export class Membership {
     member: Member,
     { signal, timeoutMs = this.#settings.timeoutMs }: CallOptions = {},
   ): Promise<ServerStatus> {
-    const signals = [this.#end, ...(signal === undefined ? [] : [signal])];
+    const signals = [this.#end, signal];
     const relayed = await fetchRelayedStatus(this.#settings, member, checkTimeout(timeoutMs), signals);
     if ('failure' in relayed) throw new SeaworthyError('unavailable', relayed.failure);
     return readStatus(relayed.endpoint, relayed.status);
@@ -91,7 +91,7 @@ export class Membership {
    */
   async add(address: string, options: AddOptions = {}): Promise<Member> {
     const { role = 'voter', replaces, unstarted } = options;
-    return await this.#change(addition(address, role, replaces, unstarted), options);
+    return await this.#change(addition(address, { role, replaces, unstarted }), options);
   }
 
   /** Takes a member out, whether it runs or not. Resolves to those that are left. */
@@ -101,7 +101,7 @@ export class Membership {
 
   /** As {@link add}, and the member `old` leaves when the new one votes. */
   async replace(old: string, address: string, options: CallOptions = {}): Promise<Member> {
-    return await this.#change(addition(address, 'voter', checkId(old)), options);
+    return await this.#change(addition(address, { role: 'voter', replaces: checkId(old) }), options);
   }
 
   /** Makes a learner a voter. Resolves to all members. */

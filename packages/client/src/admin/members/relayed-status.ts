@@ -1,8 +1,9 @@
-import { isSeaworthyError } from '../../errors.ts';
 import type { Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import type { JsonAnswer } from '../../system/ports.ts';
-import { withTimeout } from '../../system/timeouts.ts';
+import type { TimeLimit } from '../../system/timeouts.ts';
+import { failover } from '../http/failover.ts';
+import { send } from '../http/send.ts';
 import { MEMBERS_PATH } from './changes.ts';
 import type { Member } from './member.ts';
 
@@ -42,26 +43,27 @@ export async function fetchRelayedStatus(
   { endpoints, ports, attemptTimeoutMs }: Settings,
   { id, name }: Member,
   timeoutMs: number,
-  signals: readonly AbortSignal[],
+  signals: TimeLimit['signals'],
 ): Promise<RelayedStatus | NoStatus> {
   if (name === '') return { failure: `${id} has not been started yet`, isUnresponsive: true };
-  const { clock, requestJson } = ports;
+  const { clock } = ports;
   const endsAt = clock.monotonicNow() + timeoutMs;
   const get = (endpoint: Endpoint, path: string): Promise<JsonAnswer> => {
     // The server that is asked waits a second for the member.
     const leftMs = Math.max(1, Math.min(1.5 * attemptTimeoutMs, endsAt - clock.monotonicNow()));
-    const request = { method: 'GET', url: `${endpoint}${path}` } as const;
-    return withTimeout(endpoint, { clock, timeoutMs: leftMs, signals }, (signal) =>
-      requestJson(request, signal),
-    );
+    return send(ports, endpoint, { method: 'GET', path }, { timeoutMs: leftMs, signals });
   };
   const reporters: unknown[] = [];
   let failure = `no endpoint tells the status of ${id}`;
   let path = `${MEMBERS_PATH}/${encodeURIComponent(id)}/status`;
-  for (let attempt = 0; attempt < MAX_ATTEMPTS && clock.monotonicNow() < endsAt; attempt++) {
-    const endpoint = endpoints[attempt % endpoints.length] as Endpoint;
-    try {
+  let attempts = 0;
+  return await failover<RelayedStatus | NoStatus>({
+    endpoints: () => endpoints,
+    attempt: async (endpoint) => {
       const began = clock.monotonicNow();
+      const isConfirmed = new Set(reporters).size > 1 || reporters.length >= MAX_UNREACHABLE_REPORTS;
+      if (isConfirmed || attempts++ >= MAX_ATTEMPTS || began >= endsAt)
+        return { failure, isUnresponsive: reporters.length > 0 };
       const { status, conditions, code, error, askedBy } = ((await get(endpoint, path)).body ?? {}) as Body;
       if (status?.node === id && typeof status.applied === 'number') {
         const [tookMs, answeredAt] = [clock.monotonicNow() - began, Date.now()];
@@ -75,13 +77,14 @@ export async function fetchRelayedStatus(
       }
       // A server of an earlier release tells only of itself, so the client asks until the member itself answers.
       if (code === 'not_found') path = OWN_REPORT_PATH;
-      if (code !== 'node_unreachable') continue;
-      failure = String(error);
-      reporters.push(askedBy);
-      if (new Set(reporters).size > 1 || reporters.length >= MAX_UNREACHABLE_REPORTS) break;
-    } catch (error) {
-      if (!isSeaworthyError(error) || error.code !== 'unavailable') throw error;
-    }
-  }
-  return { failure, isUnresponsive: reporters.length > 0 };
+      if (code === 'node_unreachable') {
+        failure = String(error);
+        reporters.push(askedBy);
+      }
+      return undefined;
+    },
+    onFailure: (error) => {
+      if (error.code !== 'unavailable') throw error;
+    },
+  });
 }

@@ -1,9 +1,8 @@
 import { Option, type Command } from 'commander';
 import type { AccessRight, AccessStatus, Permission } from '../../admin/access-control.ts';
-import type { CallOptions } from '../../options.ts';
 import { table } from '../output/table.ts';
 import { formatDuration, timeParser } from '../times.ts';
-import type { CommandContext } from '../context.ts';
+import { callOptions, type CommandContext } from '../context.ts';
 
 /** Adds the commands on who may do what. */
 export function addAccessCommands(program: Command, context: CommandContext): void {
@@ -204,8 +203,4 @@ const NAME = '1 to 128 characters';
 
 function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
-}
-
-function callOptions({ signal }: CommandContext): CallOptions {
-  return { signal: signal() };
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-import type { CommandContext } from '../context.ts';
+import { callOptions, type CommandContext } from '../context.ts';
 import { parsePositive } from '../numbers.ts';
 import { addAccessCommands } from './access.ts';
 import { addBackupCommands } from './backup.ts';
@@ -38,6 +38,6 @@ export function addCommands(program: Command, context: CommandContext): void {
 }
 
 async function compact(context: CommandContext, revision: number): Promise<void> {
-  await context.client().compact(revision, { signal: context.signal() });
+  await context.client().compact(revision, callOptions(context));
   context.printer().result(`the store forgot what was before revision ${revision}`, { revision });
 }

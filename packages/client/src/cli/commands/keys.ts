@@ -4,8 +4,8 @@ import type { Bytes } from '../../keys/bytes.ts';
 import type { KeyValue } from '../../keys/key-value.ts';
 import type { StoredValue } from '../../keys/single-results.ts';
 import type { Expected } from '../../keys/single.ts';
-import type { CallOptions, GetOptions } from '../../options.ts';
-import type { CommandContext } from '../context.ts';
+import type { GetOptions } from '../../options.ts';
+import { callOptions, type CommandContext } from '../context.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { parseInteger, parsePositive, parseWhole } from '../numbers.ts';
 import { describeKey } from '../output/key-lines.ts';
@@ -208,10 +208,6 @@ async function incr(context: CommandContext, key: string, by: number | undefined
 
 function describeOrNull(item: KeyValue | null): object | null {
   return item === null ? null : describeKey(item);
-}
-
-function callOptions(context: CommandContext): CallOptions {
-  return { signal: context.signal() };
 }
 
 async function valueOf(context: CommandContext, value: string): Promise<Bytes> {

@@ -1,6 +1,7 @@
 import type { Member } from '../../admin/members/member.ts';
 import type { JoinProgress } from '../../admin/members/membership.ts';
 import { isSeaworthyError } from '../../errors.ts';
+import { listenForInterrupt } from '../interruption.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
 import type { CommandContext } from '../context.ts';
 
@@ -9,12 +10,7 @@ const REPORTS_PER_LINE = 20;
 
 /** Waits until a newcomer votes, and shows how far it has come. Null if the user gave up waiting. */
 export async function waitForVote(context: CommandContext, { id }: Member): Promise<Member | null> {
-  const interruption = new AbortController();
-  const ignoreInterrupts = context.onInterrupt?.(() => {
-    interruption.abort();
-  });
-  const command = context.signal();
-  const signal = AbortSignal.any([interruption.signal, ...(command === undefined ? [] : [command])]);
+  const { signal, stop } = listenForInterrupt(context);
   const reporter = new Reporter(context, id);
   try {
     const onProgress = reporter.show.bind(reporter);
@@ -26,7 +22,7 @@ export async function waitForVote(context: CommandContext, { id }: Member): Prom
     throw error;
   } finally {
     reporter.clear();
-    ignoreInterrupts?.();
+    stop();
   }
 }
 

@@ -69,7 +69,7 @@ interface AddFlags {
 }
 
 async function list(context: CommandContext): Promise<void> {
-  const members = await context.client().members.list(callOptions(context));
+  const members = await context.client().members.list(memberCallOptions(context));
   context.printer().result(memberTable(members.members), members);
 }
 
@@ -79,7 +79,7 @@ async function add(
   options: AddOptions,
   wait: boolean,
 ): Promise<void> {
-  const added = await context.client().members.add(address, { ...callOptions(context), ...options });
+  const added = await context.client().members.add(address, { ...memberCallOptions(context), ...options });
   const printer = context.printer();
   if (added.name === '') {
     const text = `${added.id} was added. Start its node with --wait-to-be-added and the peer address ${address}`;
@@ -102,21 +102,21 @@ async function add(
 }
 
 async function remove(context: CommandContext, id: string): Promise<void> {
-  const left = await context.client().members.remove(id, callOptions(context));
+  const left = await context.client().members.remove(id, memberCallOptions(context));
   context.printer().result(`removed ${id}; ${format(left)}`, left);
 }
 
 async function promote(context: CommandContext, id: string): Promise<void> {
-  const members = await context.client().members.promote(id, callOptions(context));
+  const members = await context.client().members.promote(id, memberCallOptions(context));
   context.printer().result(`${id} votes now; ${format(members)}`, members);
 }
 
 async function moveLeader(context: CommandContext, id: string | undefined): Promise<void> {
-  const result = await context.client().moveLeader(id, callOptions(context));
+  const result = await context.client().moveLeader(id, memberCallOptions(context));
   context.printer().result(`${result.leader} leads now`, result);
 }
 
-function callOptions({ signal, timeoutMs }: CommandContext): CallOptions {
+function memberCallOptions({ signal, timeoutMs }: CommandContext): CallOptions {
   return { signal: signal(), timeoutMs: timeoutMs() };
 }
 
