@@ -26,7 +26,7 @@ export const EXPLAINED: readonly Explained[] = [
     why: 'Those who hear of a change look at it in a later turn.',
   },
   {
-    id: 'client/wire/byte-writer:bound:5e080305',
+    id: 'client/wire/byte-writer:bound:22cf2550',
     why: 'It only decides whether memory of exactly that size is used again.',
   },
   {
@@ -46,7 +46,7 @@ export const EXPLAINED: readonly Explained[] = [
     why: 'A flag is set, and a timer is started that does not read it.',
   },
   {
-    id: 'client/connection/channel:order:61adbec2',
+    id: 'client/connection/channel:order:7eaab4c9',
     why: 'Leaving a link does not look at those that drain, and listeners hear of it in a later turn.',
   },
   {
