@@ -32,7 +32,9 @@ function makePackage() {
 function isWanted(path) {
   const name = basename(path);
   const isSource = /\.ts$/.test(name) && !name.endsWith('.d.ts');
-  return !isSource && !/\.test\.|\.map$|\.tsbuildinfo$/.test(name);
+  // The `testing` folders of the libraries are entry points; that of the server is for its own tests.
+  const isTestSupport = /kv-server[\\/](?:src|dist)[\\/]testing$/.test(path);
+  return !isSource && !isTestSupport && !/\.test\.|\.map$|\.tsbuildinfo$/.test(name);
 }
 
 /** In one package, `@seaworthy/core` is `seaworthy/core`. */
