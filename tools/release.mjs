@@ -1,5 +1,5 @@
-// Makes a release out of a clean checkout: builds, lints and tests it, gives every package the new version, writes the notes from the
-// commits, commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
+// Makes a release out of a clean checkout: builds, lints and tests it, sets the new version in every package and in CHANGELOG.md,
+// commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -7,13 +7,12 @@ import { parseArgs } from 'node:util';
 
 import { releaseVersion } from 'nx/release/index.js';
 
-import { notesOf } from './release-notes.mjs';
+import { unreleasedNotes, withRelease } from './release-notes.mjs';
 
-const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests] [--since COMMIT]
+const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests]
 
   --dry-run      does everything but write: no file, commit or tag changes
-  --skip-tests   leaves out lint and tests, for a commit that has passed them
-  --since        where the notes begin; by default at the newest tag v*`;
+  --skip-tests   leaves out lint and tests, for a commit that has passed them`;
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
@@ -30,22 +29,27 @@ function options() {
       bump: { type: 'string' },
       'dry-run': { type: 'boolean', default: false },
       'skip-tests': { type: 'boolean', default: false },
+      // Still accepted, for scripts that pass it.
       since: { type: 'string' },
     },
   });
   if (!/^(major|minor|patch|\d+\.\d+\.\d+(-[\w.]+)?)$/.test(values.bump ?? ''))
     throw new Error(`which one?\n${USAGE}`);
+  if (values.since !== undefined)
+    console.warn('release: --since has no effect: the notes are the section "Unreleased" of CHANGELOG.md');
   return values;
 }
 
-async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests, since }) {
+async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
   const changed = git('status', '--porcelain');
   if (changed !== '') throw new Error(`there are changes that are not committed:\n${changed}`);
+  const changelog = existsSync('CHANGELOG.md') ? readFileSync('CHANGELOG.md', 'utf8') : '';
+  const notes = unreleasedNotes(changelog);
 
   show('npm', 'run', 'build');
   if (!skipTests) {
     show('npm', 'run', 'lint');
-    show('npm', 'test');
+    show('npm', 'run', 'test:all');
   }
 
   const { workspaceVersion: version } = await releaseVersion({
@@ -57,31 +61,20 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests, since
   if (!version) throw new Error('nx gave no version');
   const tag = `v${version}`;
   if (git('tag', '--list', tag) !== '') throw new Error(`there is a tag ${tag} already`);
-  const notes = notesOf(version, since ?? newestTag());
 
   if (dryRun) {
-    console.log(`\nThe notes:\n\n${notes}\nNothing was written. Without --dry-run, this becomes ${tag}.`);
+    console.log(`\nThe notes:\n\n${notes}\n\nNothing was written. Without --dry-run, this becomes ${tag}.`);
     return;
   }
-  const older = existsSync('CHANGELOG.md')
-    ? readFileSync('CHANGELOG.md', 'utf8').replace('# Changes\n', '')
-    : '';
-  writeFileSync('CHANGELOG.md', `# Changes\n\n${notes}${older}`);
+  writeFileSync('CHANGELOG.md', withRelease(changelog, version));
   writeFileSync(
     'docker/Dockerfile',
     readFileSync('docker/Dockerfile', 'utf8').replace(/^ARG VERSION=.*$/m, `ARG VERSION=${version}`),
   );
   show('npx', 'prettier', '--write', 'CHANGELOG.md');
-  git('add', 'CHANGELOG.md');
   git('commit', '--all', '--message', `Release ${version}`);
   git('tag', '--annotate', tag, '--message', `Release ${version}`);
   console.log(`\n${tag} is committed and tagged. To publish it: git push --follow-tags`);
-}
-
-function newestTag() {
-  return (
-    git('tag', '--list', 'v*', '--merged', 'HEAD', '--sort=-version:refname').split('\n')[0] || undefined
-  );
 }
 
 function git(...args) {

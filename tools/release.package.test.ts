@@ -10,6 +10,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('..', import.meta.url));
 
+const HEAD = '# Changelog\n\n## Unreleased\n\n';
+const NOTES = '- `answer` is new.\n\n';
+const OLDER = '## 0.1.0\n\nThe first release.\n';
+
 let repository: string;
 
 /** This checkout as a repository of its own, in which a release can be made. */
@@ -29,30 +33,40 @@ beforeAll(async () => {
   await git('init', '--quiet', '--initial-branch', 'main');
   await git('config', 'user.name', 'Somebody');
   await git('config', 'user.email', 'somebody@example.org');
+  await writeFile(join(repository, 'CHANGELOG.md'), `${HEAD}${OLDER}`);
   await commit('Begin');
   await git('tag', 'v0.1.0');
   await writeFile(join(repository, 'packages/core/src/new.ts'), 'export const answer = 42;\n');
-  await commit('Answer <b>everything</b> with `core_new`');
-  await writeFile(join(repository, 'SECURITY.md'), 'Tell us.\n');
-  await commit('Say less');
+  await commit('Answer everything');
 });
 
 afterAll(() => rm(repository, { recursive: true, force: true }));
 
+it('refuses to release without notes, before it builds, and warns that --since has no effect', async () => {
+  await expect(release('--since', 'v0.1.0')).rejects.toMatchObject({
+    code: 1,
+    stdout: '',
+    stderr: expect.stringMatching(/--since has no effect[^]*no notes under "## Unreleased"/) as unknown,
+  });
+});
+
 it('rehearses a release, and makes it', async () => {
+  await writeFile(join(repository, 'CHANGELOG.md'), `${HEAD}${NOTES}${OLDER}`);
+  await commit('Write the notes');
   const rehearsal = await release('--dry-run');
+  expect(rehearsal).toContain(NOTES);
   expect(rehearsal).toContain('this becomes v0.2.0');
   expect(await git('status', '--porcelain')).toBe('');
 
   await release();
   expect(await git('describe')).toBe('v0.2.0');
   expect(await git('status', '--porcelain')).toBe('');
-  expect(await read('CHANGELOG.md')).toBe(
-    '# Changes\n\n## 0.2.0\n\n### core\n\n- Answer \\<b>everything\\</b> with `core_new`\n',
-  );
+  expect(await read('CHANGELOG.md')).toBe(`${HEAD}## 0.2.0\n\n${NOTES}${OLDER}`);
   expect(await read('docker/Dockerfile')).toContain('ARG VERSION=0.2.0');
   const manifest = JSON.parse(await read('packages/chaos/package.json')) as Record<string, unknown>;
   expect(manifest).toMatchObject({ version: '0.2.0', dependencies: { '@seaworthy/core': '0.2.0' } });
+  expect(manifest).toMatchObject({ devDependencies: { '@seaworthy/test-support': '0.2.0' } });
+  expect(JSON.parse(await read('tools/test-support/package.json'))).toMatchObject({ version: '0.2.0' });
   expect(JSON.parse(await read('package.json'))).toMatchObject({ version: '0.2.0' });
 });
 
