@@ -4,8 +4,8 @@ import { runCli } from './cli/program.ts';
 // What is printed to a pipe that its reader has closed is of no use to anybody; the run goes on, unless whoever began it is gone, too.
 const parent = process.ppid;
 process.stdout.on('error', () => {
-  const look = (): void => void (process.ppid !== parent && process.kill(process.pid, 'SIGHUP'));
-  setInterval(look, 500).unref();
+  const poll = (): void => void (process.ppid !== parent && process.kill(process.pid, 'SIGHUP'));
+  setInterval(poll, 500).unref();
 });
 
 const { stdout } = process;

@@ -45,9 +45,9 @@ export async function plantBugs(
 ): Promise<readonly Outcome[]> {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-bugs-'));
   try {
-    const sound = join(folder, 'sound.mjs');
-    await bundle({ packages, entry: HUNT, outfile: sound, bug: null });
-    const control = controlWith(sound, options.from ?? 1);
+    const baseline = join(folder, 'sound.mjs');
+    await bundle({ packages, entry: HUNT, outfile: baseline, bug: null });
+    const control = controlWith(baseline, options.from ?? 1);
     const waiting = [...bugs];
     const outcomes: Outcome[] = [];
     const worker = async (): Promise<void> => {
@@ -65,14 +65,14 @@ export async function plantBugs(
 }
 
 /** Many bugs are hunted with the same plans, which the sound system needs to run only once. */
-function controlWith(sound: string, from: number): Control {
+function controlWith(baseline: string, from: number): Control {
   const done = new Map<string, { readonly to: number; readonly alarm: Promise<Catch | null> }>();
   return async (plans, to) => {
     const key = JSON.stringify(plans);
     let known = done.get(key) ?? { to: from - 1, alarm: Promise.resolve(null) };
     if (known.to < to) {
       const rest = { ...plans, from: known.to + 1, to };
-      known = { to, alarm: known.alarm.then((alarm) => alarm ?? hunt(sound, rest)) };
+      known = { to, alarm: known.alarm.then((alarm) => alarm ?? hunt(baseline, rest)) };
       done.set(key, known);
     }
     const alarm = await known.alarm;

@@ -12,7 +12,7 @@ export function findMutants(source: Source): readonly Mutant[] {
   const visit = (node: ts.Node): void => {
     const edits = editsOf(node);
     if (edits.length > 0 && !onlyAffectsMessages(node)) {
-      const place = placeOf(node);
+      const place = locationOf(node);
       for (const edit of edits) changes.push({ ...edit, place });
     }
     ts.forEachChild(node, visit);
@@ -22,7 +22,7 @@ export function findMutants(source: Source): readonly Mutant[] {
 }
 
 /** The names of the class and the method, or of the function, that a node belongs to. */
-function placeOf(node: ts.Node): string {
+function locationOf(node: ts.Node): string {
   const names: string[] = [];
   for (let outer = node; !ts.isSourceFile(outer); outer = outer.parent) {
     if (ts.isConstructorDeclaration(outer)) names.unshift('constructor');

@@ -12,7 +12,7 @@ export interface Ended {
   readonly type: 'ended' | 'quiet';
   readonly exitCode: number | null;
   /** The end of what it said. */
-  readonly lastWords: string;
+  readonly outputTail: string;
 }
 
 const OUTPUT_TAIL_LENGTH = 4_000;
@@ -48,7 +48,7 @@ export async function runProgram(
       child.on('exit', resolve);
     });
     signal.throwIfAborted();
-    return { type, exitCode, lastWords };
+    return { type, exitCode, outputTail: lastWords };
   } finally {
     clearTimeout(timer);
     signal.removeEventListener('abort', end);

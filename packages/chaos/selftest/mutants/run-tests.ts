@@ -60,7 +60,7 @@ export async function runTests(copy: Copy, run: TestRun): Promise<TestCatch | nu
     ...['--reporter=verbose', '--reporter=json', `--outputFile.json=${report}`],
     ...leaveOut.map((file) => `--exclude=${file}`),
   ];
-  const { type, exitCode, lastWords } = await runProgram(args, { cwd, quietMs, signal });
+  const { type, exitCode, outputTail: lastWords } = await runProgram(args, { cwd, quietMs, signal });
   const failed = { by: 'test', package: owner, file: null, message: lastWords } as const;
   if (type === 'quiet') return { ...failed, test: 'the tests do not end' };
   if (exitCode === 0) return null;

@@ -31,18 +31,18 @@ export class Simulator {
   readonly alarms = new Map<number, string>();
   readonly #quiet = new Set<number>();
 
-  private constructor(copy: Copy, seeds: number, sound: string, signal: AbortSignal) {
+  private constructor(copy: Copy, seeds: number, baseline: string, signal: AbortSignal) {
     this.#copy = copy;
     this.#seeds = seeds;
-    this.#baseline = sound;
+    this.#baseline = baseline;
     this.#signal = signal;
   }
 
   /** `copy` is without mutants at this time. */
   static async of(copy: Copy, seeds: number, signal: AbortSignal): Promise<Simulator> {
-    const sound = join(copy.root, 'sound.mjs');
-    await bundle({ packages: copy.packages, entry: WORKER, outfile: sound, bug: null });
-    return new Simulator(copy, seeds, sound, signal);
+    const baseline = join(copy.root, 'sound.mjs');
+    await bundle({ packages: copy.packages, entry: WORKER, outfile: baseline, bug: null });
+    return new Simulator(copy, seeds, baseline, signal);
   }
 
   /** Hunts for what was changed in the copy, with seeds `from` and up `to`. Null if no seed fails, or none runs what was changed. */

@@ -71,8 +71,8 @@ export class UnitTests {
       const alone = caught.file === null ? all : (['run', caught.file] as const);
       const beganMs = performance.now();
       if (!(await this.#passesUnmutated(caught, alone, changed))) continue;
-      const patienceMs = SUSPICIOUS_MS + 2 * (performance.now() - beganMs);
-      const again = await this.#run(owner, alone, [], caught.file === null ? patienceMs : undefined);
+      const timeoutMs = SUSPICIOUS_MS + 2 * (performance.now() - beganMs);
+      const again = await this.#run(owner, alone, [], caught.file === null ? timeoutMs : undefined);
       if (again !== null) return again;
       if (caught.file === null) return null;
       doubtful.push(caught.file);

@@ -39,13 +39,13 @@ export class ScriptContext {
   async fault(
     kind: string,
     nodes: readonly string[],
-    acts: { hurt: () => Promise<void>; during: () => Promise<void>; heal: () => Promise<void> },
+    acts: { inject: () => Promise<void>; during: () => Promise<void>; heal: () => Promise<void> },
   ): Promise<void> {
     const { recorder } = this.#context;
     const id = `s${++this.#faults}`;
     const description = `${kind} ${nodes.join(', ')}`;
     const fault: FaultRecord = { id, kind, nodes, description, status: 'installed' };
-    await acts.hurt();
+    await acts.inject();
     recorder.startFault(fault);
     try {
       await acts.during();
@@ -95,7 +95,7 @@ export const isolateLeaderWithSlowClock: ScriptStep = async (stage) => {
   const leader = await stage.leader();
   const { environment } = stage;
   await stage.fault('partition-leader', [leader], {
-    hurt: async () => {
+    inject: async () => {
       await environment.cut(stage.linksOf(leader));
       await environment.setClock(leader, { offsetMs: 0, rate: 0.1, clocks: 'wall-and-monotonic' });
     },
@@ -116,7 +116,7 @@ export const isolateLeader: ScriptStep = async (stage) => {
   await stage.wait(1500);
   const leader = await stage.leader();
   await stage.fault('partition-leader', [leader], {
-    hurt: () => stage.environment.cut(stage.linksOf(leader)),
+    inject: () => stage.environment.cut(stage.linksOf(leader)),
     during: async () => {
       await stage.leader(leader);
       await stage.wait(1500);
@@ -133,7 +133,7 @@ export const restartVoters: ScriptStep = async (stage) => {
   // A leader of five needs the votes of two others: only among three is one of them for sure.
   for (const follower of stage.others(leader).slice(0, 3)) {
     await stage.fault('kill', [follower], {
-      hurt: () => stage.environment.kill(follower),
+      inject: () => stage.environment.kill(follower),
       during: () => stage.wait(300),
       heal: () => stage.environment.restart(follower),
     });
@@ -146,7 +146,7 @@ export const split: ScriptStep = async (stage) => {
   await stage.wait(1500);
   const ids = stage.environment.nodes.map(({ id }) => id);
   await stage.fault('partition-halves', ids, {
-    hurt: () => stage.environment.cut(stage.linksBetween(ids.slice(0, 2), ids.slice(2))),
+    inject: () => stage.environment.cut(stage.linksBetween(ids.slice(0, 2), ids.slice(2))),
     during: () => stage.wait(3000),
     heal: () => stage.environment.cut([]),
   });

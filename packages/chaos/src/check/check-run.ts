@@ -40,10 +40,10 @@ export function checkRun(material: RunCheckInput, options: LinearizabilityOption
     faults,
   };
   const missing = ending?.missing.map((what) => `the cluster did not recover completely: ${what}`) ?? [];
-  const doubts = [...troubles, ...missing, ...findInconclusiveReasons(facts, demands, history)];
-  if (hasRaftLogs && invariants.verdict === 'unknown') doubts.push('no node logged any Raft events');
+  const reasons = [...troubles, ...missing, ...findInconclusiveReasons(facts, demands, history)];
+  if (hasRaftLogs && invariants.verdict === 'unknown') reasons.push('no node logged any Raft events');
   return {
-    ...conclude(linearizability, invariants, keys, doubts),
+    ...conclude(linearizability, invariants, keys, reasons),
     linearizability,
     ...(keys === null ? {} : { keys }),
     invariants,

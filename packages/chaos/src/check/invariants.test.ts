@@ -91,17 +91,17 @@ describe('checkInvariants', () => {
   });
 
   it('finds a vote that a restart forgot, or changed', () => {
-    const life = [started(0, null), voted(4, 'n1'), role('follower', 4, 'n1')];
-    expect(checkInvariants([log('n2', ...life, started(4, null))]).violations).toMatchObject([
+    const incarnation = [started(0, null), voted(4, 'n1'), role('follower', 4, 'n1')];
+    expect(checkInvariants([log('n2', ...incarnation, started(4, null))]).violations).toMatchObject([
       {
         invariant: 'votes are remembered',
         sentence: 'n2 voted for n1 in term 4, but after its restart had no vote in that term',
       },
     ]);
-    expect(checkInvariants([log('n2', ...life, started(4, 'n5'))]).violations).toMatchObject([
+    expect(checkInvariants([log('n2', ...incarnation, started(4, 'n5'))]).violations).toMatchObject([
       { sentence: expect.stringContaining('had a vote for n5') as string },
     ]);
-    expect(checkInvariants([log('n2', ...life, started(5, null))]).verdict).toBe('valid');
+    expect(checkInvariants([log('n2', ...incarnation, started(5, null))]).verdict).toBe('valid');
   });
 
   it('does not take a vote for binding that a crash may have undone before it was told', () => {

@@ -13,10 +13,10 @@ async function check(events: readonly object[], signal: AbortSignal): Promise<[n
   onTestFinished(() => rm(folder, { recursive: true }));
   const path = join(folder, 'history.jsonl');
   await writeFile(path, events.map((event) => JSON.stringify(event)).join('\n'));
-  const said: string[] = [];
-  const print = (text: string): void => void said.push(text);
+  const output: string[] = [];
+  const print = (text: string): void => void output.push(text);
   const code = await checkCommand(path, { model: 'kv', json: false, timeLimitMs: 60_000, print, signal });
-  return [code, ...said];
+  return [code, ...output];
 }
 
 it('ends as unknown when it is interrupted before the history was read', async () => {

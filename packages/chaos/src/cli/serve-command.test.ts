@@ -32,7 +32,7 @@ afterEach(async () => {
 });
 
 /** Unlike `fetch`, sends the path as it is. */
-async function ask(
+async function send(
   path: string,
   more: { method?: string; host?: string } = {},
 ): Promise<{ status: number; type: string; body: string; location: string }> {
@@ -54,7 +54,7 @@ async function ask(
 
 describe('the store server', () => {
   it('lists the runs with their verdicts, and escapes their names', async () => {
-    const { status, body, type } = await ask('/');
+    const { status, body, type } = await send('/');
     expect(status).toBe(200);
     expect(type).toContain('text/html');
     expect(body).toContain(`<a href="first/${RUN}/index.html">first</a>`);
@@ -65,15 +65,15 @@ describe('the store server', () => {
   });
 
   it('serves the files of a run, also by way of latest', async () => {
-    expect(await ask(`/first/${RUN}/index.html`)).toMatchObject({ status: 200, body: '<p>report</p>' });
-    expect(await ask('/first/latest/index.html')).toMatchObject({ status: 200, body: '<p>report</p>' });
-    expect(await ask(`/first/${RUN}/results.json?x=1`)).toMatchObject({
+    expect(await send(`/first/${RUN}/index.html`)).toMatchObject({ status: 200, body: '<p>report</p>' });
+    expect(await send('/first/latest/index.html')).toMatchObject({ status: 200, body: '<p>report</p>' });
+    expect(await send(`/first/${RUN}/results.json?x=1`)).toMatchObject({
       status: 200,
       type: 'application/json',
     });
-    expect(await ask(`/first/${RUN}/empty.log`)).toMatchObject({ status: 200, body: '' });
-    expect(await ask(`/first/${RUN}/`)).toMatchObject({ status: 308, location: `/first/${RUN}/index.html` });
-    expect(await ask(`/first/${RUN}/index.html`, { method: 'HEAD' })).toMatchObject({
+    expect(await send(`/first/${RUN}/empty.log`)).toMatchObject({ status: 200, body: '' });
+    expect(await send(`/first/${RUN}/`)).toMatchObject({ status: 308, location: `/first/${RUN}/index.html` });
+    expect(await send(`/first/${RUN}/index.html`, { method: 'HEAD' })).toMatchObject({
       status: 200,
       body: '',
     });
@@ -90,19 +90,19 @@ describe('the store server', () => {
     '/%zz',
     '/.hidden',
   ])('does not leave the store by %s', async (path) => {
-    const { status, body } = await ask(path);
+    const { status, body } = await send(path);
     expect([400, 404]).toContain(status);
     expect(body).not.toContain('secret');
   });
 
   it('answers neither other methods nor other names', async () => {
-    expect((await ask('/', { method: 'POST' })).status).toBe(405);
-    expect((await ask('/', { host: 'evil.example' })).status).toBe(403);
-    expect((await ask('/nothing')).status).toBe(404);
+    expect((await send('/', { method: 'POST' })).status).toBe(405);
+    expect((await send('/', { host: 'evil.example' })).status).toBe(403);
+    expect((await send('/nothing')).status).toBe(404);
   });
 
   it('says so when there are no runs', async () => {
     await rm(join(folder, 'store'), { recursive: true });
-    expect((await ask('/')).body).toContain('No runs yet');
+    expect((await send('/')).body).toContain('No runs yet');
   });
 });

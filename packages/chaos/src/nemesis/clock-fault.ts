@@ -79,14 +79,14 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   const toleranceMs = Math.round(TOLERANCE_MS + reached.uncertaintyMs + Math.abs(rate - 1) * RATE_DELAY_MS);
   const measured = { ...measure(reached, clocks), expectedMs: Math.round(expected.wallMs), toleranceMs };
   const isNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= toleranceMs;
-  const tell = ({ wallMs, monotonicMs }: typeof expected): string =>
+  const report = ({ wallMs, monotonicMs }: typeof expected): string =>
     `${Math.round(wallMs)} ms${clocks === 'wall' ? '' : ` (wall) and ${Math.round(monotonicMs)} ms (monotonic)`}`;
   const indeterminate = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured });
-  const isAsAsked =
+  const isAsRequested =
     isNear(reached.wallMs, expected.wallMs) &&
     (clocks === 'wall' || isNear(reached.monotonicMs, expected.monotonicMs));
   const standsStill = isNear(reached.wallMs, 0);
-  if (isNear(expected.wallMs, 0) || (standsStill && isAsAsked)) {
+  if (isNear(expected.wallMs, 0) || (standsStill && isAsRequested)) {
     return indeterminate(
       `a skew of ${measured.expectedMs} ms is too small to be seen with a tolerance of ${toleranceMs} ms: use a larger skew or a longer fault`,
     );
@@ -98,8 +98,8 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
         'otherwise leave out the clock faults',
     );
   }
-  if (!isAsAsked) return indeterminate(`expected a skew of ${tell(expected)}, found ${tell(reached)}`);
-  const evidence = `the time that ${node} itself reports moved by ${tell(reached)} against the host's`;
+  if (!isAsRequested) return indeterminate(`expected a skew of ${report(expected)}, found ${report(reached)}`);
+  const evidence = `the time that ${node} itself reports moved by ${report(reached)} against the host's`;
   return { status: 'installed', evidence, measured };
 }
 

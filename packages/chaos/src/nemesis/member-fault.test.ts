@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { canSpare } from './member-admin.ts';
 import { LEADER, one, play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
-import { ScriptedCrew } from './scripted-members.test.support.ts';
+import { ScriptedMembers } from './scripted-members.test.support.ts';
 
-const namesOf = (admin: ScriptedCrew): string[] => admin.members.map(({ name }) => name).sort();
+const namesOf = (admin: ScriptedMembers): string[] => admin.members.map(({ name }) => name).sort();
 const ANYBODY = { prefer: 'anybody', draw: 0.3 } as const;
 
 describe('a member fault', () => {
   it('adds a node that votes, and removes it again unless it stays', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-add', draw: 0.5, stays: false }));
     expect(admin.calls).toEqual(['add n6 by n3 n4', 'remove n6', 'release n6']);
     expect(lines[1]?.value).toMatchObject({
@@ -27,7 +27,7 @@ describe('a member fault', () => {
   });
 
   it('removes the leader, sees it end, and brings its name back without data', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-remove', target: LEADER }));
     expect(admin.calls).toEqual(['remove n3', 'add n3 by n1 n2']);
     expect(lines[1]?.value).toMatchObject({
@@ -39,7 +39,7 @@ describe('a member fault', () => {
   });
 
   it('puts a new node in the place of a dead one, which has to see that it is out', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-replace', target: ANYBODY }));
     expect(admin.calls).toEqual(['add n6 by nobody', 'replace n2 by n6', 'release n2']);
     expect(lines[1]?.value).toMatchObject({ nodes: ['n2', 'n6'], status: 'installed' });
@@ -48,7 +48,7 @@ describe('a member fault', () => {
   });
 
   it('counts on a change that the cluster agreed to, though the run ends before it is seen', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     admin.isSlow = true;
     const end = new AbortController();
     const stop = (f: string): number => {
@@ -61,7 +61,7 @@ describe('a member fault', () => {
   });
 
   it('empties a node, which comes back as somebody else', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-empty', target: ANYBODY }));
     expect(lines[1]?.value).toMatchObject({
       description: 'n2 killed and wiped',
@@ -74,7 +74,7 @@ describe('a member fault', () => {
   });
 
   it('does not claim to have emptied a node that still has data', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     admin.filesLeft = 1;
     const { lines } = await play(admin, one({ kind: 'member-empty', target: ANYBODY }));
     expect(lines[1]?.value).toMatchObject({
@@ -87,7 +87,7 @@ describe('a member fault', () => {
   it.each(['member-remove', 'member-replace'] as const)(
     'records that the cluster refused it, and leaves everything as it was: %s',
     async (kind) => {
-      const admin = new ScriptedCrew();
+      const admin = new ScriptedMembers();
       admin.refusal = 'quorum_at_risk';
       const { lines } = await play(admin, one({ kind, target: ANYBODY }));
       expect(lines.map(({ f }) => f)).toEqual(['start', 'stop']);

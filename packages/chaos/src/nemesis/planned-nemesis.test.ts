@@ -6,7 +6,7 @@ import { plannedNemesis } from './planned-nemesis.ts';
 import { LEADER, one, play, type Line } from './play.test.support.ts';
 import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
-import { ScriptedCrew } from './scripted-members.test.support.ts';
+import { ScriptedMembers } from './scripted-members.test.support.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -58,14 +58,14 @@ describe('a nemesis that may repeat', () => {
     outcomes((await play(environment, plan, during, undefined, undefined, { repeats: 2 })).lines);
 
   it('tries a refused kind again until it takes effect', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     const relent = (nowMs: number): void => void (admin.refusal = nowMs === 0 ? 'quorum_at_risk' : undefined);
     const plan = one({ kind: 'member-remove', target: LEADER });
     expect(await repeating(admin, plan, relent)).toEqual(['f1 skipped', 'f1.2 installed']);
   });
 
   it('gives up on a kind that leaves no evidence', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     admin.filesLeft = 1;
     expect(await repeating(admin, one({ kind: 'member-empty', target: LEADER }))).toEqual([
       'f1 indeterminate',
@@ -81,7 +81,7 @@ describe('a nemesis that may repeat', () => {
   });
 
   it('does not start a node that crashed by itself', async () => {
-    const admin = new ScriptedCrew();
+    const admin = new ScriptedMembers();
     for (const node of nodes) admin.down.add(node);
     expect(await repeating(admin, one({ kind: 'kill', target: LEADER }))).not.toContain('f1 installed');
     expect(admin.down.size).toBe(5);

@@ -96,7 +96,7 @@ export async function prepare(
 
   /** An election may be under way. Another node in the leader's place would be another kind of fault. */
   async function awaitLeader(): Promise<string> {
-    for (let look = 0; look < LEADER_POLLS && !signal.aborted; look++) {
+    for (let poll = 0; poll < LEADER_POLLS && !signal.aborted; poll++) {
       const { leader } = await findRoles(environment);
       if (leader !== undefined) return leader;
       await wait(LEADER_POLL_MS, signal);

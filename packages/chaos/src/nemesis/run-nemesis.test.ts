@@ -4,11 +4,11 @@ import type { FaultRecord } from '../history/event.ts';
 import { LEADER, one, play } from './play.test.support.ts';
 import { planFaults, type PlannedFault } from './schedule.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
-import { ScriptedCrew } from './scripted-members.test.support.ts';
+import { ScriptedMembers } from './scripted-members.test.support.ts';
 
 describe('a nemesis', () => {
   it('injects what is planned when it is due, and undoes it', async () => {
-    const environment = new ScriptedCrew();
+    const environment = new ScriptedMembers();
     const plan = planFaults({ seed: 11, nodes: environment.nodes.map(({ id }) => id), durationMs: 120_000 });
     const { lines, outcome } = await play(environment, plan);
     expect(outcome).toBeUndefined();

@@ -3,7 +3,7 @@ import type { ClusterMember, MemberOperations } from '../environment/system.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
 /** A scripted environment whose nodes come and go, and whose cluster takes them in and lets them go at once. */
-export class ScriptedCrew extends ScriptedEnvironment implements NodePool {
+export class ScriptedMembers extends ScriptedEnvironment implements NodePool {
   readonly pool: NodePool = this;
   readonly names: string[] = this.nodes.map(({ id }) => id);
   members: ClusterMember[] = this.names.map((id) => this.#member(id, id));
@@ -67,8 +67,8 @@ export class ScriptedCrew extends ScriptedEnvironment implements NodePool {
   }
 
   #takeIn(node: string): void {
-    const lives = this.names.filter((name) => name === node).length + this.calls.length;
-    this.members = [...this.members, this.#member(`${node}..${String(lives).padStart(8, '0')}`, node)];
+    const incarnations = this.names.filter((name) => name === node).length + this.calls.length;
+    this.members = [...this.members, this.#member(`${node}..${String(incarnations).padStart(8, '0')}`, node)];
   }
 
   #member(id: string, name: string): ClusterMember {

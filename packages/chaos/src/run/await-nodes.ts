@@ -41,10 +41,10 @@ export async function awaitNodes(
 
 /** The nodes whose process has ended. */
 export async function findEnded({ nodes, pool }: Pick<Environment, 'nodes' | 'pool'>): Promise<AbsentNode[]> {
-  const fates = await Promise.all(
+  const statuses = await Promise.all(
     nodes.map(async ({ id }) => ({ node: id, ...(await pool?.fate(id).catch(() => undefined)) })),
   );
-  return fates
+  return statuses
     .filter(({ runs }) => runs === false)
     .map(({ node, exitCode }) => ({ node, why: describeEnd(exitCode) }));
 }

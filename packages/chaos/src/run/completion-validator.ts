@@ -43,10 +43,10 @@ export class CompletionValidator {
       if (value && value !== true)
         throw mistake(invocation, 'value', 'true or false: whether it matched', value);
       this.#note(f, typeof value === 'boolean');
-      const isTold = value !== true && current !== undefined;
+      const isReported = value !== true && current !== undefined;
       stored = {
         value: value === true,
-        ...(isTold ? { current: this.#storedValue(invocation, 'current', current) } : {}),
+        ...(isReported ? { current: this.#storedValue(invocation, 'current', current) } : {}),
       };
     } else if (f === 'delete' && typeof value === 'boolean') stored = { value };
     // The value of a write's completion is the written one.

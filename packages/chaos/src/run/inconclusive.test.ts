@@ -78,8 +78,8 @@ describe('a run is inconclusive if', () => {
   });
 
   it('a follower never came up', async () => {
-    const doubts = await doubtsOf(run({ leaderTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
-    expect(doubts).toContain('n3 never came up: it does not answer status (down)');
+    const reasons = await doubtsOf(run({ leaderTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')));
+    expect(reasons).toContain('n3 never came up: it does not answer status (down)');
   });
 
   it('a follower did not come back', async () => {
@@ -101,8 +101,8 @@ describe('a run is inconclusive if', () => {
       ...nemesisOf(({ environment }) => environment.cut([]).catch(() => undefined)),
       overtimeMs: 60_000,
     };
-    const doubts = await doubtsOf(run({ nemesis, ...SHORT }, (cluster) => (cluster.cut = never)));
-    expect(doubts.join()).toMatch(/environment\.cut\(\) did not return within/);
+    const reasons = await doubtsOf(run({ nemesis, ...SHORT }, (cluster) => (cluster.cut = never)));
+    expect(reasons.join()).toMatch(/environment\.cut\(\) did not return within/);
   });
 
   it('no kind of fault was named and none fits', async () => {

@@ -31,8 +31,8 @@ export async function* drawPlans(
     const plan = steering.choose(
       Array.from({ length }, (_, position) => choosePlan(seed + position, overrides)),
     );
-    let tell: DrawnPlan['onResult'] = () => undefined;
-    ahead.push(new Promise((resolve) => (tell = resolve)));
-    yield { plan, onResult: tell };
+    let report: DrawnPlan['onResult'] = () => undefined;
+    ahead.push(new Promise((resolve) => (report = resolve)));
+    yield { plan, onResult: report };
   }
 }

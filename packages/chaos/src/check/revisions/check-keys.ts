@@ -46,25 +46,25 @@ export function checkKeys({
   if (operations.length === 0) return null;
   const writes = keyWritesIn(history);
   const watchLogs = [...watchLogsIn(operations), ...others];
-  const witness = changeLogOf(watchLogs, SCOPE);
+  const changeLog = changeLogOf(watchLogs, SCOPE);
   const observations = observationsIn(operations, writes, watchLogs);
-  const replayed = replay(operations, witness, observations);
-  const violations = [...witness.violations, ...replayed.violations];
+  const replayed = replay(operations, changeLog, observations);
+  const violations = [...changeLog.violations, ...replayed.violations];
   // What comes after a contradiction only repeats it.
   if (violations.length === 0) {
     violations.push(
       ...checkOrder(operations, writes, replayed, observations),
-      ...checkWithoutRevision(operations, writes, replayed, observations, witness),
-      ...watchLogs.flatMap((watchLog) => checkWatch(watchLog, replayed, witness) ?? []),
-      ...(isForgetful || witness.through < witness.since
+      ...checkWithoutRevision(operations, writes, replayed, observations, changeLog),
+      ...watchLogs.flatMap((watchLog) => checkWatch(watchLog, replayed, changeLog) ?? []),
+      ...(isForgetful || changeLog.through < changeLog.since
         ? []
-        : checkCompaction(operations, witness.since - 1)),
-      ...checkLeases(operations, replayed, observations, clocks, witness.through),
-      ...checkLocks(operations, replayed, observations, witness.through, GUARDED),
+        : checkCompaction(operations, changeLog.since - 1)),
+      ...checkLeases(operations, replayed, observations, clocks, changeLog.through),
+      ...checkLocks(operations, replayed, observations, changeLog.through, GUARDED),
     );
   }
   const answered = operations.filter(({ outcome }) => outcome === 'ok');
-  const { since, through } = witness;
+  const { since, through } = changeLog;
   // Before the first revision that was told, there were no such keys.
   const unseen = answered.filter(({ answer }) => {
     const revision = answer?.did === 'txn' ? answer.revision : undefined;

@@ -17,9 +17,9 @@ export function checkCompaction(
   });
   return operations.flatMap((operation): readonly KeysViolation[] => {
     const { request, error = '', to, from } = operation;
-    const [, said] = BEGINS.exec(error) ?? [];
-    if (said === undefined) return [];
-    const begins = Number(said);
+    const [, output] = BEGINS.exec(error) ?? [];
+    if (output === undefined) return [];
+    const begins = Number(output);
     // Changes are told from behind the oldest revision that can be read.
     const isWatched = request.do === 'watch' || request.do === 'lock';
     const oldest = isWatched ? begins - 1 : begins;

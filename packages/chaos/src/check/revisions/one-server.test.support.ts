@@ -52,7 +52,7 @@ export async function useServer(
   });
   service.attach(soleNode(machine, clock));
   clock.runDeferred();
-  const ask = (request: Request): Promise<Reply | undefined> => {
+  const send = (request: Request): Promise<Reply | undefined> => {
     const replies: Reply[] = [];
     service.handle(encodeCommand(request), (reply) => replies.push(reply));
     while (replies.length === 0) clock.advance(5);
@@ -60,7 +60,7 @@ export async function useServer(
   };
   const recorder = new Recorder(null, () => BigInt(Math.round(clock.monotonicNow() * 1e6)));
   const workload = new KeysWorkload({ ...options, first: 0 });
-  const calls = options.roles.map(() => new WireCalls(ask));
+  const calls = options.roles.map(() => new WireCalls(send));
   const execute = async (process: number, invocation: ReturnType<KeysWorkload['next']>): Promise<void> => {
     recorder.invoke(process, invocation);
     const completion = await (calls[process] as WireCalls).call(invocation.request);

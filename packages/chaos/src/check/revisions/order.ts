@@ -59,7 +59,7 @@ export function checkOrder(
   const violations: KeysViolation[] = [];
   // Operations say more than those who watch, who know of a revision first.
   const told = observationsIn(operations, writes, []);
-  const look = (name: string, from: number, revision: number, isMaker: boolean): void => {
+  const poll = (name: string, from: number, revision: number, isMaker: boolean): void => {
     const isTooLow = (one: RevisionObservation | null): boolean =>
       one !== null && (revision < one.revision || (revision === one.revision && isMaker));
     const before = [told.before(from), observations.before(from)].find(isTooLow) ?? null;
@@ -75,12 +75,12 @@ export function checkOrder(
     const { answer, request, from } = operation;
     if (answer?.did !== 'txn' || answer.revision === undefined) continue;
     if (request.do === 'read' && request.isLocal === true) continue;
-    look(nameOf(operation), from, answer.revision, makers.get(answer.revision) === operation);
+    poll(nameOf(operation), from, answer.revision, makers.get(answer.revision) === operation);
   }
   const names = new Map<number, KeyWrite>();
   for (const write of writes) {
     const { name, from, revision } = write;
-    look(name, from, revision, true);
+    poll(name, from, revision, true);
     const source = makers.get(revision);
     const other =
       names.get(revision)?.name ?? (source !== undefined && 'from' in source ? nameOf(source) : null);

@@ -48,10 +48,10 @@ export function planOf({ request }: KeysOperation): KeysPlan | null {
  */
 export function replay(
   operations: readonly KeysOperation[],
-  witness: ChangeLog,
+  changeLog: ChangeLog,
   observations: ObservedRevisions,
 ): Replayed {
-  return new Replay(operations, witness, observations).run();
+  return new Replay(operations, changeLog, observations).run();
 }
 
 class Replay {
@@ -66,8 +66,8 @@ class Replay {
   readonly #withoutRevision: KeysOperation[] = [];
   readonly #failed: KeysOperation[] = [];
 
-  constructor(operations: readonly KeysOperation[], witness: ChangeLog, observations: ObservedRevisions) {
-    this.#changeLog = witness;
+  constructor(operations: readonly KeysOperation[], changeLog: ChangeLog, observations: ObservedRevisions) {
+    this.#changeLog = changeLog;
     this.#observed = observations;
     for (const operation of operations) this.#sort(operation);
   }

@@ -11,9 +11,9 @@ import type { KeysViolation } from './violation.ts';
  * Checks what a watch was told against what happened: revisions in their order, each once and in one piece, none left out whatever
  * became of connections, nothing that was not asked for, keys as they were before, and no progress ahead of what was told.
  */
-export function checkWatch(watchLog: WatchLog, replayed: Replayed, witness: ChangeLog): KeysViolation | null {
+export function checkWatch(watchLog: WatchLog, replayed: Replayed, changeLog: ChangeLog): KeysViolation | null {
   const { name, since, parts } = watchLog;
-  const wanted = wantedOf(watchLog, replayed, witness);
+  const wanted = wantedOf(watchLog, replayed, changeLog);
   let [last, next] = [since - 1, 0];
   /** What should have been told by now. */
   const missed = (before: number): string | null => {
@@ -33,7 +33,7 @@ export function checkWatch(watchLog: WatchLog, replayed: Replayed, witness: Chan
           `was told of revision ${revision} after it had been told of everything up to ${last}`,
           revision,
         );
-      if (revision > witness.through) return null;
+      if (revision > changeLog.through) return null;
       const left = missed(revision);
       if (left !== null) return violation(`was told of revision ${revision}, but not of ${left}`, revision);
       const right = wanted[next]?.revision === revision ? (wanted[next++]?.changes ?? []) : [];
@@ -47,7 +47,7 @@ export function checkWatch(watchLog: WatchLog, replayed: Replayed, witness: Chan
         );
       last = revision;
     }
-    const left = missed(Math.min(through, witness.through) + 1);
+    const left = missed(Math.min(through, changeLog.through) + 1);
     if (left !== null)
       return violation(
         `was told that it had seen everything up to revision ${through}, but not of ${left}`,
@@ -63,12 +63,12 @@ interface Wanted {
   readonly changes: readonly Item[];
 }
 
-function wantedOf({ watch, since }: WatchLog, { past }: Replayed, witness: ChangeLog): readonly Wanted[] {
+function wantedOf({ watch, since }: WatchLog, { past }: Replayed, changeLog: ChangeLog): readonly Wanted[] {
   const { of, only = 'all' } = watch;
   const isWanted = ({ key, version }: Item): boolean =>
     isIn(key, of) && (only === 'all' || (version === 0) === (only === 'deletes'));
   return past.revisions
-    .filter(({ revision }) => revision >= Math.max(since, witness.since))
+    .filter(({ revision }) => revision >= Math.max(since, changeLog.since))
     .map(({ revision, changes }) => ({ revision, changes: changes.filter(isWanted) }))
     .filter(({ changes }) => changes.length > 0);
 }

@@ -250,12 +250,12 @@ describe('a program with the shim preloaded', () => {
     await rm(folder, { recursive: true });
   });
 
-  const ask = async <T>(question: string): Promise<T> => {
+  const send = async <T>(question: string): Promise<T> => {
     const answer = once(child, 'message') as Promise<[T]>;
     child.send(question);
     return (await answer)[0];
   };
-  const offset = async (): Promise<number> => (await ask<Shown>('clocks')).wall - Date.now();
+  const offset = async (): Promise<number> => (await send<Shown>('clocks')).wall - Date.now();
   const set = async (setting: ClockSetting): Promise<void> => {
     await writeFile(`${file}.new`, shimSetting(setting, ++sequence, Date.now()));
     await rename(`${file}.new`, file);
@@ -265,9 +265,9 @@ describe('a program with the shim preloaded', () => {
   };
 
   it('sees every clock move', async () => {
-    const before = await ask<Shown>('clocks');
+    const before = await send<Shown>('clocks');
     await set({ offsetMs: 50_000, rate: 1, clocks: 'wall-and-monotonic' });
-    const after = await ask<Shown>('clocks');
+    const after = await send<Shown>('clocks');
     const moved = {
       wall: after.wall - before.wall,
       made: after.made - before.made,
@@ -286,17 +286,17 @@ describe('a program with the shim preloaded', () => {
   });
 
   it('has timers of every kind fire when they fall due by a jump', async () => {
-    await ask('arm');
+    await send('arm');
     await set({ offsetMs: 31_000, rate: 1, clocks: 'wall-and-monotonic' });
     const all = ['TimeoutError', 'import', 'promisify', 'setTimeout', 'timers/promises'];
-    await until('all timers', async () => (await ask<string[]>('fired')).length === all.length, {
+    await until('all timers', async () => (await send<string[]>('fired')).length === all.length, {
       retryOnError: true,
     });
-    expect(await ask('fired')).toEqual(all);
+    expect(await send('fired')).toEqual(all);
   });
 
   it('finds Date and timers to be what they always were', async () => {
-    expect(await ask('kinds')).toEqual({
+    expect(await send('kinds')).toEqual({
       date: true,
       stat: true,
       fixed: '1970-01-01T00:00:00.000Z',

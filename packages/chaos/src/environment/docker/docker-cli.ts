@@ -40,8 +40,8 @@ export async function engineVersion(timeoutMs = 3000): Promise<string> {
   try {
     return await docker(['info', '--format', '{{.ServerVersion}}'], { timeoutMs });
   } catch (cause) {
-    const said = cause instanceof Error ? (cause.message.split('\n').pop() ?? '') : '';
-    const reason = said.replace(/^docker info: /, '');
+    const output = cause instanceof Error ? (cause.message.split('\n').pop() ?? '') : '';
+    const reason = output.replace(/^docker info: /, '');
     throw new ChaosError('environment_unavailable', `no Docker engine answers (${reason})`, { cause });
   }
 }

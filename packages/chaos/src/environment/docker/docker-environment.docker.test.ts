@@ -12,7 +12,7 @@ import { startRunner } from '../cleanup/start-runner.test.support.ts';
 import type { Environment, NodeAddress } from '../environment.ts';
 import type { ContainerSpec, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
 import { environmentContract } from '../testing/environment-contract.test.support.ts';
-import { ask, standIn, standInFlags, STAND_IN_PROGRAM } from '../testing/stand-in.test.support.ts';
+import { send, standIn, standInFlags, STAND_IN_PROGRAM } from '../testing/stand-in.test.support.ts';
 import { docker, lines } from './docker-cli.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 import { removeLeftovers } from './labels.ts';
@@ -99,10 +99,10 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
     try {
       await single.start();
       const [node] = single.nodes as [NodeAddress];
-      await until('n1 to answer', () => ask(node), { retryOnError: true });
+      await until('n1 to answer', () => send(node), { retryOnError: true });
       await single.pause('n1');
       expect(await single.processes?.('n1')).toEqual({ running: 0, stopped: 4 });
-      await expect(ask(node)).rejects.toThrow();
+      await expect(send(node)).rejects.toThrow();
       await single.resume('n1');
       expect(await single.processes?.('n1')).toEqual({ running: 4, stopped: 0 });
       await single.kill('n1');

@@ -23,9 +23,9 @@ export async function emptyVolumes(at: {
   readonly container: string;
   readonly folder: string;
 }): Promise<WipeResult> {
-  const said = await docker([
+  const output = await docker([
     ...['run', '--rm', ...labelFlags(at.runId), '--network', 'none', '--user', '0:0'],
     ...['--volumes-from', at.container, '--entrypoint', 'node', at.image, '-e', PROGRAM, at.folder],
   ]);
-  return answer.parse(JSON.parse(said));
+  return answer.parse(JSON.parse(output));
 }

@@ -18,12 +18,12 @@ export async function prepareImage(image: ContainerImage): Promise<string> {
   const args = ['build', '-q', '-t', tag, '-f', image.dockerfile, '--target', image.target, ...from];
   const before = await dockerQuietly(['image', 'inspect', '-f', '{{.Id}}', tag]);
   try {
-    const said = await docker([...args, image.context], {
+    const output = await docker([...args, image.context], {
       timeoutMs: BUILD_TIMEOUT_MS,
       env: await builderSettings(),
     });
-    const id = /sha256:[0-9a-f]{64}/.exec(said)?.[0];
-    if (id === undefined) throw new Error(`docker build printed no image but ${said}`);
+    const id = /sha256:[0-9a-f]{64}/.exec(output)?.[0];
+    if (id === undefined) throw new Error(`docker build printed no image but ${output}`);
     // What it replaced would stay behind without a name; the engine keeps it if a container still uses it.
     if (before !== '' && before !== id) await dockerQuietly(['image', 'rm', before]);
     return id;

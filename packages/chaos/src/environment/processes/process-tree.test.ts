@@ -9,14 +9,14 @@ import { ProcessTree } from './process-tree.ts';
 it.skipIf(process.platform === 'win32')(
   'a process that reuses the id of a member is not signalled',
   async () => {
-    const stranger = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
-    onTestFinished(() => void stranger.kill('SIGKILL'));
-    const { members } = ProcessTree.of(stranger.pid as number).record;
+    const outsider = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
+    onTestFinished(() => void outsider.kill('SIGKILL'));
+    const { members } = ProcessTree.of(outsider.pid as number).record;
     expect(members).toHaveLength(1);
     const earlier = members.map(({ pid, started }) => ({ pid, started: started - 1 }));
     expect(new ProcessTree({ since: 0, members: earlier }).killNow()).toBe(false);
-    stranger.kill('SIGTERM');
-    expect(await once(stranger, 'exit')).toEqual([null, 'SIGTERM']);
+    outsider.kill('SIGTERM');
+    expect(await once(outsider, 'exit')).toEqual([null, 'SIGTERM']);
   },
 );
 

@@ -2,7 +2,7 @@ import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Environment, NodeAddress, NodePool } from '../environment.ts';
-import { ask } from './stand-in.test.support.ts';
+import { send } from './stand-in.test.support.ts';
 
 /** A node that is starting, or is hit by a fault, does not answer. */
 const RETRY = { retryOnError: true };
@@ -14,25 +14,25 @@ export function environmentContract(make: () => Promise<Environment>): void {
   beforeAll(async () => {
     environment = await make();
     await environment.start();
-    await until('all nodes to hear each other', () => hearEachOther(), RETRY);
+    await until('all nodes to hear each other', () => reachEachOther(), RETRY);
   });
   afterAll(() => environment.stop());
 
   const node = (id: string): NodeAddress => environment.nodes.find((each) => each.id === id) as NodeAddress;
-  const hear = async (): Promise<string[]> => {
+  const onReply = async (): Promise<string[]> => {
     const links = environment.nodes.flatMap((to) =>
       environment.nodes.filter((from) => from !== to).map((from) => ({ from: from.id, to: to.id })),
     );
-    const before = await Promise.all(environment.nodes.map(ask));
+    const before = await Promise.all(environment.nodes.map(send));
     await until(
       'some ticks',
       async () => {
-        const now = await Promise.all(environment.nodes.map(ask));
+        const now = await Promise.all(environment.nodes.map(send));
         return now.every((status, index) => status.ticks >= (before[index]?.ticks ?? 0) + 2);
       },
       RETRY,
     );
-    const after = await Promise.all(environment.nodes.map(ask));
+    const after = await Promise.all(environment.nodes.map(send));
     const at = (id: string): number => environment.nodes.findIndex((each) => each.id === id);
     return links
       .filter(({ from, to }) => {
@@ -42,12 +42,12 @@ export function environmentContract(make: () => Promise<Environment>): void {
       .map(({ from, to }) => `${from}>${to}`);
   };
   const ALL = ['n2>n1', 'n3>n1', 'n1>n2', 'n3>n2', 'n1>n3', 'n2>n3'];
-  const hearEachOther = async (): Promise<boolean> => (await hear()).length === ALL.length;
+  const reachEachOther = async (): Promise<boolean> => (await onReply()).length === ALL.length;
 
   describe('links', () => {
     it('are cut in one direction and in both, and heal', async () => {
       await environment.cut([{ from: 'n1', to: 'n2' }]);
-      await until('n2 to stop hearing n1', async () => !(await hear()).includes('n1>n2'), RETRY);
+      await until('n2 to stop hearing n1', async () => !(await onReply()).includes('n1>n2'), RETRY);
       expect(await environment.probe({ from: 'n1', to: 'n2' })).toBe(false);
       expect(await environment.probe({ from: 'n2', to: 'n1' })).toBe(true);
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBe(true);
@@ -60,7 +60,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await until(
         'only n3 to be cut off',
         async () => {
-          const heard = await hear();
+          const heard = await onReply();
           return heard.length === 2 && heard.includes('n1>n2') && heard.includes('n2>n1');
         },
         RETRY,
@@ -68,7 +68,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(await Promise.all(alone.map((link) => environment.probe(link)))).toEqual(alone.map(() => false));
 
       await environment.cut([]);
-      await until('all nodes to hear each other again', hearEachOther, RETRY);
+      await until('all nodes to hear each other again', reachEachOther, RETRY);
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBe(true);
     });
 
@@ -79,7 +79,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await until('n3 to hear n1', async () => ((await carried('n1>n3'))?.arrived ?? 0) > 0, RETRY);
       expect((await carried('n1>n3'))?.lost).toBe(0);
       await environment.cut([]);
-      await until('all nodes to hear each other again', hearEachOther, RETRY);
+      await until('all nodes to hear each other again', reachEachOther, RETRY);
     });
 
     it('must be between nodes of the cluster', async () => {
@@ -89,61 +89,61 @@ export function environmentContract(make: () => Promise<Environment>): void {
 
   describe('a node', () => {
     it('is killed, and starts again on its data and at its address', async () => {
-      const before = await ask(node('n2'));
+      const before = await send(node('n2'));
       await environment.kill('n2');
       await environment.kill('n2');
-      await expect(ask(node('n2'))).rejects.toThrow();
+      await expect(send(node('n2'))).rejects.toThrow();
       expect(await environment.probe({ from: 'n1', to: 'n2' })).toBeUndefined();
       await environment.restart('n2');
       await environment.restart('n2');
-      const after = await until('n2 to answer', () => ask(node('n2')), RETRY);
+      const after = await until('n2 to answer', () => send(node('n2')), RETRY);
       expect(after.boot).toBe(before.boot + 1);
-      await until('all nodes to hear each other', hearEachOther, RETRY);
+      await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
     it('is replaced by one that goes on with its data', async () => {
-      const { boot } = await ask(node('n2'));
+      const { boot } = await send(node('n2'));
       await environment.pause('n2');
       await environment.replace?.('n2');
-      expect((await until('n2 to answer', () => ask(node('n2')), RETRY)).boot).toBe(boot + 1);
-      await until('all nodes to hear each other', hearEachOther, RETRY);
+      expect((await until('n2 to answer', () => send(node('n2')), RETRY)).boot).toBe(boot + 1);
+      await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
     it('is paused and resumed', async () => {
-      const { boot } = await ask(node('n3'));
+      const { boot } = await send(node('n3'));
       await environment.pause('n3');
-      await expect(ask(node('n3'))).rejects.toThrow();
+      await expect(send(node('n3'))).rejects.toThrow();
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBeUndefined();
       await environment.resume('n3');
-      const after = await until('n3 to answer', () => ask(node('n3')), RETRY);
+      const after = await until('n3 to answer', () => send(node('n3')), RETRY);
       expect(after.boot).toBe(boot);
-      await until('all nodes to hear each other', hearEachOther, RETRY);
+      await until('all nodes to hear each other', reachEachOther, RETRY);
     });
   });
 
   describe('a pool of nodes', () => {
     it('empties one, which starts by the same command', async () => {
       const pool = environment.pool as NodePool;
-      const { boot } = await ask(node('n2'));
+      const { boot } = await send(node('n2'));
       expect(boot).toBeGreaterThan(0);
       const { before, after } = await pool.empty('n2');
       expect([before > 0, after]).toEqual([true, 0]);
       await environment.restart('n2');
-      expect((await until('n2 to answer', () => ask(node('n2')), RETRY)).boot).toBe(1);
-      await until('all nodes to hear each other', hearEachOther, RETRY);
+      expect((await until('n2 to answer', () => send(node('n2')), RETRY)).boot).toBe(1);
+      await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
     it('adds one, lets it go, and brings its name back without data', async () => {
       const pool = environment.pool as NodePool;
       await pool.add('n4', ['n1', 'n3']);
-      await until('n4 to answer', () => ask(node('n4')), RETRY);
+      await until('n4 to answer', () => send(node('n4')), RETRY);
       await until('n1 to hear n4', () => environment.probe({ from: 'n4', to: 'n1' }), RETRY);
       await environment.cut([{ from: 'n4', to: 'n1' }]);
       expect(await environment.probe({ from: 'n4', to: 'n1' })).toBe(false);
       await environment.cut([]);
       await environment.kill('n4');
       await environment.restart('n4');
-      expect((await until('n4 to answer', () => ask(node('n4')), RETRY)).boot).toBe(2);
+      expect((await until('n4 to answer', () => send(node('n4')), RETRY)).boot).toBe(2);
       expect(await pool.fate('n4')).toEqual({ runs: true });
       const { clientUrl } = node('n4');
       pool.release('n4');
@@ -151,7 +151,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(pool.names).toEqual(['n1', 'n2', 'n3', 'n4']);
       await pool.add('n4', ['n1']);
       expect(node('n4').clientUrl).toBe(clientUrl);
-      expect((await until('n4 to answer', () => ask(node('n4')), RETRY)).boot).toBe(1);
+      expect((await until('n4 to answer', () => send(node('n4')), RETRY)).boot).toBe(1);
       await fetch(`${clientUrl}/end`).catch(() => undefined);
       await until('n4 to end by itself', async () => (await pool.fate('n4')).exitCode === 7, RETRY);
       expect(await pool.fate('n4')).toEqual({ runs: false, exitCode: 7 });

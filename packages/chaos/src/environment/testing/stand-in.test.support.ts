@@ -37,7 +37,7 @@ export interface StandInStatus {
   readonly ticks: number;
 }
 
-export async function ask({ clientUrl }: NodeAddress): Promise<StandInStatus> {
+export async function send({ clientUrl }: NodeAddress): Promise<StandInStatus> {
   const response = await fetch(`${clientUrl}/v1/status`, { signal: AbortSignal.timeout(1000) });
   return (await response.json()) as StandInStatus;
 }

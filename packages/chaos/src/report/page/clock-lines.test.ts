@@ -27,15 +27,15 @@ describe('clockLines', () => {
       sample('n1', 50, -58_002),
     ];
     const [line] = clockLines(['n1'], samples, [kill]);
-    expect(line!.lives.map((life) => life.map((each) => each.monotonicOffsetMs))).toEqual([
+    expect(line!.incarnations.map((incarnation) => incarnation.map((each) => each.monotonicOffsetMs))).toEqual([
       [0, 100],
       [0, -2],
     ]);
-    expect(line!.lives.flat().every((each) => each.wallOffsetMs === 1)).toBe(true);
+    expect(line!.incarnations.flat().every((each) => each.wallOffsetMs === 1)).toBe(true);
   });
 
   it('leaves other nodes alone', () => {
     const samples = [sample('n2', 10, 5), sample('n2', 40, 6)];
-    expect(clockLines(['n1', 'n2'], samples, [kill]).map((line) => line.lives.length)).toEqual([0, 1]);
+    expect(clockLines(['n1', 'n2'], samples, [kill]).map((line) => line.incarnations.length)).toEqual([0, 1]);
   });
 });

@@ -4,7 +4,7 @@ import type { FaultWindow } from '../data.ts';
 /** A node's clock readings, one list per life of its process. */
 export interface ClockLine {
   readonly node: string;
-  readonly lives: readonly (readonly ClockSample[])[];
+  readonly incarnations: readonly (readonly ClockSample[])[];
 }
 
 /**
@@ -21,20 +21,20 @@ export function clockLines(
     const deaths = faults
       .filter(({ kind, nodes: hit }) => /kill|crash|member/.test(kind) && hit.includes(node))
       .flatMap(({ kind, from, to }) => (kind.startsWith('member') ? [from, to ?? from] : [from]));
-    const lives: ClockSample[][] = [];
-    let life = -1;
+    const incarnations: ClockSample[][] = [];
+    let incarnation = -1;
     for (const sample of samples) {
       if (sample.node !== node) continue;
       const number = deaths.filter((time) => time <= sample.time).length;
-      if (number !== life) lives.push([]);
-      life = number;
-      lives.at(-1)!.push(sample);
+      if (number !== incarnation) incarnations.push([]);
+      incarnation = number;
+      incarnations.at(-1)!.push(sample);
     }
-    return { node, lives: lives.map(fromFirst) };
+    return { node, lives: incarnations.map(fromFirst) };
   });
 }
 
-function fromFirst(life: readonly ClockSample[]): ClockSample[] {
-  const base = life[0]?.monotonicOffsetMs ?? 0;
-  return life.map((sample) => ({ ...sample, monotonicOffsetMs: sample.monotonicOffsetMs - base }));
+function fromFirst(incarnation: readonly ClockSample[]): ClockSample[] {
+  const base = incarnation[0]?.monotonicOffsetMs ?? 0;
+  return incarnation.map((sample) => ({ ...sample, monotonicOffsetMs: sample.monotonicOffsetMs - base }));
 }

@@ -13,7 +13,7 @@ import type { Theme } from './theme.ts';
 export class Context {
   readonly model: Model;
   readonly rows: readonly Row[];
-  readonly alarms: readonly ViolationMark[];
+  readonly violationMarks: readonly ViolationMark[];
   readonly view: View;
   theme: Theme;
   shades: Shades;
@@ -30,7 +30,7 @@ export class Context {
   constructor(model: Model) {
     this.model = model;
     this.rows = makeRows(model);
-    this.alarms = violationMarksOf(model);
+    this.violationMarks = violationMarksOf(model);
     this.view = viewOfRun(model.duration);
     this.theme = readTheme();
     this.shades = makeShades(this.theme, model.data.operations.functions);

@@ -17,8 +17,8 @@ export function drawClocks(frame: Frame, { clocks }: Lanes): void {
   }
   model.clocks.forEach((line, number) => {
     ctx.strokeStyle = theme.nodes[number % theme.nodes.length]!;
-    for (const life of line.lives) {
-      const samples = inView(frame, life);
+    for (const incarnation of line.incarnations) {
+      const samples = inView(frame, incarnation);
       drawLine(frame, samples, (sample) => scale.y(sample.wallOffsetMs), []);
       drawLine(frame, samples, (sample) => scale.y(sample.monotonicOffsetMs), [2, 3]);
     }

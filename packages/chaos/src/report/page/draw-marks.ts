@@ -41,23 +41,23 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
 }
 
 /** A faint band through all lanes for each alarm. */
-export function drawViolationBands(frame: Frame, lanes: Lanes, alarms: readonly ViolationMark[]): void {
+export function drawViolationBands(frame: Frame, lanes: Lanes, marks: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.fillStyle = fade(theme.alarm, 0.07);
-  for (const mark of alarms) {
+  for (const mark of marks) {
     const { x, right } = extent(frame, mark);
     ctx.fillRect(x, lanes.axis.height, right - x, lanes.height);
   }
 }
 
 /** A flag on the axis for each alarm; where flags would cover each other, the first one stands. */
-export function drawViolationFlags(frame: Frame, lanes: Lanes, alarms: readonly ViolationMark[]): void {
+export function drawViolationFlags(frame: Frame, lanes: Lanes, marks: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.font = `600 10.5px ${theme.font}`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   let free = -Infinity;
-  for (const mark of alarms.toSorted((a, b) => a.from - b.from)) {
+  for (const mark of marks.toSorted((a, b) => a.from - b.from)) {
     const { x, right } = extent(frame, mark);
     ctx.fillStyle = theme.alarm;
     ctx.fillRect(x, lanes.axis.height - 7, right - x, 4);

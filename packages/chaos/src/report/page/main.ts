@@ -26,7 +26,7 @@ function build(): void {
   const plots = makePlots(context);
   attachPointer(timeline);
   attachKeyboard(timeline, toolbar.focusSearch);
-  const first = context.alarms[0];
+  const first = context.violationMarks[0];
   if (first !== undefined && model.data.results.verdict === 'invalid')
     context.view.show(spanOfViolation(first));
   const violations = makeViolations(context, timeline);

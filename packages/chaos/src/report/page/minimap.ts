@@ -14,7 +14,7 @@ export function makeMinimap(context: Context): Minimap {
   return minimap;
 }
 
-function contentOf({ theme, model, alarms, selection }: Context): MinimapContent {
+function contentOf({ theme, model, violationMarks: alarms, selection }: Context): MinimapContent {
   return {
     theme,
     bands: model.faults.map(({ kind, from, to }) => ({

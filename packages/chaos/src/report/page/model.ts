@@ -89,7 +89,7 @@ export function makeModel(data: ReportData): Model {
     faults,
     nodes,
     clocks,
-    clockSamples: clocks.flatMap((line) => line.lives.flat()),
+    clockSamples: clocks.flatMap((line) => line.incarnations.flat()),
     duration: Math.max(data.duration, 1),
   };
 }

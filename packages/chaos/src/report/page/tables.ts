@@ -145,7 +145,7 @@ function leaderTerms({ model }: Context, timeline: Timeline): HTMLElement {
 function clocks({ model }: Context): HTMLElement[] {
   const samples = model.data.results.clocks;
   if (samples.length === 0) return [];
-  const rows = model.clocks.map(({ node, lives }) => {
+  const rows = model.clocks.map(({ node, incarnations: lives }) => {
     const own = lives.flat();
     const farthest = (of: 'wallOffsetMs' | 'monotonicOffsetMs'): string | undefined => {
       const found = own.toSorted((a, b) => Math.abs(b[of]) - Math.abs(a[of]))[0];

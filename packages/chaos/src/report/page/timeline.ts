@@ -101,7 +101,7 @@ export class Timeline extends Pane<Target> {
   }
 
   protected drawPicture(): void {
-    const { rows, selection, shades, alarms } = this.context;
+    const { rows, selection, shades, violationMarks: alarms } = this.context;
     const { lanes } = this;
     const frame = this.#frame(this.wipe(this.canvas, lanes.height));
     drawTitles(frame, lanes, rows);

@@ -80,7 +80,7 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
   };
 }
 
-function zoomButtons({ view, alarms }: Context, timeline: Timeline): HTMLElement {
+function zoomButtons({ view, violationMarks: alarms }: Context, timeline: Timeline): HTMLElement {
   const first = alarms[0];
   return h(
     'span',

@@ -65,10 +65,10 @@ export class BaselineClient {
 
   /** Begins another stretch, waits for the last answers of the one before, and tells how that went. */
   async takeInterval(): Promise<Interval> {
-    const stretch = this.#interval;
+    const interval = this.#interval;
     this.#interval = newInterval();
     await Promise.all(this.#open);
-    return stretch;
+    return interval;
   }
 
   /** Reads everything that was written; answers with what is not as it must be. */

@@ -45,11 +45,11 @@ export class HealthProbe {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const failure = await this.#probe();
-      const lives = failure === null;
-      if (!lives) this.#why = `${this.#server.id}: ${failure}`;
+      const incarnations = failure === null;
+      if (!incarnations) this.#why = `${this.#server.id}: ${failure}`;
       this.#probes++;
-      this.#failed += Number(!lives);
-      this.#inARow = lives ? 0 : this.#inARow + 1;
+      this.#failed += Number(!incarnations);
+      this.#inARow = incarnations ? 0 : this.#inARow + 1;
       this.#mostInARow = Math.max(this.#mostInARow, this.#inARow);
       await pauseFor(EVERY_MS, signal);
     }

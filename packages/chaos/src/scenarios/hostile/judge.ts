@@ -145,9 +145,9 @@ function judgeWorkingMemory({ id, before, after }: ServerResult): string[] {
     : [`${id} has ${mib(more)} more in use beside the store than before`];
 }
 
-function someOf(list: readonly string[], tell: (first: string) => string): string[] {
+function someOf(list: readonly string[], report: (first: string) => string): string[] {
   const [first] = list;
-  return first === undefined ? [] : [tell(first)];
+  return first === undefined ? [] : [report(first)];
 }
 
 function nameOf({ kinds }: StepResult): string {

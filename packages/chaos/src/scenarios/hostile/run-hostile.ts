@@ -33,7 +33,7 @@ const LEADER_MS = 30_000;
 const POLL_MS = 100;
 const RESPONSE_TIMEOUT_MS = 5_000;
 /** Memory is given back once it has been quiet for a while. */
-const REST_MS = 7_000;
+const COOL_DOWN_MS = 7_000;
 const LEAST_STEP_MS = 2_000;
 
 export interface HostileOptions {
@@ -60,7 +60,7 @@ class HostileRun {
   readonly #servers: readonly Server[];
   readonly #options: HostileOptions;
   readonly #random: SeededRandom;
-  readonly #beside = new Histogram();
+  readonly #underLoad = new Histogram();
   readonly #probes: readonly HealthProbe[];
   /** What the crowds took that are over. */
   #clientsCpuMs = 0;
@@ -110,7 +110,7 @@ class HostileRun {
         onStep(step);
       }
       const others = shareOfOthers(stepsBegin, await this.#processors());
-      await pauseFor(REST_MS, signal);
+      await pauseFor(COOL_DOWN_MS, signal);
       baseline.stop();
       await baseline.takeInterval();
       const after = await this.#resourceUsage();
@@ -122,7 +122,7 @@ class HostileRun {
         ),
       );
       const { written } = baseline;
-      const beside = { waits: latenciesOf(this.#beside), others };
+      const beside = { waits: latenciesOf(this.#underLoad), others };
       return {
         seed,
         alone,
@@ -161,7 +161,7 @@ class HostileRun {
     const result = await Promise.all(answers);
     for (const { answer } of result) this.#clientsCpuMs += 'cpuMs' in answer ? answer.cpuMs : 0;
     const { waits, troubles }: Interval = await baseline.takeInterval();
-    this.#beside.merge(waits);
+    this.#underLoad.merge(waits);
     const stats = { waits: latenciesOf(waits), others: shareOfOthers(begin, await this.#processors()) };
     const health = mergeHealth(this.#probes.map((probe) => probe.take()));
     const reign = await this.#awaitLeader(RESPONSE_TIMEOUT_MS);

@@ -126,20 +126,20 @@ describe('through a balancer, where the advertised addresses lead nowhere', () =
 
   it('a server that does not hold a backup lets the client try again; the holder knows when it has ended', async () => {
     const { servers, urlOf } = await startSite();
-    const ask = async (server: KvServer, method: string, path: string): Promise<Record<string, unknown>> =>
+    const send = async (server: KvServer, method: string, path: string): Promise<Record<string, unknown>> =>
       (await (await fetch(`${urlOf(server)}/v1/backups${path}`, { method })).json()) as Record<
         string,
         unknown
       >;
-    const path = `/${String((await ask(servers[0], 'POST', '?consistency=serializable'))['id'])}`;
-    expect(await ask(servers[1], 'GET', `${path}/0`)).toMatchObject({ code: 'misdirected', retryable: true });
-    expect(await ask(servers[1], 'DELETE', path)).toMatchObject({ code: 'misdirected', retryable: true });
-    await ask(servers[0], 'DELETE', path);
-    expect(await ask(servers[0], 'GET', `${path}/0`)).toMatchObject({
+    const path = `/${String((await send(servers[0], 'POST', '?consistency=serializable'))['id'])}`;
+    expect(await send(servers[1], 'GET', `${path}/0`)).toMatchObject({ code: 'misdirected', retryable: true });
+    expect(await send(servers[1], 'DELETE', path)).toMatchObject({ code: 'misdirected', retryable: true });
+    await send(servers[0], 'DELETE', path);
+    expect(await send(servers[0], 'GET', `${path}/0`)).toMatchObject({
       code: 'not_found',
       holder: servers[0].node?.id,
     });
-    expect(await ask(servers[0], 'POST', '?consistency=stale')).toMatchObject({ code: 'invalid_request' });
+    expect(await send(servers[0], 'POST', '?consistency=stale')).toMatchObject({ code: 'invalid_request' });
   });
 
   it('the doctor finds a healthy cluster healthy, and blames only the node that is down', async () => {

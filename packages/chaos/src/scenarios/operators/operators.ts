@@ -26,7 +26,7 @@ const BEFORE_BACKUP = 'operators/before-backup';
 /** Faults may keep what was begun from being done; but they end. */
 const TIMEOUT_MS = 60_000;
 const POLL_MS = 200;
-const REST_MS = 1000;
+const PAUSE_MS = 1000;
 const BETWEEN_BACKUPS_MS = 3000;
 /** What is told of failed requests, at the most. */
 const MAX_REPORTED = 5;
@@ -64,7 +64,7 @@ export class Operators implements Nemesis {
   #ca = '';
   #tasks = 0;
   #isDone = false;
-  #trouble: string | null = null;
+  #problem: string | null = null;
   #formerToken: string | null = null;
 
   constructor({ system, connector: entrance, older, timeLimitMs }: OperatorsOptions) {
@@ -114,7 +114,7 @@ export class Operators implements Nemesis {
     try {
       await this.#work(context);
     } catch (error) {
-      this.#trouble = messageOf(error);
+      this.#problem = messageOf(error);
     }
   }
 
@@ -125,7 +125,7 @@ export class Operators implements Nemesis {
     this.#cancelRemoval?.();
     const told = this.#failures.slice(0, MAX_REPORTED).join('; ');
     return [
-      ...(this.#trouble === null ? [] : [`the operators failed: ${this.#trouble}`]),
+      ...(this.#problem === null ? [] : [`the operators failed: ${this.#problem}`]),
       ...(this.#isDone ? [] : ['the operators did not finish their work']),
       ...(told === '' ? [] : [`${this.#failures.length} requests failed for good: ${told}`]),
     ];
@@ -160,7 +160,7 @@ export class Operators implements Nemesis {
       await this.#record(context, 'access', 'users and their roles are created', () => this.#addUsers(admin));
       backups = this.#backUpUntil(context, endpoints, credentials, finished.signal).catch(
         (error: unknown) => {
-          this.#trouble ??= messageOf(error);
+          this.#problem ??= messageOf(error);
         },
       );
       await this.#record(context, 'access', 'clients begin to use TLS and their user', async () => {
@@ -180,7 +180,7 @@ export class Operators implements Nemesis {
           this.#changeUsers(admin, nodes, turn),
         );
         this.#isDone = true;
-        await pauseFor(REST_MS, signal);
+        await pauseFor(PAUSE_MS, signal);
       }
     } finally {
       finished.abort();
@@ -227,7 +227,7 @@ export class Operators implements Nemesis {
     this.#connector.token = token;
     this.#formerToken = id;
     if (former === null) return;
-    await delay(REST_MS);
+    await delay(PAUSE_MS);
     await retryUntilDeadline(() => access.deleteToken(former));
   }
 
@@ -296,21 +296,21 @@ export class Operators implements Nemesis {
   }
 
   async #expectRefusal(nodes: readonly NodeAddress[], token: string, code: string): Promise<void> {
-    const stranger = new TlsUpgradeConnector();
-    stranger.encrypt({ ca: this.#ca });
-    stranger.token = token;
+    const outsider = new TlsUpgradeConnector();
+    outsider.encrypt({ ca: this.#ca });
+    outsider.token = token;
     try {
       await retryUntilDeadline(async () => {
         for (const { clientUrl } of nodes) {
           const request = { method: 'GET', url: `${clientUrl}/v1/kv/k` };
-          const { status, body } = await stranger.send(request, AbortSignal.timeout(POLL_MS * 5));
+          const { status, body } = await outsider.send(request, AbortSignal.timeout(POLL_MS * 5));
           if (status === 200 || status === 404) this.#failures.push(`a token was taken after: ${code}`);
           if ((body as { code?: string } | undefined)?.code === code) return;
         }
         throw new Error(`nobody said ${code}`);
       });
     } finally {
-      stranger.close();
+      outsider.close();
     }
   }
 

@@ -9,13 +9,13 @@ const RETRY_MS = 300;
 
 /** A lease that is renewed until it is disposed of, as `concurrency.Session` of etcd's Go client. */
 export async function etcdSession(host: Host, gateway: EtcdGateway, ttlMs: number): Promise<HeldLease> {
-  const askedMs = host.nowMs;
+  const requestedMs = host.nowMs;
   const call = await gateway.underOneLogin();
   const { ID } = await call('lease/grant', { TTL: Math.ceil(ttlMs / 1_000) });
   const ended = new AbortController();
   const endAfter = (sentMs: number): (() => void) =>
     host.clock.schedule(sentMs + ttlMs - host.nowMs, () => ended.abort());
-  let cancelEnd = endAfter(askedMs);
+  let cancelEnd = endAfter(requestedMs);
   host.spawn(`the renewal of lease ${ID}`, async () => {
     await host.wait(ttlMs / RENEWALS);
     while (!ended.signal.aborted) {

@@ -41,13 +41,13 @@ export class FeatureRun {
       host,
       features,
       addresses: this.#hasBalancer ? [BALANCER] : this.#nodeAddresses(),
-      makeRebuilder: (token, tellChecks) =>
+      makeRebuilder: (token, notifyChecks) =>
         new Rebuilder({
           world,
           host,
           token,
           onNewCluster: (isEmpty) => {
-            tellChecks(isEmpty);
+            notifyChecks(isEmpty);
             onNewCluster();
           },
         }),

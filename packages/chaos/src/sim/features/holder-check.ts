@@ -7,7 +7,7 @@ export interface Holding {
   readonly signal: AbortSignal;
   readonly ttlMs: number;
   /** Null for a lease. `hearsOfDeletion`: the mutex of etcd's client watches only its lease. */
-  readonly lock: { readonly name: string; readonly key: string; readonly hearsOfDeletion: boolean } | null;
+  readonly lock: { readonly name: string; readonly key: string; readonly isNotifiedOfDeletion: boolean } | null;
 }
 
 /** Checks that locks exclude each other, and that holders hear of their losses. */
@@ -78,7 +78,7 @@ export class HolderCheck {
 
   #checkDeletion(holding: Holding): void {
     const { lock } = holding;
-    if (lock?.hearsOfDeletion === true && this.#deletions.get(lock.key) === true)
+    if (lock?.isNotifiedOfDeletion === true && this.#deletions.get(lock.key) === true)
       this.#expectSignal(holding, 'loss-signalled', `its key ${lock.key} was deleted`);
   }
 

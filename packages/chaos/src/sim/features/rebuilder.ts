@@ -54,17 +54,17 @@ export class Rebuilder {
   /** Begins a backup of each consistency on every node, and ends it again. Nodes that refuse or are silent are left out. */
   async sampleBackups(): Promise<readonly BackupSample[]> {
     const { world, host } = this.#options;
-    const ask = (method: 'POST' | 'DELETE', url: string): Promise<JsonAnswer | null> =>
+    const send = (method: 'POST' | 'DELETE', url: string): Promise<JsonAnswer | null> =>
       host
         .within(SAMPLE_MS, (signal) => host.requestJson({ method, url }, this.#headers, signal))
         .catch(() => null);
     const samples = world.nodes.flatMap((node) =>
       ['linearizable', 'serializable'].map(async (consistency) => {
         const url = `http://${node.host}:${CLIENT_PORT}/v1/backups`;
-        const answer = await ask('POST', `${url}?consistency=${consistency}`);
+        const answer = await send('POST', `${url}?consistency=${consistency}`);
         if (answer?.status !== 200) return [];
         const sample = answer.body as BackupSample;
-        await ask('DELETE', `${url}/${sample.id}`);
+        await send('DELETE', `${url}/${sample.id}`);
         return [sample];
       }),
     );

@@ -99,9 +99,9 @@ export class Scenario {
     const has = (type: FeatureEvent['type']): boolean => events.some((event) => event.type === type);
     // A login expires only in a quiet time, which a lease must span.
     if (hasAccessControl && etcdClients > 0 && has('quiet'))
-      workload.addKeeper(etcdClient('etcd-keeper', host, this.#accessOf('app')));
+      workload.addLongHolder(etcdClient('etcd-keeper', host, this.#accessOf('app')));
     if (this.#options.hasKeeper === true)
-      workload.addKeeper(nativeClient('keeper', host, this.#accessOf('app')));
+      workload.addLongHolder(nativeClient('keeper', host, this.#accessOf('app')));
     for (let number = 0; number < nativeClients + etcdClients; number++) {
       const isNative = number < nativeClients;
       const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];

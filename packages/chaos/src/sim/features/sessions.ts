@@ -4,15 +4,15 @@ import { headersOf, type Access } from './native-client.ts';
 /** Opens a session over HTTP and closes it again, as the client library does not tell the ids of its own. Null where none was opened. */
 export async function sampleSessionId(host: Host, access: Access): Promise<number | null> {
   const sessions = `${host.random.pick(access.endpoints)}/v1/sessions`;
-  const ask = (method: 'POST' | 'DELETE', url: string) =>
+  const send = (method: 'POST' | 'DELETE', url: string) =>
     host
       .within(access.attemptTimeoutMs, (signal) =>
         host.requestJson({ method, url }, headersOf(access), signal),
       )
       .catch(() => null);
-  const answer = await ask('POST', sessions);
+  const answer = await send('POST', sessions);
   if (answer?.status !== 201) return null;
   const { session } = answer.body as { session: number };
-  await ask('DELETE', `${sessions}/${session}`);
+  await send('DELETE', `${sessions}/${session}`);
   return session;
 }

@@ -88,7 +88,7 @@ export class Workload {
   }
 
   /** Keeps each lease until it is lost, so that every new cluster meets a holder. */
-  addKeeper(client: StoreClient): void {
+  addLongHolder(client: StoreClient): void {
     this.#repeat(client, async () => {
       await this.#lease(client, true);
       await this.#think(1_000);
@@ -199,7 +199,7 @@ export class Workload {
     const owner = `the lock ${key} of ${client.name}`;
     revisions.given(token, owner, floors.token);
     leaseIds.given(Number.parseInt(key.slice(name.length + 1), 16), owner, floors.lease);
-    await this.#hold(client, lock, { name, key, hearsOfDeletion: client.api === 'native' });
+    await this.#hold(client, lock, { name, key, isNotifiedOfDeletion: client.api === 'native' });
   }
 
   async #hold(

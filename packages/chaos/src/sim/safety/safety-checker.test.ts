@@ -573,7 +573,7 @@ describe('configuration-safety', () => {
 });
 
 describe('state-order', () => {
-  const sound = { term: 1, log: [1, 1, 1, 1], snapshot: 1, applied: 2, commit: 3, durable: 4 };
+  const baseline = { term: 1, log: [1, 1, 1, 1], snapshot: 1, applied: 2, commit: 3, durable: 4 };
 
   it.each<[string, Parameters<WatchedCluster['see']>[1]]>([
     ['a snapshot of what is not applied', { snapshot: 3 }],
@@ -582,12 +582,12 @@ describe('state-order', () => {
     ['what is durable beyond the log', { durable: 5 }],
     ['a log that begins beyond its snapshot', { firstStored: 3, baseTerm: 1, log: [1, 1], durable: 4 }],
   ])('is violated by %s', (_, change) => {
-    expect(cluster.see('n1', sound)).toBeNull();
+    expect(cluster.see('n1', baseline)).toBeNull();
     expect(cluster.see('n1', change)).toBe('state-order');
   });
 
   it('allows equality everywhere, and a received snapshot that is being put in its place', () => {
-    expect(cluster.see('n1', { ...sound, snapshot: 4, applied: 4, commit: 4 })).toBeNull();
+    expect(cluster.see('n1', { ...baseline, snapshot: 4, applied: 4, commit: 4 })).toBeNull();
     expect(
       cluster.see('n2', {
         term: 1,

@@ -112,9 +112,9 @@ export class WatchedCluster {
     );
   }
 
-  #try(look: () => void): string | null {
+  #try(poll: () => void): string | null {
     try {
-      look();
+      poll();
       return null;
     } catch (error) {
       if (error instanceof ViolationError) return error.property;

@@ -34,12 +34,12 @@ const KINDS: readonly Kind[] = [
 const DISRUPTIVE: readonly Kind[] = ['crash', 'partition', 'transfer'];
 
 /** Draws the faults of a run, and what its operators do. `people` is the operators' source of chance. */
-export function chooseFaults(random: SeededRandom, plan: Plan, people: SeededRandom): readonly Fault[] {
+export function chooseFaults(random: SeededRandom, plan: Plan, operatorRandom: SeededRandom): readonly Fault[] {
   const enabled = KINDS.filter(() => random.chance(0.4)).filter(
     (kind) => kind !== 'membership' || plan.changedBy !== 'operators',
   );
   const hasDamage = enabled.includes('damage');
-  const operations = plan.changedBy === 'operators' ? OPERATIONS.filter(() => people.chance(0.5)) : [];
+  const operations = plan.changedBy === 'operators' ? OPERATIONS.filter(() => operatorRandom.chance(0.5)) : [];
   // What a damaged disk held is beyond repair: removing the others would then lose what they agreed upon.
   const kinds = enabled.filter((kind) => kind !== 'membership' || !hasDamage);
   const safe = operations.filter((operation) => operation !== 'members' || !hasDamage);
@@ -54,35 +54,35 @@ export function chooseFaults(random: SeededRandom, plan: Plan, people: SeededRan
     const fault = chooseFault(random, plan, random.pick(kinds), atMs, fragile);
     if (fault !== null) faults.push(fault);
   }
-  return [...faults, ...chooseUpgrades(people, plan), ...chooseOperations(people, plan, safe)];
+  return [...faults, ...chooseUpgrades(operatorRandom, plan), ...chooseOperations(operatorRandom, plan, safe)];
 }
 
 /** Node by node, in any order, and sometimes all at once. */
-function chooseUpgrades(people: SeededRandom, plan: Plan): readonly Fault[] {
+function chooseUpgrades(operatorRandom: SeededRandom, plan: Plan): readonly Fault[] {
   if (plan.isOld !== true) return [];
-  const everyMs = people.pick([0, 500, 5_000]);
+  const everyMs = operatorRandom.pick([0, 500, 5_000]);
   const waiting = Array.from({ length: plan.size + plan.spares }, (_, position) => position + 1);
   const faults: Fault[] = [];
-  for (let atMs = 3_000 + people.below(10_000); waiting.length > 0; atMs += everyMs)
-    faults.push({ type: 'upgrade', atMs, nodes: waiting.splice(people.below(waiting.length), 1) });
+  for (let atMs = 3_000 + operatorRandom.below(10_000); waiting.length > 0; atMs += everyMs)
+    faults.push({ type: 'upgrade', atMs, nodes: waiting.splice(operatorRandom.below(waiting.length), 1) });
   return faults;
 }
 
 /** What people do, from the birth of the cluster on. */
 function chooseOperations(
-  people: SeededRandom,
+  operatorRandom: SeededRandom,
   plan: Plan,
   operations: readonly Operation[],
 ): readonly Fault[] {
   if (operations.length === 0) return [];
   const faults: Fault[] = [];
-  const everyMs = people.pick([2_000, 5_000]);
+  const everyMs = operatorRandom.pick([2_000, 5_000]);
   for (
-    let atMs = people.below(3_000);
+    let atMs = operatorRandom.below(3_000);
     atMs < plan.durationMs - 5_000;
-    atMs += 200 + people.below(2 * everyMs)
+    atMs += 200 + operatorRandom.below(2 * everyMs)
   )
-    faults.push(...chooseOperation(people, plan, people.pick(operations), atMs));
+    faults.push(...chooseOperation(operatorRandom, plan, operatorRandom.pick(operations), atMs));
   return faults;
 }
 
@@ -96,7 +96,7 @@ function chooseFault(
   const target = (): Target =>
     random.pick<Target>(['leader', 'leader', 'follower', 'lagging', 'random', 'random']);
   const forMs = random.pick([100, 400, 1_200, 4_000]);
-  const majorityLives = plan.size >= 3;
+  const keepsMajority = plan.size >= 3;
   switch (kind) {
     case 'partition': {
       const isolate = Array.from({ length: 1 + random.below(Math.max(1, plan.size - 1)) }, target);
@@ -125,16 +125,16 @@ function chooseFault(
     case 'slow-disk':
       return { type: 'slow-disk', atMs, forMs, node: target(), factor: random.pick([5, 50, 400]) };
     case 'damage':
-      if (!majorityLives) return null;
+      if (!keepsMajority) return null;
       return {
         type: random.pick(['bit-rot', 'torn-write', 'misdirected-write'] as const),
         atMs,
         node: fragile,
       };
     case 'disk-full':
-      return majorityLives ? { type: 'disk-full', atMs, forMs, node: fragile } : null;
+      return keepsMajority ? { type: 'disk-full', atMs, forMs, node: fragile } : null;
     case 'sync-failure':
-      return majorityLives ? { type: 'sync-failure', atMs, node: fragile } : null;
+      return keepsMajority ? { type: 'sync-failure', atMs, node: fragile } : null;
     case 'transfer':
       return { type: 'transfer', atMs, to: random.pick<Target>(['follower', 'lagging', 'random']) };
     case 'snapshot':

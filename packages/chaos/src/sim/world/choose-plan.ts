@@ -44,16 +44,16 @@ export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan
   const plan = { ...base, ...overrides };
   if (overrides.faults !== undefined) return plan;
   // People have chances of their own: the weather is the same with and without them.
-  const people = new SeededRandom(seed ^ 0x0b5);
-  const operated = chooseOperators(people, plan, overrides);
-  return { ...addStress({ ...operated, faults: chooseFaults(random, operated, people) }), ...overrides };
+  const operatorRandom = new SeededRandom(seed ^ 0x0b5);
+  const operated = chooseOperators(operatorRandom, plan, overrides);
+  return { ...addStress({ ...operated, faults: chooseFaults(random, operated, operatorRandom) }), ...overrides };
 }
 
-function chooseOperators(people: SeededRandom, plan: Plan, overrides: Partial<Plan>): Plan {
-  const changedBy = people.pick(['programs', 'operators'] as const);
-  const byName = people.chance(0.3);
+function chooseOperators(operatorRandom: SeededRandom, plan: Plan, overrides: Partial<Plan>): Plan {
+  const changedBy = operatorRandom.pick(['programs', 'operators'] as const);
+  const byName = operatorRandom.chance(0.3);
   const spares = changedBy === 'operators' ? Math.max(1, plan.spares) : plan.spares;
-  const isOld = people.chance(0.15);
+  const isOld = operatorRandom.chance(0.15);
   return { ...plan, changedBy, byName, isOld, spares, ...overrides };
 }
 

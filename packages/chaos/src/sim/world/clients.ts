@@ -119,9 +119,9 @@ export class Clients {
   }
 
   /** Lets leases end and watches catch up. */
-  drain(onRest: () => void): void {
-    if (this.#keys === null) onRest();
-    else this.#keys.drain(onRest);
+  drain(onIdle: () => void): void {
+    if (this.#keys === null) onIdle();
+    else this.#keys.drain(onIdle);
   }
 
   /** A write by a client that nobody has heard of; tells when it has succeeded. */

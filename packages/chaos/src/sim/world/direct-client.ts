@@ -20,15 +20,15 @@ export class DirectClient implements TestClient {
   readonly #timeoutMs: number;
   readonly #calls: WireCalls;
 
-  constructor(ask: SendCommand, later: Schedule, timeoutMs: number) {
-    this.#send = ask;
+  constructor(send: SendCommand, later: Schedule, timeoutMs: number) {
+    this.#send = send;
     this.#schedule = later;
     this.#timeoutMs = timeoutMs;
     this.#calls = new WireCalls(
       (request) =>
         new Promise((resolve) => {
           const cancel = later(timeoutMs, () => resolve(undefined));
-          ask(encodeCommand(request), (reply) => {
+          send(encodeCommand(request), (reply) => {
             cancel();
             resolve(reply);
           });

@@ -92,10 +92,10 @@ export class KeysClients {
   }
 
   /** Lets leases end and watches catch up. */
-  drain(onRest: () => void): void {
+  drain(onIdle: () => void): void {
     let left = 1;
     const done = (): void => {
-      if (--left === 0) this.#world.scheduler.schedule(DRAIN_MS, () => this.drain(onRest));
+      if (--left === 0) this.#world.scheduler.schedule(DRAIN_MS, () => this.drain(onIdle));
     };
     for (const process of this.#processes) {
       const invocation = this.#workload.last(process.number);
@@ -103,7 +103,7 @@ export class KeysClients {
       left++;
       this.#execute(process, invocation, done);
     }
-    if (left === 1) onRest();
+    if (left === 1) onIdle();
     else done();
   }
 

@@ -48,77 +48,77 @@ export class NodeWatchers {
 
   start(): void {
     this.#world.onChanged = (node) => {
-      const witness = this.#watchers[node.number - 1];
-      if (witness !== undefined) this.#refresh(witness);
+      const watcher = this.#watchers[node.number - 1];
+      if (watcher !== undefined) this.#refresh(watcher);
       this.#writes.refresh(node);
     };
   }
 
   /** The run is over before the next marks have come. */
   end(): void {
-    for (const witness of this.#watchers) {
-      const through = witness.watch?.told ?? -1;
-      if (through >= witness.next - 1) this.#record(witness, { told: [], through });
+    for (const watcher of this.#watchers) {
+      const through = watcher.watch?.told ?? -1;
+      if (through >= watcher.next - 1) this.#record(watcher, { told: [], through });
     }
     this.#writes.end(this.#recorder.events);
   }
 
-  #refresh(witness: NodeWatcher): void {
-    const { node } = witness;
-    if (node.incarnation !== witness.incarnation) {
-      witness.incarnation = node.incarnation;
-      witness.isOpen = false;
-      witness.watch = null;
+  #refresh(watcher: NodeWatcher): void {
+    const { node } = watcher;
+    if (node.incarnation !== watcher.incarnation) {
+      watcher.incarnation = node.incarnation;
+      watcher.isOpen = false;
+      watcher.watch = null;
     }
-    witness.quietThrough = witness.watch?.told ?? witness.quietThrough;
-    if (!witness.isOpen && (node.server?.service.leader ?? null) !== null) this.#openWatch(witness);
+    watcher.quietThrough = watcher.watch?.told ?? watcher.quietThrough;
+    if (!watcher.isOpen && (node.server?.service.leader ?? null) !== null) this.#openWatch(watcher);
   }
 
-  #openWatch(witness: NodeWatcher): void {
-    if (witness.quietThrough >= witness.next)
-      this.#record(witness, { told: [], through: witness.quietThrough });
-    const { node, incarnation, next: since } = witness;
+  #openWatch(watcher: NodeWatcher): void {
+    if (watcher.quietThrough >= watcher.next)
+      this.#record(watcher, { told: [], through: watcher.quietThrough });
+    const { node, incarnation, next: since } = watcher;
     const range = { key: Buffer.from(SCOPE), end: Buffer.from(END) };
     const body = encodeWatch({ range, since, waitMs: WAIT_MS, previous: true, only: 'all', stays: true });
-    witness.isOpen = true;
+    watcher.isOpen = true;
     const onReply = (reply: Reply, continues: boolean): void => {
-      if (witness.incarnation !== incarnation || node.loop.isClosed) return;
-      witness.isOpen = continues;
+      if (watcher.incarnation !== incarnation || node.loop.isClosed) return;
+      watcher.isOpen = continues;
       // What comes next may be forgotten soon.
-      if (this.#onReply(witness, reply) && !continues)
-        this.#world.scheduler.defer(() => this.#refresh(witness));
+      if (this.#onReply(watcher, reply) && !continues)
+        this.#world.scheduler.defer(() => this.#refresh(watcher));
     };
     node.loop.schedule('witness', 0, () => {
-      witness.watch =
+      watcher.watch =
         node.server?.service.watch(encodeCommand({ op: 'watch', body }), onReply, (run) => run(true)) ?? null;
     });
   }
 
   /** Keeps what was told; says whether there may be more at once. */
-  #onReply(witness: NodeWatcher, reply: Reply): boolean {
+  #onReply(watcher: NodeWatcher, reply: Reply): boolean {
     if (!reply.ok) {
       const { since } = reply.refusal;
       if (since === undefined) return false;
-      witness.next = since;
-      witness.log = null;
+      watcher.next = since;
+      watcher.log = null;
       return true;
     }
-    return this.#record(witness, changesOf(reply.answer));
+    return this.#record(watcher, changesOf(reply.answer));
   }
 
-  #record(witness: NodeWatcher, { told, through }: Pick<WatchBatch, 'told' | 'through'>): boolean {
+  #record(watcher: NodeWatcher, { told, through }: Pick<WatchBatch, 'told' | 'through'>): boolean {
     const { nowMs } = this.#world.scheduler;
     // Whatever is recorded from now on comes later.
     const at = this.#recorder.events.length - 0.5;
-    if (witness.log === null) {
-      const watch = { id: witness.node.host, of: { prefix: SCOPE }, since: witness.next, previous: true };
-      witness.log = { name: `the watch of ${witness.node.host}`, watch, since: witness.next, parts: [] };
-      this.watchLogs.push(witness.log);
+    if (watcher.log === null) {
+      const watch = { id: watcher.node.host, of: { prefix: SCOPE }, since: watcher.next, previous: true };
+      watcher.log = { name: `the watch of ${watcher.node.host}`, watch, since: watcher.next, parts: [] };
+      this.watchLogs.push(watcher.log);
     }
-    witness.log.parts.push({ told, through, at, time: nowMs * 1e6 });
+    watcher.log.parts.push({ told, through, at, time: nowMs * 1e6 });
     // A server that is wrong may tell the same for ever.
-    const continues = through >= witness.next;
-    witness.next = Math.max(witness.next, through + 1);
+    const continues = through >= watcher.next;
+    watcher.next = Math.max(watcher.next, through + 1);
     return continues;
   }
 }

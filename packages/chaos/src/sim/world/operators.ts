@@ -241,7 +241,7 @@ export class Operators implements OperatorActions {
     this.#world.scheduler.schedule(REACTION_MS, () => this.removeLeftovers());
     const members = this.#world.leader?.configuration?.configuration;
     if (members === undefined) return;
-    const wanted = [...this.#hostPlans].filter(([, post]) => post.wanted);
+    const wanted = [...this.#hostPlans].filter(([, hostPlan]) => hostPlan.wanted);
     for (const [node] of wanted) this.#repointJoin(node);
     // Whoever votes takes the place of those who had its name.
     const left = membersOf(members).find((id) =>

@@ -100,8 +100,8 @@ export class PausableTransport {
   async ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown> {
     const asked = this.#transport.ask(address, question, timeoutMs);
     await new Promise<void>((heard) => {
-      const hear = (): void => this.#loop.dispatch(address, heard);
-      asked.then(hear, hear);
+      const onReply = (): void => this.#loop.dispatch(address, heard);
+      asked.then(onReply, onReply);
     });
     return await asked;
   }

@@ -45,17 +45,17 @@ async function play(world: World): Promise<RunResult> {
   const recorder = new Recorder(null, () => BigInt(Math.round(world.scheduler.nowMs * 1e6)));
   const clients = new Clients(world, recorder);
   const faults = new FaultInjector(world);
-  const witnesses = new NodeWatchers(world, recorder);
+  const watchers = new NodeWatchers(world, recorder);
   const leave = world.connections?.install();
   try {
     for (const node of world.nodes) node.start();
     clients.start();
-    if (plan.keysLoad !== undefined) witnesses.start();
+    if (plan.keysLoad !== undefined) watchers.start();
     faults.schedule(plan.faults);
     await world.run(plan.durationMs);
     if (world.violation === null) await finish(world, faults, clients);
-    witnesses.end();
-    return resultOf(world, world.violation === null ? judge(world, recorder, witnesses) : null);
+    watchers.end();
+    return resultOf(world, world.violation === null ? judge(world, recorder, watchers) : null);
   } finally {
     world.endTrace();
     clients.close();
@@ -101,8 +101,8 @@ function resultOf(world: World, unknown: string | null): RunResult {
 }
 
 /** Checks the history. Says why there is no verdict, if there is none. */
-function judge(world: World, recorder: Recorder, witnesses: NodeWatchers): string | null {
-  const why = checkOrderedKeys(world, recorder, witnesses);
+function judge(world: World, recorder: Recorder, watchers: NodeWatchers): string | null {
+  const why = checkOrderedKeys(world, recorder, watchers);
   if (world.violation !== null) return null;
   let looks = 0;
   const history = readHistory(

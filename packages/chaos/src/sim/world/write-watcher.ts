@@ -41,19 +41,19 @@ export class WriteWatcher {
     if (before?.loop === loop || server?.service.leads !== true) return;
     const term = server.node?.inspect().view.term ?? 0;
     if (before !== null && !before.loop.isClosed && before.term >= term) return;
-    const post: LeaderWatch = { loop, term };
-    this.#watch = post;
+    const leaderWatch: LeaderWatch = { loop, term };
+    this.#watch = leaderWatch;
     before?.loop.schedule('witness', 0, () => before.end?.());
     loop.schedule('witness', 0, () => {
-      if (this.#watch !== post) return;
+      if (this.#watch !== leaderWatch) return;
       const watch = { range: RANGE, since: this.#next, waitMs: WAIT_MS, previous: false, stays: true };
       const command = encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, only: 'all' }) });
-      const hear = (reply: Reply, continues: boolean): void => {
-        if (this.#watch !== post || loop.isClosed) return;
+      const onReply = (reply: Reply, continues: boolean): void => {
+        if (this.#watch !== leaderWatch || loop.isClosed) return;
         if (!continues) this.#watch = null;
         this.#check(() => this.#onReply(reply));
       };
-      post.end = server.service.watch(command, hear, (run) => run(true))?.end;
+      leaderWatch.end = server.service.watch(command, onReply, (run) => run(true))?.end;
     });
   }
 

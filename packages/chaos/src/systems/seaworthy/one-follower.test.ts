@@ -119,7 +119,7 @@ describe('clients that reach one follower, and no address that servers advertise
   it('do so over HTTP', async () => {
     const [leader, follower, other] = await cast();
     /** Asks again until there is an answer, as a session allows. */
-    const ask = async (
+    const send = async (
       path: string,
       method: string,
       headers = {},
@@ -137,17 +137,17 @@ describe('clients that reach one follower, and no address that servers advertise
         expect([503, 504]).toContain(response.status);
         return undefined;
       });
-    const { session } = await ask('/v1/sessions', 'POST');
+    const { session } = await send('/v1/sessions', 'POST');
     await appendAll(
       async (number) => {
         const mark = {
           'seaworthy-session': String(session),
           'seaworthy-sequence': String(Number(number) + 1),
         };
-        await ask('/v1/kv/list/append', 'POST', mark, { value: `${number},` });
+        await send('/v1/kv/list/append', 'POST', mark, { value: `${number},` });
       },
       () => upset(leader, other),
     );
-    expect(sorted(String((await ask('/v1/kv/list', 'GET'))['value']))).toEqual(numbers);
+    expect(sorted(String((await send('/v1/kv/list', 'GET'))['value']))).toEqual(numbers);
   });
 });

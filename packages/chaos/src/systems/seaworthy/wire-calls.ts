@@ -29,8 +29,8 @@ export class WireCalls {
   /** Where each watch goes on; they are few. */
   readonly #next = new Map<string, number>();
 
-  constructor(ask: SendRequest) {
-    this.#send = ask;
+  constructor(send: SendRequest) {
+    this.#send = send;
   }
 
   async call(request: KeysRequest): Promise<KeysCompletion> {

@@ -11,7 +11,7 @@ export interface SharedState {
   /** The highest revision that anybody was told. */
   revision: number;
   /** All changes up to here were told to those who watch everything: what was before may be forgotten. */
-  witnessed: number;
+  watchedThrough: number;
   /** Numbers for values, each used once. */
   tokens: number;
 }

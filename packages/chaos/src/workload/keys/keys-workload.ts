@@ -21,7 +21,7 @@ export class KeysWorkload {
   readonly #generators: ReadonlyMap<number, KeysGenerator>;
   readonly #leases: LeaseGenerator;
   readonly #first: number;
-  readonly #shared: SharedState = { revision: 0, witnessed: 0, tokens: 0 };
+  readonly #shared: SharedState = { revision: 0, watchedThrough: 0, tokens: 0 };
 
   constructor({ seed, roles, first, keys = 6, bulk = 0, compaction = 0 }: KeysWorkloadOptions) {
     this.#randoms = new ProcessRandoms(seed ^ 0x6b65);

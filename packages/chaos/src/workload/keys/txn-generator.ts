@@ -75,7 +75,7 @@ export class TxnGenerator implements KeysGenerator {
         );
       }
       case 'compact':
-        return this.#txn({ then: [{ compact: this.#shared.witnessed }] });
+        return this.#txn({ then: [{ compact: this.#shared.watchedThrough }] });
       case 'many': {
         const value = token(this.#shared, 'm');
         const first = random.below(1_000);

@@ -54,7 +54,7 @@ export class WatchGenerator implements KeysGenerator {
     if (answer?.did === 'watch') {
       watching.through = Math.max(watching.through, answer.through, answer.told.at(-1)?.revision ?? 0);
       if (process === this.#fullWatcher)
-        this.#shared.witnessed = Math.max(this.#shared.witnessed, watching.through);
+        this.#shared.watchedThrough = Math.max(this.#shared.watchedThrough, watching.through);
       else if (--watching.left <= 0) this.#resume(process, watching.watch, watching.through + 1);
     } else if (type !== 'ok' && since !== undefined) this.#resume(process, watching.watch, since);
     // The client library ends a watch that no server has served for long, and leaves it to the program to begin another.

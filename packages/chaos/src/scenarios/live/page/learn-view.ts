@@ -77,7 +77,7 @@ async function cutOffWithLeader(frame: Frame): Promise<string> {
 }
 
 /** Where the operation stands in the history, which newcomers do not see. */
-const PLACE = / \(index [^)]*\)/g;
+const POSITION = / \(index [^)]*\)/g;
 /** Two operations that cannot both be right. */
 const violation = (): KeyViolation | undefined =>
   faultStatus.value?.verdict.invalid.find(({ operations }) => operations === 2);
@@ -239,7 +239,7 @@ export function learnView(): VNode {
         : h('p', { class: 'hint' }, `The last write: ${visible(outcome)}.`),
       clashing === undefined
         ? null
-        : h('p', { class: 'notice alarm' }, visible(clashing.why.replaceAll(PLACE, ''))),
+        : h('p', { class: 'notice alarm' }, visible(clashing.why.replaceAll(POSITION, ''))),
       isLearned ? h('p', { class: 'learned' }, current.lesson) : null,
       h(
         'div',
