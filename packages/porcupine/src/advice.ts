@@ -21,7 +21,11 @@ const QUICK: Readonly<Record<string, string>> = {
   'list-append': 'every value is appended once',
 };
 
-/** What was told already, and which limits there are options for. */
+/**
+ * What was told already, and which limits there are options for.
+ *
+ * @internal
+ */
 export interface AdviceOptions {
   /** Whether it was told what `nil` means. */
   readonly knowsNil: boolean;
@@ -42,7 +46,11 @@ export function requireSuccess<I, O>(result: CheckResult<I, O>): CheckResult<I, 
   return { ...result, verdict: 'unknown', reason: 'no-success' };
 }
 
-/** What may change the verdict: options for what the history does not tell, and what would help where time ran out. */
+/**
+ * What may change the verdict: options for what the history does not tell, and what would help where time ran out.
+ *
+ * @internal
+ */
 export function adviseOn<S, I, O>(
   result: CheckResult<I, O>,
   history: History<I, O>,

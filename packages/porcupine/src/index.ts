@@ -71,6 +71,7 @@ export type { Place } from './history/place.ts';
 export { ArgumentError, HistoryError, ModelError, PorcupineError } from './errors.ts';
 export type { HistoryErrorCode } from './errors.ts';
 
+export { runCheckCommand } from './check-command.ts';
 export { adviseOn, requireSuccess } from './advice.ts';
 export type { AdviceOptions } from './advice.ts';
 

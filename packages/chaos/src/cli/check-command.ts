@@ -1,24 +1,18 @@
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { addAbortSignal, type Readable } from 'node:stream';
+import { addAbortSignal } from 'node:stream';
 
 import {
-  adviseOn,
   ArgumentError,
   builtInModels,
   checkAsync,
-  expectSameKind,
   HistoryError,
   mayStartAnywhere,
   parseValue,
-  pictureTime,
-  readHistoryStream,
-  renderPicture,
-  requireSuccess,
+  runCheckCommand,
   startingAt,
   type BuiltInModel,
   type CheckResult,
-  type History,
   type ReadOptions,
 } from '@seaworthy/porcupine';
 
@@ -47,7 +41,6 @@ export interface CheckCommandOptions extends Reading {
   readonly print: (text: string) => void;
 }
 
-type AnyHistory = History<unknown, unknown>;
 type AnyResult = CheckResult<unknown, unknown>;
 
 /**
@@ -56,22 +49,26 @@ type AnyResult = CheckResult<unknown, unknown>;
  * @throws {ChaosError} when a file cannot be read or written, or holds no history.
  */
 export async function checkCommand(file: string, options: CheckCommandOptions): Promise<number> {
-  const { model: name, html, json, timeLimitMs, signal, print } = options;
-  const model = findModel(name, options.initial);
-  const history = await readHistory(file, model, options);
-  if (history === undefined) {
+  const { model: name, initial, html, json, timeLimitMs, signal, print } = options;
+  const model = findModel(name, initial);
+  const outcome = await runCheckCommand({
+    open: () => addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file)),
+    reading: options,
+    readError: (cause) => readError(file, cause),
+    model,
+    initial,
+    check: ({ operations, failed }) =>
+      checkAsync(operations, model, { failed, timeLimit: timeLimitMs, signal }),
+    limitFlags: ['--time-limit'],
+    timeLimitMs,
+    picture: html === undefined ? undefined : { write: (page) => writePicture(html, page) },
+    signal,
+  });
+  if (outcome === undefined) {
     print('UNKNOWN: interrupted before the history was read');
     return exitCodeOf('unknown');
   }
-  const result = requireSuccess(
-    await checkAsync(history.operations, model, { failed: history.failed, timeLimit: timeLimitMs, signal }),
-  );
-  if (html !== undefined) await draw(html, history, result, model, pictureTime(timeLimitMs, result));
-  const advice = adviseOn(result, history, model, {
-    knowsNil: options.nil !== undefined,
-    knowsInitial: options.initial !== undefined,
-    options: ['--time-limit'],
-  });
+  const { result, advice } = outcome;
   const summary = summarize(result, name, advice);
   print(json ? JSON.stringify(summary, null, 2) : describe(summary));
   return exitCodeOf(result.verdict);
@@ -85,35 +82,13 @@ function findModel(name: string, initial: string | undefined): BuiltInModel {
   throw new ChaosError('bad_arguments', `--initial is for registers and keys, not for the model "${name}"`);
 }
 
-async function readHistory(
-  file: string,
-  model: BuiltInModel,
-  { signal, initial, ...reading }: Reading & Pick<CheckCommandOptions, 'signal' | 'initial'>,
-): Promise<AnyHistory | undefined> {
-  const bytes: Readable = file === '-' ? process.stdin : createReadStream(file);
-  try {
-    const history = await readHistoryStream(addAbortSignal(signal, bytes), model, reading);
-    if (initial !== undefined) expectSameKind(parseValue(initial), history.operations);
-    return history;
-  } catch (cause) {
-    if (signal.aborted) return undefined;
-    if (cause instanceof HistoryError || cause instanceof ArgumentError)
-      throw new ChaosError('bad_history', `${file}: ${cause.message}`, { cause });
-    throw new ChaosError('unreadable_file', `cannot read the history ${file}: ${messageOf(cause)}`, {
-      cause,
-    });
-  }
+function readError(file: string, cause: unknown): ChaosError {
+  if (cause instanceof HistoryError || cause instanceof ArgumentError)
+    return new ChaosError('bad_history', `${file}: ${cause.message}`, { cause });
+  return new ChaosError('unreadable_file', `cannot read the history ${file}: ${messageOf(cause)}`, { cause });
 }
 
-async function draw(
-  path: string,
-  history: AnyHistory,
-  result: AnyResult,
-  model: BuiltInModel,
-  timeLimit: number,
-): Promise<void> {
-  const { time } = history;
-  const page = renderPicture(history, result, { model, timeLimit, ...(time === undefined ? {} : { time }) });
+async function writePicture(path: string, page: string): Promise<void> {
   try {
     await writeFile(path, page);
   } catch (cause) {

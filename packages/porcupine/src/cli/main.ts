@@ -1,13 +1,9 @@
 import { basename } from 'node:path';
 import { checkAsync } from '../check.ts';
-import { adviseOn, requireSuccess } from '../advice.ts';
+import { runCheckCommand } from '../check-command.ts';
 import { ArgumentError, HistoryError, ModelError } from '../errors.ts';
-import { readHistoryStream } from '../history/bytes.ts';
 import { printable } from '../history/event.ts';
 import type { History } from '../history/history.ts';
-import { expectSameKind } from '../models/register/starting-at.ts';
-import { pictureTime } from '../picture/encode.ts';
-import { renderPicture } from '../picture/render.ts';
 import { checkParallel } from '../parallel/check-parallel.ts';
 import { toJson, toText } from '../report.ts';
 import type { CheckResult, Verdict } from '../result.ts';
@@ -66,19 +62,31 @@ function stackOf(error: Error): string {
 
 async function run(command: CheckCommand, io: Io): Promise<number> {
   const loaded = await loadModel(command.model, command.initial);
-  const history = await readHistory(command, loaded, io);
-  if (history === undefined) {
+  const { model } = loaded;
+  const { file, format, encoding, nil, order, initial, html, timeLimit } = command;
+  const title = file === '-' ? model.name : basename(file);
+  const outcome = await runCheckCommand({
+    open: () => io.read(file),
+    reading: {
+      ...(format === undefined ? {} : { format }),
+      ...(encoding === undefined ? {} : { encoding }),
+      ...(nil === undefined ? {} : { nil }),
+      ...(order === undefined ? {} : { order }),
+    },
+    readError: (cause) => readError(file, cause),
+    model,
+    initial,
+    check: (history) => checkHistory(command, loaded, history, io),
+    limitFlags: ['--time-limit', '--memory-limit', '--workers'],
+    timeLimitMs: timeLimit === undefined ? undefined : timeLimit * 1_000,
+    picture: html === undefined ? undefined : { title, write: (page) => writePicture(html, page, io) },
+    signal: io.signal,
+  });
+  if (outcome === undefined) {
     io.err('porcupine: interrupted before the history was read\n');
     return EXIT_CODES.unknown;
   }
-  const result = requireSuccess(await checkHistory(command, loaded, history, io));
-  const { model } = loaded;
-  if (command.html !== undefined) await draw(command, command.html, loaded, history, result, io);
-  const advice = adviseOn(result, history, model, {
-    knowsNil: command.nil !== undefined,
-    knowsInitial: command.initial !== undefined,
-    options: ['--time-limit', '--memory-limit', '--workers'],
-  });
+  const { result, advice } = outcome;
   if (command.json)
     io.out(print({ ...toJson(result, model, command.orders), ...(advice.length > 0 ? { advice } : {}) }));
   else io.out(`${toText(result, model)}${advice.map((line) => `${printable(line)}\n`).join('')}`);
@@ -89,43 +97,13 @@ function print(data: unknown): string {
   return `${JSON.stringify(data, undefined, 2)}\n`;
 }
 
-async function readHistory(command: CheckCommand, { model, reference }: LoadedModel, io: Io) {
-  const { file, format, encoding, nil, order } = command;
-  try {
-    const history = await readHistoryStream(io.read(file), model, {
-      ...(format === undefined ? {} : { format }),
-      ...(encoding === undefined ? {} : { encoding }),
-      ...(nil === undefined ? {} : { nil }),
-      ...(order === undefined ? {} : { order }),
-    });
-    if (typeof reference === 'object' && 'initial' in reference)
-      expectSameKind(reference.initial, history.operations);
-    return history;
-  } catch (error) {
-    if (io.signal.aborted) return undefined;
-    if (error instanceof HistoryError || error instanceof ArgumentError)
-      throw new UsageError(`${file}: ${error.message}`, { cause: error });
-    if (isSystemError(error)) throw new UsageError(`cannot read ${file}: ${error.message}`, { cause: error });
-    throw error;
-  }
+function readError(file: string, cause: unknown): unknown {
+  if (cause instanceof HistoryError || cause instanceof ArgumentError)
+    return new UsageError(`${file}: ${cause.message}`, { cause });
+  return isSystemError(cause) ? new UsageError(`cannot read ${file}: ${cause.message}`, { cause }) : cause;
 }
 
-async function draw(
-  { file, timeLimit }: CheckCommand,
-  path: string,
-  { model }: LoadedModel,
-  history: History<unknown, unknown>,
-  result: CheckResult<unknown, unknown>,
-  io: Io,
-): Promise<void> {
-  const { time } = history;
-  const title = file === '-' ? model.name : basename(file);
-  const page = renderPicture(history, result, {
-    model,
-    title,
-    ...(time === undefined ? {} : { time }),
-    ...(timeLimit === undefined ? {} : { timeLimit: pictureTime(timeLimit * 1_000, result) }),
-  });
+async function writePicture(path: string, page: string, io: Io): Promise<void> {
   try {
     await io.writeFile(path, page);
   } catch (error) {

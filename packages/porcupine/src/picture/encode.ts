@@ -39,6 +39,8 @@ const TIME_LIMIT = 5_000;
 
 /**
  * Milliseconds for a picture that is drawn under the limit of the check: what the check left of it, and at least a tenth.
+ *
+ * @internal
  */
 export function pictureTime(timeLimit: number, { stats }: CheckResult<unknown, unknown>): number {
   return Math.min(TIME_LIMIT, Math.max(timeLimit - stats.elapsed, timeLimit / 10));

@@ -11,12 +11,20 @@ export function startingAt(model: CellModel, initial: Value): CellModel {
   return { ...model, init: () => initial, fastPaths: [uniqueWritesAfter(initial)] };
 }
 
-/** Whether {@link startingAt} knows the model. */
+/**
+ * Whether {@link startingAt} knows the model.
+ *
+ * @internal
+ */
 export function mayStartAnywhere(model: { readonly step: unknown }): model is CellModel {
   return model.step === stepCell;
 }
 
-/** A value as it is typed on a command line: `0` is a number, `"0"` and `zero` are text. */
+/**
+ * A value as it is typed on a command line: `0` is a number, `"0"` and `zero` are text.
+ *
+ * @internal
+ */
 export function parseValue(text: string): Value {
   if (/^".*"$/s.test(text)) {
     try {
@@ -47,6 +55,7 @@ function isRounded(number: number): boolean {
  *
  * @param operations on registers or keys.
  * @throws {ArgumentError} naming the operation.
+ * @internal
  */
 export function expectSameKind(initial: Value, operations: readonly Operation<unknown, unknown>[]): void {
   let other: { readonly value: Value; readonly operation: Operation<CellInput, CellOutput> } | undefined;
