@@ -19,22 +19,22 @@ export interface Choice {
 export function chooseMutants(mutants: readonly Mutant[], choice: Choice): readonly Mutant[] {
   const { seed, count, firstRule, accepts } = choice;
   const waiting = new Map(RULES.map((rule) => [rule, shuffle(mutants, rule, seed)]));
-  const slots = new Set<string>();
+  const locations = new Set<string>();
   const chosen: Mutant[] = [];
   for (let turn = firstRule; chosen.length < count && waiting.size > 0; turn++) {
     const rule = RULES[turn % RULES.length] as Rule;
-    const next = draw(waiting.get(rule) ?? [], slots, accepts);
+    const next = draw(waiting.get(rule) ?? [], locations, accepts);
     if (next === null) waiting.delete(rule);
     else chosen.push(next);
   }
   return chosen;
 }
 
-function draw(waiting: Mutant[], slots: Set<string>, accepts: Choice['accepts']): Mutant | null {
+function draw(waiting: Mutant[], locations: Set<string>, accepts: Choice['accepts']): Mutant | null {
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
     const place = `${next.file} ${next.place}`;
-    if (slots.has(place) || !accepts(next)) continue;
-    slots.add(place);
+    if (locations.has(place) || !accepts(next)) continue;
+    locations.add(place);
     return next;
   }
   return null;

@@ -32,7 +32,7 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
   });
   const load = new CheckedLoad(randomInt(2 ** 31), rate);
   const feed = createLiveFeed(environment, signal);
-  const storm = new ManualNemesis({
+  const nemesis = new ManualNemesis({
     environment,
     load,
     clock: systemClock,
@@ -40,7 +40,7 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
     onApplied: (text) => feed.note(text),
   });
   const token = randomBytes(24).toString('base64url');
-  const server = createLiveServer({ environment, feed, nemesis: storm, load, token });
+  const server = createLiveServer({ environment, feed, nemesis, load, token });
   try {
     print(`Starting ${nodes} nodes (${environment.description}).`);
     await environment.start();
@@ -49,7 +49,7 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
     print(`\n  http://127.0.0.1:${(server.address() as AddressInfo).port}\n\nCtrl-C stops everything.`);
     await load.run(environment, signal);
   } finally {
-    storm.end();
+    nemesis.end();
     server.close();
     server.closeAllConnections();
     await environment.stop();

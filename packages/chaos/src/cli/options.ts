@@ -1,16 +1,16 @@
 import { z } from 'zod';
 
+import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError } from '../errors.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { describeUnknown } from '../util/unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 
-export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local'] as const;
 export const SYSTEM_NAMES = ['seaworthy', 'naive'] as const;
 export const API_NAMES = ['own', 'etcd'] as const;
 
-function whole(least: number, most: number): z.ZodType<number> {
+export function whole(least: number, most: number): z.ZodType<number> {
   const message = `expected a whole number from ${least} to ${most}`;
   return z.coerce.number(message).int(message).min(least, message).max(most, message);
 }
@@ -43,15 +43,18 @@ function oneOf<const Names extends readonly [string, ...string[]]>(
   });
 }
 
+/** The name of a run, which is also the name of its folder. */
+export const runName = z
+  .string()
+  .regex(
+    /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/,
+    'expected letters, digits, dots, dashes and underscores, at most 64',
+  )
+  .refine((name) => name !== 'latest', '"latest" is reserved');
+
 /** What a run can be told, in an experiment file and, with the same names, by flags. */
 const fields = {
-  name: z
-    .string()
-    .regex(
-      /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/,
-      'expected letters, digits, dots, dashes and underscores, at most 64',
-    )
-    .refine((name) => name !== 'latest', '"latest" is reserved'),
+  name: runName,
   env: z.enum(ENVIRONMENT_CHOICES, {
     error: ({ input }) =>
       input === 'sim'
@@ -100,15 +103,18 @@ export function readSettings(given: unknown, source: string): RunSettings {
 }
 
 function nameOf(setting: string, source: string): string {
-  if (source !== FLAGS) return setting;
-  return `--${setting.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+  return source === FLAGS ? flagOf(setting) : setting;
+}
+
+export function flagOf(name: string): string {
+  return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
 /** The shell command that gives a run these settings. */
 export function commandOf(settings: RunSettings): string {
   const flags = Object.entries(settings).flatMap(([setting, value]) => {
     if (value === undefined || value === false) return [];
-    const flag = nameOf(setting, FLAGS);
+    const flag = flagOf(setting);
     return value === true ? [flag] : [flag, quoteForShell(String(value))];
   });
   return ['seaworthy-chaos run', ...flags].join(' ');

@@ -18,13 +18,14 @@ import { VERSION } from '../version.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-command.ts';
 import { featuresCommand, type FeaturesFlags } from './features-command.ts';
+import { startFolder } from './files.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
 import { liveCommand, type LiveOptions } from './live-command.ts';
-import { API_NAMES, SYSTEM_NAMES } from './options.ts';
+import { API_NAMES, flagOf, SYSTEM_NAMES } from './options.ts';
 import { NEMESIS_NAMES, runCommand } from './run-command.ts';
 import { createStoreServer } from './serve-command.ts';
 import { simCommand } from './sim-command.ts';
-import { flagOf, SIM_FLAGS } from './sim-options.ts';
+import { SIM_FLAGS } from './sim-options.ts';
 
 export interface CliIo {
   readonly output: Output;
@@ -64,7 +65,7 @@ function describeCrash(error: unknown): string {
   return `crashed: ${error instanceof Error ? (error.stack ?? error.message) : messageOf(error)}`;
 }
 
-function makeProgram({ output, printError: complain }: CliIo, exit: (code: number) => void): Command {
+function makeProgram({ output, printError }: CliIo, exit: (code: number) => void): Command {
   const print = (text: string): void => output.write(`${text}\n`);
   const program = new Command('seaworthy-chaos')
     .description(
@@ -72,10 +73,13 @@ function makeProgram({ output, printError: complain }: CliIo, exit: (code: numbe
     )
     .version(VERSION)
     .exitOverride()
-    .configureOutput({ writeOut: (text) => output.write(text), writeErr: (text) => complain(text.trimEnd()) })
+    .configureOutput({
+      writeOut: (text) => output.write(text),
+      writeErr: (text) => printError(text.trimEnd()),
+    })
     .showHelpAfterError('(see --help)')
     .addHelpText('after', EXIT_HELP);
-  addRun(program, { output, printError: complain }, exit);
+  addRun(program, { output, printError }, exit);
   program
     .command('features')
     .description(
@@ -110,7 +114,7 @@ function makeProgram({ output, printError: complain }: CliIo, exit: (code: numbe
     .option('--json', 'print the result as JSON', false)
     .option('--time-limit <duration>', 'stop the search after this time', toMs, 120_000)
     .action(async (file: string, { timeLimit, ...flags }: CheckFlags) => {
-      exit(await checkUntilInterrupted(file, { ...flags, timeLimitMs: timeLimit, print }, complain));
+      exit(await checkUntilInterrupted(file, { ...flags, timeLimitMs: timeLimit, print }, printError));
     });
   program
     .command('analyze')
@@ -132,7 +136,7 @@ function makeProgram({ output, printError: complain }: CliIo, exit: (code: numbe
     .option('--rate <number>', 'operations per second', Number, 100)
     .option('--env <where>', ENVIRONMENT_CHOICES.join(', '), 'local')
     .action(async (options: Omit<LiveOptions, 'signal' | 'print'>) => {
-      const interrupt = listenForInterrupts((text) => complain(text));
+      const interrupt = listenForInterrupts((text) => printError(text));
       try {
         await liveCommand({ ...options, signal: interrupt.signal, print });
       } finally {
@@ -268,11 +272,6 @@ function toSeed(text: string): number {
   const seed = Number(text);
   if (/^\d+$/.test(text) && seed < 2 ** 32) return seed;
   throw new InvalidArgumentError('expected a whole number below 2^32');
-}
-
-/** Where the caller is; task runners change the working directory. */
-function startFolder(): string {
-  return process.env['INIT_CWD'] ?? process.cwd();
 }
 
 async function serve(store: string, port: number, print: (text: string) => void): Promise<void> {

@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
 import { existsSync } from 'node:fs';
@@ -6,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { EtcdClient } from '../clients/etcd-client.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
-import { ChaosError, messageOf } from '../errors.ts';
+import { ChaosError } from '../errors.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
 import {
@@ -34,6 +33,7 @@ import { seaworthyServer } from '../systems/seaworthy/server.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { nearestName } from '../util/unknown-names.ts';
 import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { readJsonFile, startFolder } from './files.ts';
 import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';
 
 /** In seconds. */
@@ -54,7 +54,7 @@ export async function runCommand(
     ...readSettings(flags, FLAGS),
   };
   const experiment = toExperiment(settings, output);
-  const store = resolve(settings.store ?? defaultStore(process.env['INIT_CWD'] ?? process.cwd()));
+  const store = resolve(settings.store ?? defaultStore(startFolder()));
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
   try {
     const outcome = await runExperiment(experiment, {
@@ -72,21 +72,7 @@ export async function runCommand(
 }
 
 async function readExperimentFile(path: string): Promise<RunSettings> {
-  let text: string;
-  try {
-    text = await readFile(path, 'utf8');
-  } catch (cause) {
-    throw new ChaosError('bad_arguments', `cannot read the experiment ${path}: ${messageOf(cause)}`, {
-      cause,
-    });
-  }
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (cause) {
-    throw new ChaosError('bad_arguments', `${path}: expected JSON (${messageOf(cause)})`, { cause });
-  }
-  return readSettings(json, path);
+  return readSettings(await readJsonFile(path, { unreadable: 'cannot read the experiment' }), path);
 }
 
 function toExperiment(settings: RunSettings, output: Output): Experiment {

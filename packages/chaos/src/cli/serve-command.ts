@@ -5,6 +5,7 @@ import { extname, join, sep } from 'node:path';
 
 import { z } from 'zod';
 
+import { escapeHtml } from '../report/html.ts';
 import { listRuns } from '../run/run-folder.ts';
 import { formatInstant, fromFolderName } from '../util/temporal.ts';
 
@@ -119,7 +120,7 @@ async function renderIndex(store: string): Promise<string> {
       const when = instant === undefined ? run : formatInstant(instant);
       const href = `${encodeURIComponent(name)}/${encodeURIComponent(run)}/`;
       return (
-        `<tr class="${verdict}"><td><a href="${href}index.html">${escape(name)}</a></td><td>${escape(when)}</td>` +
+        `<tr class="${verdict}"><td><a href="${href}index.html">${escapeHtml(name)}</a></td><td>${escapeHtml(when)}</td>` +
         `<td>${verdict}</td><td><a href="${href}results.json">results</a> ` +
         `<a href="${href}history.jsonl">history</a></td></tr>`
       );
@@ -157,8 +158,4 @@ function sendIndex(response: ServerResponse, html: string): void {
 function refuse(response: ServerResponse, status: number, message: string): void {
   response.writeHead(status, { ...HEADERS, 'content-type': 'text/plain; charset=utf-8' });
   response.end(`${message}\n`);
-}
-
-function escape(text: string): string {
-  return text.replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
 import { join, resolve } from 'node:path';
 
@@ -17,6 +17,7 @@ import { runSeeds, type RunSeedsOptions, type SeedsResults } from '../sim/run-se
 import { countSeeds, type SeedRange } from '../sim/seed-range.ts';
 import { anchorNow, toIso } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
+import { readJsonFile, startFolder } from './files.ts';
 import { readSimSettings, type SimSettings } from './sim-options.ts';
 
 export interface SimCommandIo {
@@ -35,7 +36,7 @@ export async function simCommand(
   const what = settings.plan === undefined ? settings.seeds : await readPlanFile(settings.plan);
   if (settings.trace !== undefined && !('faults' in what) && countSeeds(what) !== 1)
     throw new ChaosError('bad_arguments', '--trace: expected a single seed, or a plan, to trace');
-  const start = process.env['INIT_CWD'] ?? process.cwd();
+  const start = startFolder();
   const store = resolve(settings.store ?? defaultStore(start));
   const instant = anchorNow();
   const folder = await RunFolder.create(store, settings.name ?? 'sim', instant);
@@ -115,19 +116,10 @@ function replayFlags({ duration, nodes }: SimSettings): string {
 }
 
 async function readPlanFile(path: string): Promise<Plan> {
-  const start = process.env['INIT_CWD'] ?? process.cwd();
-  let text: string;
-  try {
-    text = await readFile(resolve(start, path), 'utf8');
-  } catch (cause) {
-    throw new ChaosError('bad_arguments', `--plan: cannot read ${path}: ${messageOf(cause)}`, { cause });
-  }
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch (cause) {
-    throw new ChaosError('bad_arguments', `${path}: expected JSON (${messageOf(cause)})`, { cause });
-  }
+  const json = await readJsonFile(resolve(startFolder(), path), {
+    shown: path,
+    unreadable: '--plan: cannot read',
+  });
   return readPlan(json, path);
 }
 
@@ -139,7 +131,7 @@ async function traceInto(
 ): Promise<{ results: SeedsResults; traced: string | null }> {
   if (trace === undefined) return { results: await run(null), traced: null };
   if (trace !== '-') {
-    const path = resolve(process.env['INIT_CWD'] ?? process.cwd(), trace);
+    const path = resolve(startFolder(), trace);
     // Found out now rather than by a worker that cannot write.
     await writeFile(path, '').catch((cause: unknown) => {
       throw new ChaosError('bad_arguments', `--trace: cannot write ${path}: ${messageOf(cause)}`, { cause });

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { ChaosError } from '../errors.ts';
 import { parseSeeds, type SeedRange } from '../sim/seed-range.ts';
 import { parseDuration } from '../util/temporal.ts';
+import { flagOf, runName, whole } from './options.ts';
 
 /** Flags that only the simulation has. */
 export const SIM_FLAGS = [
@@ -20,11 +21,6 @@ export const SIM_FLAGS = [
 const SHARED = ['env', 'nodes', 'seed', 'store', 'name'] as const;
 
 const DEFAULT_SEEDS: SeedRange = { first: 1, last: 100 };
-
-function whole(least: number, most: number): z.ZodType<number> {
-  const message = `expected a whole number from ${least} to ${most}`;
-  return z.coerce.number(message).int(message).min(least, message).max(most, message);
-}
 
 /** Lets a function that throws {@link ChaosError} read a text. */
 function read<Value>(parse: (text: string) => Value): z.ZodType<Value, unknown> {
@@ -59,13 +55,7 @@ const schema = z
     plan: z.string().min(1, 'expected a file'),
     trace: z.string().min(1, 'expected a file, or - for standard output'),
     store: z.string().min(1, 'expected a folder'),
-    name: z
-      .string()
-      .regex(
-        /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/,
-        'expected letters, digits, dots, dashes and underscores, at most 64',
-      )
-      .refine((name) => name !== 'latest', '"latest" is reserved'),
+    name: runName,
   })
   .partial();
 
@@ -106,10 +96,6 @@ function describe(issue: z.core.$ZodIssue): string[] {
         `${flagOf(key)} is not available in simulations; use ${[...SHARED, ...SIM_FLAGS].map(flagOf).join(', ')}`,
     );
   return [`${flagOf(String(issue.path[0]))}: ${issue.message}`];
-}
-
-export function flagOf(name: string): string {
-  return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
 function refusal(lines: readonly string[]): ChaosError {

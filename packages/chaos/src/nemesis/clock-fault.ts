@@ -79,7 +79,7 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   const toleranceMs = Math.round(TOLERANCE_MS + reached.uncertaintyMs + Math.abs(rate - 1) * RATE_DELAY_MS);
   const measured = { ...measure(reached, clocks), expectedMs: Math.round(expected.wallMs), toleranceMs };
   const isNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= toleranceMs;
-  const report = ({ wallMs, monotonicMs }: typeof expected): string =>
+  const format = ({ wallMs, monotonicMs }: typeof expected): string =>
     `${Math.round(wallMs)} ms${clocks === 'wall' ? '' : ` (wall) and ${Math.round(monotonicMs)} ms (monotonic)`}`;
   const indeterminate = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured });
   const isAsRequested =
@@ -98,8 +98,9 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
         'otherwise leave out the clock faults',
     );
   }
-  if (!isAsRequested) return indeterminate(`expected a skew of ${report(expected)}, found ${report(reached)}`);
-  const evidence = `the time that ${node} itself reports moved by ${report(reached)} against the host's`;
+  if (!isAsRequested)
+    return indeterminate(`expected a skew of ${format(expected)}, found ${format(reached)}`);
+  const evidence = `the time that ${node} itself reports moved by ${format(reached)} against the host's`;
   return { status: 'installed', evidence, measured };
 }
 

@@ -49,7 +49,7 @@ export function addMember(
 }
 
 /** A member is removed, and has to end by itself. At the end, a node of its name comes back without data. */
-export function removeMember({ admin: crew, node, note }: MemberFaultOptions): Injection {
+export function removeMember({ admin, node, note }: MemberFaultOptions): Injection {
   let member: ClusterMember | undefined;
   /** The cluster has agreed; it may take its time to carry it out. */
   let isAgreed = false;
@@ -58,29 +58,30 @@ export function removeMember({ admin: crew, node, note }: MemberFaultOptions): I
     nodes: [node],
     description: `${node} removed from the cluster${note}`,
     inject: async () => {
-      member = await spare(crew, node);
-      await crew.remove(member.id);
+      member = await spare(admin, node);
+      await admin.remove(member.id);
       isAgreed = true;
     },
     verify: async () => {
       const begin = performance.now();
-      if (!(await isOut(crew, member, END_MS))) return indeterminate(`${node} is still a member`);
-      const exitCode = await end(crew, node);
+      if (!(await isOut(admin, member, END_MS))) return indeterminate(`${node} is still a member`);
+      const exitCode = await end(admin, node);
       if (exitCode === undefined) return indeterminate(`${node} is not a member any more, but still runs`);
       const evidence = `the leader no longer lists ${node}, and its process ended with exit code ${exitCode}`;
       return { status: 'installed', evidence, measured: { endedByItselfAfterMs: since(begin), exitCode } };
     },
     undo: async () => {
       // Whoever did not answer may have removed it or not.
-      if (isAgreed || (await isOut(crew, member))) await crew.pool.add(node, others(crew, node).slice(0, 2));
+      if (isAgreed || (await isOut(admin, member)))
+        await admin.pool.add(node, others(admin, node).slice(0, 2));
     },
-    leftOver: () => missVote(crew, node),
+    leftOver: () => missVote(admin, node),
   };
 }
 
 /** A member dies and loses its data. Started as ever, it has to come back by itself, as somebody new. */
-export function emptyMember({ admin: crew, node, note }: MemberFaultOptions): Injection {
-  const { environment, pool } = crew;
+export function emptyMember({ admin, node, note }: MemberFaultOptions): Injection {
+  const { environment, pool } = admin;
   let member: ClusterMember | undefined;
   let files: Measured = {};
   return {
@@ -88,17 +89,17 @@ export function emptyMember({ admin: crew, node, note }: MemberFaultOptions): In
     nodes: [node],
     description: `${node} killed and wiped${note}`,
     inject: async (begins) => {
-      member = await spare(crew, node);
+      member = await spare(admin, node);
       begins();
       const { before, after } = await pool.empty(node);
       files = { filesBefore: before, filesAfter: after };
       await environment.restart(node);
-      if (pool.waits(node)) await invite(crew, member.id, node);
+      if (pool.waits(node)) await invite(admin, member.id, node);
     },
     verify: async () => {
       if (files['filesBefore'] === 0 || files['filesAfter'] !== 0)
         return indeterminate(`${node} did not lose its data`, files);
-      const proof = await proveVote(crew, node, files, member);
+      const proof = await proveVote(admin, node, files, member);
       if (proof.status !== 'installed') return proof;
       return {
         ...proof,
@@ -110,8 +111,8 @@ export function emptyMember({ admin: crew, node, note }: MemberFaultOptions): In
 }
 
 /** A dead member's place is taken by a new node. At the end, the dead one starts once more, and has to see that it is out. */
-export function replaceMember({ admin: crew, node, note }: MemberFaultOptions, heir: string): Injection {
-  const { environment, pool } = crew;
+export function replaceMember({ admin, node, note }: MemberFaultOptions, heir: string): Injection {
+  const { environment, pool } = admin;
   let member: ClusterMember | undefined;
   /** The cluster has agreed; the new node votes once it has caught up. */
   let isAgreed = false;
@@ -124,11 +125,11 @@ export function replaceMember({ admin: crew, node, note }: MemberFaultOptions, h
     nodes: [node, heir],
     description: `${node}${note} killed and replaced by ${heir}`,
     inject: async (begins) => {
-      const { id } = (member = await spare(crew, node));
+      const { id } = (member = await spare(admin, node));
       await environment.kill(node);
       begins();
       await pool.add(heir, []);
-      await invite(crew, id, heir).catch(async (cause: unknown) => {
+      await invite(admin, id, heir).catch(async (cause: unknown) => {
         if (cause instanceof ChaosError && cause.code === 'fault_refused') {
           await giveUp();
           await environment.restart(node);
@@ -137,10 +138,10 @@ export function replaceMember({ admin: crew, node, note }: MemberFaultOptions, h
       });
       isAgreed = true;
     },
-    verify: () => proveVote(crew, heir, {}, member),
+    verify: () => proveVote(admin, heir, {}, member),
     undo: async () => {
-      if (isAgreed || (await isOut(crew, member))) pool.release(node);
-      else if ((await find(crew, heir)) === undefined) await giveUp();
+      if (isAgreed || (await isOut(admin, member))) pool.release(node);
+      else if ((await find(admin, heir)) === undefined) await giveUp();
       await environment.restart(node);
     },
   };

@@ -1,4 +1,5 @@
 import type { Bypass, LinkTraffic, Link } from '../environment/environment.ts';
+import { keyOf } from '../environment/link-key.ts';
 import type { Evidence, Measured } from './injection.ts';
 
 /** What the nodes sent each other, by `from>to`. */
@@ -21,7 +22,6 @@ export interface PartitionTraffic {
 const MAX_LINKS_NAMED = 4;
 const USE_PEERS = 'give each node only the addresses in `peers`, or run in containers';
 
-export const keyOf = ({ from, to }: Link): string => `${from}>${to}`;
 export const reverse = ({ from, to }: Link): Link => ({ from: to, to: from });
 export const includes = (links: readonly Link[], link: Link): boolean =>
   links.some(({ from, to }) => from === link.from && to === link.to);

@@ -1,9 +1,9 @@
 import type { Bypass, Environment, FaultClass, Link } from '../environment/environment.ts';
+import { keyOf } from '../environment/link-key.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
 import {
   includes,
   judgeTraffic,
-  keyOf,
   nameLinks,
   reverse,
   sparedLinks,

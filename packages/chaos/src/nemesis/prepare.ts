@@ -96,7 +96,7 @@ export async function prepare(
 
   /** An election may be under way. Another node in the leader's place would be another kind of fault. */
   async function awaitLeader(): Promise<string> {
-    for (let poll = 0; poll < LEADER_POLLS && !signal.aborted; poll++) {
+    for (let attempt = 0; attempt < LEADER_POLLS && !signal.aborted; attempt++) {
       const { leader } = await findRoles(environment);
       if (leader !== undefined) return leader;
       await wait(LEADER_POLL_MS, signal);
@@ -105,9 +105,9 @@ export async function prepare(
   }
 
   async function member(target: Target): Promise<MemberFaultOptions> {
-    const crew = new MemberAdmin(environment, signal);
+    const admin = new MemberAdmin(environment, signal);
     const { node, note } = await victim(target);
-    return { admin: crew, node, note };
+    return { admin, node, note };
   }
 
   async function victim(target: Target): Promise<{ environment: Environment; node: string; note: string }> {

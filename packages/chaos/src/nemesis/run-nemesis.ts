@@ -1,6 +1,7 @@
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import type { Evidence, FaultHead, Injection } from './injection.ts';
 import { Cuts } from './partition.ts';
 import { prepare } from './prepare.ts';
@@ -41,7 +42,7 @@ export async function runNemesis(options: NemesisOptions): Promise<void> {
     repeats: options.repeats ?? 0,
     untilMs: options.untilMs ?? Infinity,
     elapsedMs: options.elapsedMs ?? (() => performance.now() - begin),
-    wait: options.wait ?? waitFor,
+    wait: options.wait ?? pauseFor,
   });
   try {
     await nemesis.run();
@@ -216,17 +217,4 @@ function noEvidence(cause: unknown): Evidence {
 /** A fault whose victims are not known. */
 function withoutNodes({ id, action: { kind } }: PlannedFault): FaultHead {
   return { id, kind, nodes: [], description: kind };
-}
-
-async function waitFor(milliseconds: number, signal: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, milliseconds);
-    signal.addEventListener('abort', done);
-    if (signal.aborted) done();
-  });
 }

@@ -1,10 +1,11 @@
 import { setMaxListeners } from 'node:events';
 
 import { ChaosError } from '../errors.ts';
+import { GRACE_MS } from '../util/deadline.ts';
 import { formatDuration } from '../util/temporal.ts';
 
-/** After its signal, a call has a moment to say in its own words how it ended; less than `withDeadline` gives the guard. */
-const GRACE_MS = 50;
+/** Shorter than the grace of a `withDeadline` around the call, so that the guard's error, which names the call, comes first. */
+const CALL_GRACE_MS = GRACE_MS / 2;
 /** A timer of Node.js that is set to more fires at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -60,7 +61,7 @@ export class CallGuard {
         reject(ended());
       };
       const onAbort = (): void => {
-        grace = setTimeout(() => giveUp('after its signal was aborted'), GRACE_MS);
+        grace = setTimeout(() => giveUp('after its signal was aborted'), CALL_GRACE_MS);
       };
       let grace: NodeJS.Timeout | undefined;
       const timer = setTimeout(() => giveUp(`within ${formatDuration(timeoutMs)}`), timeoutMs);

@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
-import { setTimeout as delay } from 'node:timers/promises';
 
 import type { ClockSample } from '../check/results.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Recorder } from '../history/recorder.ts';
 import { withDeadline } from '../util/deadline.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import { formatDuration } from '../util/temporal.ts';
 
 /** What a node says of itself. */
@@ -113,8 +113,7 @@ export class ClusterMonitor {
     const { signal } = this.#end;
     while (!signal.aborted && continues()) {
       await act();
-      // The end of the watch ends the wait.
-      await delay(intervalMs, undefined, { signal }).catch(() => undefined);
+      await pauseFor(intervalMs, signal);
     }
   }
 

@@ -56,7 +56,7 @@ export async function executeExperiment(
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const { nodes, callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const guard = new CallGuard();
-  const place = {
+  const environmentOptions = {
     nodes,
     runId: randomBytes(4).toString('hex'),
     directory: folder.path,
@@ -64,7 +64,7 @@ export async function executeExperiment(
   };
   const made = await guard
     .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
-      checkEnvironment(await experiment.makeEnvironment(place)),
+      checkEnvironment(await experiment.makeEnvironment(environmentOptions)),
     )
     .catch(async (error: unknown) => {
       await folder.remove();

@@ -173,8 +173,8 @@ export class Run {
 
   /** Undefined if the run was interrupted. A mistake in `status` ends the wait at once. */
   async #awaitLeader(timeoutMs: number): Promise<Leader | undefined> {
-    const { misuse: mistake } = this.#guard;
-    const mistaken = once(mistake, 'abort').then(() => undefined);
+    const { misuse } = this.#guard;
+    const mistaken = once(misuse, 'abort').then(() => undefined);
     const leader = await Promise.race([
       this.monitor.waitForLeader(timeoutMs, this.#interrupted),
       mistaken,
@@ -189,7 +189,7 @@ export class Run {
         { cause: error },
       );
     });
-    mistake.throwIfAborted();
+    misuse.throwIfAborted();
     return leader;
   }
 

@@ -12,8 +12,10 @@ async function draw(steer: number, workers: number): Promise<Plan[]> {
   for await (const drawn of drawPlans({ first: 1, last: 150 * steer }, {}, steer)) {
     plans.push(drawn.plan);
     if (running.push(drawn) < workers) continue;
-    for (const { plan, onResult: tell } of running.splice(0).reverse())
-      tell?.(resultOf(plan, null, { steps: 30_000, met: [plan.size === 7 ? `${plan.seed}` : 'the usual'] }));
+    for (const { plan, onResult } of running.splice(0).reverse())
+      onResult?.(
+        resultOf(plan, null, { steps: 30_000, met: [plan.size === 7 ? `${plan.seed}` : 'the usual'] }),
+      );
   }
   return plans;
 }

@@ -31,8 +31,8 @@ export async function* drawPlans(
     const plan = steering.choose(
       Array.from({ length }, (_, position) => choosePlan(seed + position, overrides)),
     );
-    let report: DrawnPlan['onResult'] = () => undefined;
-    ahead.push(new Promise((resolve) => (report = resolve)));
-    yield { plan, onResult: report };
+    let onResult: DrawnPlan['onResult'] = () => undefined;
+    ahead.push(new Promise((resolve) => (onResult = resolve)));
+    yield { plan, onResult };
   }
 }

@@ -138,9 +138,9 @@ class SeedsRun {
     while (!this.#isInterrupted) {
       const next = await plans.next();
       if (next.done === true) return;
-      const { plan, onResult: tell } = next.value;
+      const { plan, onResult } = next.value;
       const outcome = await this.#pool.run(plan, { traceFile: this.#options.traceFile ?? null });
-      tell?.(outcome.type === 'result' ? outcome.result : null);
+      onResult?.(outcome.type === 'result' ? outcome.result : null);
       this.#record(plan.seed, outcome);
       this.#toReport();
     }

@@ -1,7 +1,7 @@
 import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
 
 /** After the signal, `act` has a moment to say in its own words how it ended. */
-const GRACE_MS = 100;
+export const GRACE_MS = 100;
 
 /**
  * Gives `act` a signal that is aborted after `milliseconds`, or when `signal` is, and waits no

@@ -58,11 +58,11 @@ export function checkOrder(
 ): readonly KeysViolation[] {
   const violations: KeysViolation[] = [];
   // Operations say more than those who watch, who know of a revision first.
-  const told = observationsIn(operations, writes, []);
-  const poll = (name: string, from: number, revision: number, isMaker: boolean): void => {
+  const answered = observationsIn(operations, writes, []);
+  const check = (name: string, from: number, revision: number, isMaker: boolean): void => {
     const isTooLow = (one: RevisionObservation | null): boolean =>
       one !== null && (revision < one.revision || (revision === one.revision && isMaker));
-    const before = [told.before(from), observations.before(from)].find(isTooLow) ?? null;
+    const before = [answered.before(from), observations.before(from)].find(isTooLow) ?? null;
     if (before === null) return;
     const what = isMaker ? `made revision ${revision}` : `saw the store at revision ${revision}`;
     violations.push({
@@ -75,12 +75,12 @@ export function checkOrder(
     const { answer, request, from } = operation;
     if (answer?.did !== 'txn' || answer.revision === undefined) continue;
     if (request.do === 'read' && request.isLocal === true) continue;
-    poll(nameOf(operation), from, answer.revision, makers.get(answer.revision) === operation);
+    check(nameOf(operation), from, answer.revision, makers.get(answer.revision) === operation);
   }
   const names = new Map<number, KeyWrite>();
   for (const write of writes) {
     const { name, from, revision } = write;
-    poll(name, from, revision, true);
+    check(name, from, revision, true);
     const source = makers.get(revision);
     const other =
       names.get(revision)?.name ?? (source !== undefined && 'from' in source ? nameOf(source) : null);

@@ -11,7 +11,11 @@ import type { KeysViolation } from './violation.ts';
  * Checks what a watch was told against what happened: revisions in their order, each once and in one piece, none left out whatever
  * became of connections, nothing that was not asked for, keys as they were before, and no progress ahead of what was told.
  */
-export function checkWatch(watchLog: WatchLog, replayed: Replayed, changeLog: ChangeLog): KeysViolation | null {
+export function checkWatch(
+  watchLog: WatchLog,
+  replayed: Replayed,
+  changeLog: ChangeLog,
+): KeysViolation | null {
   const { name, since, parts } = watchLog;
   const wanted = wantedOf(watchLog, replayed, changeLog);
   let [last, next] = [since - 1, 0];

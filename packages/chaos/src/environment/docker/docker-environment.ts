@@ -21,14 +21,14 @@ import type {
   NodeAddress,
   ProcessCount,
 } from '../environment.ts';
-import { freePorts } from '../local/free-ports.ts';
+import { freePorts } from '../free-ports.ts';
 import type { ContainerSpec, NodeCommand, SystemUnderTest } from '../system.ts';
 import { clockFiles, stageClockFiles, type ClockFiles } from './clock-files.ts';
+import { ContainerNetwork } from './container-network.ts';
 import { ContainerNode } from './container-node.ts';
 import { engineVersion } from './docker-cli.ts';
 import { prepareImage } from './image.ts';
 import { removeLeftovers, removeRun } from './labels.ts';
-import { ContainerNetwork } from './container-network.ts';
 import { networkNames } from './networks.ts';
 
 /** A busy engine answers slowly. The choice `auto` has made a quicker check before. */

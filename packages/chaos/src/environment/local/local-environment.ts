@@ -2,6 +2,7 @@ import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { removeFolderAtExit } from '../cleanup/remove-at-exit.ts';
 import {
   awaitSetting,
   checkClockSetting,
@@ -11,7 +12,6 @@ import {
   shimEnvironment,
   shimSetting,
 } from '../clock/clock-control.ts';
-import { removeFolderAtExit } from '../cleanup/remove-at-exit.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
 import type {
   Bypass,
@@ -30,11 +30,11 @@ import type {
   NodeAddress,
   ProcessCount,
 } from '../environment.ts';
+import { freePorts } from '../free-ports.ts';
+import { NodeProcess } from '../processes/node-process.ts';
 import { ProxyNetwork } from '../proxy/proxy-network.ts';
 import type { NodeCommand, SystemUnderTest } from '../system.ts';
 import { findBypasses } from './bypasses.ts';
-import { freePorts } from './free-ports.ts';
-import { NodeProcess } from './node-process.ts';
 
 const preloaded = (name: string): string =>
   fileURLToPath(new URL(`../../../src/environment/local/${name}`, import.meta.url));

@@ -1,8 +1,7 @@
 import type { LinkTraffic, Link } from '../environment.ts';
+import { keyOf } from '../link-key.ts';
 import type { Channel } from './connection.ts';
 import { LinkProxy, type Destination, type HostPort } from './link-proxy.ts';
-
-const keyOf = ({ from, to }: Link): string => `${from}>${to}`;
 
 /**
  * A network of one proxy per directed link, in this process. A cut of a → b loses all that a sends to b: on the

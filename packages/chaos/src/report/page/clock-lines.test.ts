@@ -27,7 +27,9 @@ describe('clockLines', () => {
       sample('n1', 50, -58_002),
     ];
     const [line] = clockLines(['n1'], samples, [kill]);
-    expect(line!.incarnations.map((incarnation) => incarnation.map((each) => each.monotonicOffsetMs))).toEqual([
+    expect(
+      line!.incarnations.map((incarnation) => incarnation.map((each) => each.monotonicOffsetMs)),
+    ).toEqual([
       [0, 100],
       [0, -2],
     ]);

@@ -30,7 +30,7 @@ export function clockLines(
       incarnation = number;
       incarnations.at(-1)!.push(sample);
     }
-    return { node, lives: incarnations.map(fromFirst) };
+    return { node, incarnations: incarnations.map(fromFirst) };
   });
 }
 

@@ -6,8 +6,8 @@ import { promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
 
-import { freePorts } from '../../environment/local/free-ports.ts';
-import { NodeProcess } from '../../environment/local/node-process.ts';
+import { freePorts } from '../../environment/free-ports.ts';
+import { NodeProcess } from '../../environment/processes/node-process.ts';
 import type { NodeCommand } from '../../environment/system.ts';
 import { attempt } from '../../sim/features/host.ts';
 import type { Rebuilds } from '../../sim/features/operator.ts';
@@ -132,10 +132,18 @@ export class ProcessCluster {
   #commandOf(node: Node): NodeCommand {
     const first = this.#first;
     const list = this.#nodes.map(({ name, peers }) => `${name}=${peers}`).join();
-    const place = first === null ? ['--cluster', list] : first === node ? [] : ['--join', first.peers];
+    const bootstrap = first === null ? ['--cluster', list] : first === node ? [] : ['--join', first.peers];
     return {
       argv: [
-        ...[process.execPath, packagedServer(), '--node-id', node.name, '--data-dir', node.data, ...place],
+        ...[
+          process.execPath,
+          packagedServer(),
+          '--node-id',
+          node.name,
+          '--data-dir',
+          node.data,
+          ...bootstrap,
+        ],
         ...['--listen-clients', node.clients, '--listen-peers', node.peers],
         ...['--election-timeout-ms', String(this.#run.plan.electionTimeoutMs), '--log-format', 'json'],
       ],

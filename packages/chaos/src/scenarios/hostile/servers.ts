@@ -1,8 +1,8 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { freePorts } from '../../environment/local/free-ports.ts';
-import { NodeProcess } from '../../environment/local/node-process.ts';
+import { freePorts } from '../../environment/free-ports.ts';
+import { NodeProcess } from '../../environment/processes/node-process.ts';
 import type { NodeCommand } from '../../environment/system.ts';
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { ServerPorts } from './kind.ts';
@@ -50,19 +50,19 @@ export class ServerGroup {
       return { id, ports: own, health, clientUrl: `http://127.0.0.1:${own.clients}` };
     });
     const peers = new Map(slots.map(({ id, ports: { peers } }) => [id, `127.0.0.1:${peers}`]));
-    const servers = slots.map((place): Server => {
-      const system = seaworthyServer({ flags: [...FLAGS, '--listen-health', place.health] });
+    const servers = slots.map((slot): Server => {
+      const system = seaworthyServer({ flags: [...FLAGS, '--listen-health', slot.health] });
       const command = system.command({
-        id: place.id,
+        id: slot.id,
         clusterId: 'hostile',
-        listenClients: `127.0.0.1:${place.ports.clients}`,
-        listenPeers: `127.0.0.1:${place.ports.peers}`,
-        clientUrl: place.clientUrl,
+        listenClients: `127.0.0.1:${slot.ports.clients}`,
+        listenPeers: `127.0.0.1:${slot.ports.peers}`,
+        clientUrl: slot.clientUrl,
         peers,
-        dataDir: join(directory, 'data', place.id),
+        dataDir: join(directory, 'data', slot.id),
       });
-      const logFile = join(directory, `${place.id}.log`);
-      return { ...place, logFile, process: new NodeProcess(place.id, limited(command), logFile) };
+      const logFile = join(directory, `${slot.id}.log`);
+      return { ...slot, logFile, process: new NodeProcess(slot.id, limited(command), logFile) };
     });
     const group = new ServerGroup(servers, join(directory, 'data'));
     await Promise.all(servers.map((server) => server.process.start()));

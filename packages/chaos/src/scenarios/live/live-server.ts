@@ -90,7 +90,7 @@ function stream(response: ServerResponse, feed: LiveFeed): void {
 async function injectFault(
   asked: IncomingMessage,
   response: ServerResponse,
-  { nemesis: storm, token }: LiveServerOptions,
+  { nemesis, token }: LiveServerOptions,
 ): Promise<void> {
   const given = Buffer.from(String(asked.headers['x-storm-token'] ?? ''));
   const known = Buffer.from(token);
@@ -106,13 +106,13 @@ async function injectFault(
   const parsed = faultCommandSchema.safeParse(JSON.parse(Buffer.concat(pieces).toString()));
   if (!parsed.success)
     return sendJson(response, 400, { error: parsed.error.issues[0]?.message ?? 'an unknown deed' });
-  await storm.apply(parsed.data);
-  sendJson(response, 200, storm.state);
+  await nemesis.apply(parsed.data);
+  sendJson(response, 200, nemesis.state);
 }
 
 /** The one that is named, or one that is not known to be hurt. */
-function nodeFor({ environment, nemesis: storm }: LiveServerOptions, name: string | undefined): string {
-  const { stopped, frozen, cut } = storm.state;
+function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | undefined): string {
+  const { stopped, frozen, cut } = nemesis.state;
   const isDown = (id: string): boolean => stopped.includes(id) || frozen.includes(id);
   const cutFrom = (id: string): number => cut.filter(({ from }) => from === id).length;
   const [best] = [...environment.nodes]

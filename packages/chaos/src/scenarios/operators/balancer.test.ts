@@ -132,7 +132,10 @@ describe('through a balancer, where the advertised addresses lead nowhere', () =
         unknown
       >;
     const path = `/${String((await send(servers[0], 'POST', '?consistency=serializable'))['id'])}`;
-    expect(await send(servers[1], 'GET', `${path}/0`)).toMatchObject({ code: 'misdirected', retryable: true });
+    expect(await send(servers[1], 'GET', `${path}/0`)).toMatchObject({
+      code: 'misdirected',
+      retryable: true,
+    });
     expect(await send(servers[1], 'DELETE', path)).toMatchObject({ code: 'misdirected', retryable: true });
     await send(servers[0], 'DELETE', path);
     expect(await send(servers[0], 'GET', `${path}/0`)).toMatchObject({

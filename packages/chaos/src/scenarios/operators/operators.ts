@@ -67,9 +67,9 @@ export class Operators implements Nemesis {
   #problem: string | null = null;
   #formerToken: string | null = null;
 
-  constructor({ system, connector: entrance, older, timeLimitMs }: OperatorsOptions) {
+  constructor({ system, connector, older, timeLimitMs }: OperatorsOptions) {
     this.#timeLimitMs = timeLimitMs;
-    this.#connector = entrance;
+    this.#connector = connector;
     this.#older = older;
     const { container } = system;
     this.system = {
@@ -102,7 +102,7 @@ export class Operators implements Nemesis {
 
   readonly makeClient: MakeClient = () => {
     const client = new RolloutClient({
-      entrance: this.#connector,
+      connector: this.#connector,
       ca: this.#ca,
       onFailure: (what) => this.#failures.push(what),
     });

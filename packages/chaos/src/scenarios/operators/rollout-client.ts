@@ -11,7 +11,7 @@ const PERMANENT_ERRORS =
 const AUTH_ERRORS = /^(?:unauthenticated|permission_denied)\b/;
 
 export interface RolloutClientOptions {
-  readonly entrance: TlsUpgradeConnector;
+  readonly connector: TlsUpgradeConnector;
   /** The authority of the certificates that servers will have. */
   readonly ca: string;
   /** Is told of each request that failed for good, though its client had repeated it until its time was up. */
@@ -36,19 +36,19 @@ export class RolloutClient implements TestClient {
   /** Whether it reaches the cluster as it should by now. */
   get isUpToDate(): boolean {
     return (
-      !(this.#client instanceof LibraryClient) || this.#isEncrypted === this.#options.entrance.isEncrypted
+      !(this.#client instanceof LibraryClient) || this.#isEncrypted === this.#options.connector.isEncrypted
     );
   }
 
   async open(context: ClientContext): Promise<void> {
-    const { entrance, ca } = this.#options;
+    const { connector, ca } = this.#options;
     this.#context = context;
     if (context.routing !== 'follow') {
-      this.#client = new HttpClient({ ask: (request, signal) => entrance.send(request, signal) });
+      this.#client = new HttpClient({ ask: (request, signal) => connector.send(request, signal) });
       return await this.#client.open({ ...context, timeoutMs: Math.min(ONE_NODE_MS, context.timeoutMs) });
     }
     const settings = { discover: true, attemptTimeoutMs: 1000 };
-    this.#isEncrypted = entrance.isEncrypted;
+    this.#isEncrypted = connector.isEncrypted;
     this.#client = new LibraryClient(this.#isEncrypted ? { ...settings, tls: { ca }, ...CLIENTS } : settings);
     const nodes = context.nodes.map((node) =>
       this.#isEncrypted ? { ...node, clientUrl: encrypted(node.clientUrl) } : node,

@@ -36,7 +36,12 @@ function watch(isGuest = false): OpenWatch {
 }
 
 function hold(key: string, signal: AbortSignal = new AbortController().signal): Holding {
-  const holding = { client: key, signal, ttlMs: 1_000, lock: { name: 'job', key, hearsOfDeletion: true } };
+  const holding = {
+    client: key,
+    signal,
+    ttlMs: 1_000,
+    lock: { name: 'job', key, isNotifiedOfDeletion: true },
+  };
   checks.holders.acquired(holding);
   return holding;
 }

@@ -6,8 +6,12 @@ export interface Holding {
   readonly client: string;
   readonly signal: AbortSignal;
   readonly ttlMs: number;
-  /** Null for a lease. `hearsOfDeletion`: the mutex of etcd's client watches only its lease. */
-  readonly lock: { readonly name: string; readonly key: string; readonly isNotifiedOfDeletion: boolean } | null;
+  /** Null for a lease. `isNotifiedOfDeletion`: the mutex of etcd's client watches only its lease. */
+  readonly lock: {
+    readonly name: string;
+    readonly key: string;
+    readonly isNotifiedOfDeletion: boolean;
+  } | null;
 }
 
 /** Checks that locks exclude each other, and that holders hear of their losses. */

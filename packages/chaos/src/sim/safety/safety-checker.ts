@@ -137,7 +137,9 @@ function leadsAsMember({ id, role, term, commit, configuration, configurationInd
 
 /** After a restart, a node need not know what was committed, nor a term that was not durable. */
 function monotonic(before: Observation, now: Observation, sameIncarnation: boolean): void {
-  const names = sameIncarnation ? (['term', 'commit', 'applied', 'snapshot'] as const) : (['snapshot'] as const);
+  const names = sameIncarnation
+    ? (['term', 'commit', 'applied', 'snapshot'] as const)
+    : (['snapshot'] as const);
   for (const name of names)
     assertProperty(
       now[name] >= before[name],

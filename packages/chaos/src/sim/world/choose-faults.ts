@@ -34,12 +34,17 @@ const KINDS: readonly Kind[] = [
 const DISRUPTIVE: readonly Kind[] = ['crash', 'partition', 'transfer'];
 
 /** Draws the faults of a run, and what its operators do. `people` is the operators' source of chance. */
-export function chooseFaults(random: SeededRandom, plan: Plan, operatorRandom: SeededRandom): readonly Fault[] {
+export function chooseFaults(
+  random: SeededRandom,
+  plan: Plan,
+  operatorRandom: SeededRandom,
+): readonly Fault[] {
   const enabled = KINDS.filter(() => random.chance(0.4)).filter(
     (kind) => kind !== 'membership' || plan.changedBy !== 'operators',
   );
   const hasDamage = enabled.includes('damage');
-  const operations = plan.changedBy === 'operators' ? OPERATIONS.filter(() => operatorRandom.chance(0.5)) : [];
+  const operations =
+    plan.changedBy === 'operators' ? OPERATIONS.filter(() => operatorRandom.chance(0.5)) : [];
   // What a damaged disk held is beyond repair: removing the others would then lose what they agreed upon.
   const kinds = enabled.filter((kind) => kind !== 'membership' || !hasDamage);
   const safe = operations.filter((operation) => operation !== 'members' || !hasDamage);
@@ -54,7 +59,11 @@ export function chooseFaults(random: SeededRandom, plan: Plan, operatorRandom: S
     const fault = chooseFault(random, plan, random.pick(kinds), atMs, fragile);
     if (fault !== null) faults.push(fault);
   }
-  return [...faults, ...chooseUpgrades(operatorRandom, plan), ...chooseOperations(operatorRandom, plan, safe)];
+  return [
+    ...faults,
+    ...chooseUpgrades(operatorRandom, plan),
+    ...chooseOperations(operatorRandom, plan, safe),
+  ];
 }
 
 /** Node by node, in any order, and sometimes all at once. */

@@ -46,7 +46,10 @@ export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan
   // People have chances of their own: the weather is the same with and without them.
   const operatorRandom = new SeededRandom(seed ^ 0x0b5);
   const operated = chooseOperators(operatorRandom, plan, overrides);
-  return { ...addStress({ ...operated, faults: chooseFaults(random, operated, operatorRandom) }), ...overrides };
+  return {
+    ...addStress({ ...operated, faults: chooseFaults(random, operated, operatorRandom) }),
+    ...overrides,
+  };
 }
 
 function chooseOperators(operatorRandom: SeededRandom, plan: Plan, overrides: Partial<Plan>): Plan {

@@ -185,19 +185,19 @@ export class Clients {
   }
 
   #next(process: Process): void {
-    const { scheduler, throttle: lulls, plan } = this.#world;
+    const { scheduler, throttle, plan } = this.#world;
     const { nowMs } = scheduler;
     const { pace, inBursts } = process;
     const call = (): void => {
       if (!this.#stopped) this.#execute(process, this.#chooseFor(process), () => this.#next(process));
     };
-    if (!inBursts) lulls.after(pace.next(nowMs), call);
+    if (!inBursts) throttle.after(pace.next(nowMs), call);
     else if ((plan.lulls ?? 1) === 1) {
       const waitMs = Math.max(0, BURST_EVERY_MS - (nowMs % BURST_EVERY_MS) - BURST_MS);
       scheduler.schedule(waitMs + pace.next(nowMs + waitMs), call);
-    } else if (lulls.burst !== null && lulls.burst % PEAK_EVERY_BURSTS === 0)
+    } else if (throttle.burst !== null && throttle.burst % PEAK_EVERY_BURSTS === 0)
       scheduler.schedule(pace.next(nowMs), call);
-    else lulls.onNextBurst(() => this.#next(process));
+    else throttle.onNextBurst(() => this.#next(process));
   }
 
   #chooseFor({ number, reads }: Process): Invocation {

@@ -50,9 +50,9 @@ export class FaultInjector {
   }
 
   schedule(faults: readonly Fault[]): void {
-    const { scheduler, throttle: lulls } = this.#world;
+    const { scheduler, throttle } = this.#world;
     for (const fault of faults) {
-      if (DISTURBING.has(fault.type)) scheduler.schedule(fault.atMs - LEAD_MS, () => lulls.startBurst());
+      if (DISTURBING.has(fault.type)) scheduler.schedule(fault.atMs - LEAD_MS, () => throttle.startBurst());
       if (fault.type === 'old-disk')
         scheduler.schedule(fault.copiedMs, () => this.#operators?.staleDisks.keepCopy(fault));
       else scheduler.schedule(fault.atMs, () => this.#await(fault));
@@ -60,9 +60,9 @@ export class FaultInjector {
   }
 
   #await(fault: Fault): void {
-    const { triggers: moments, scheduler } = this.#world;
+    const { triggers, scheduler } = this.#world;
     if (fault.when === undefined) return this.#begin(fault, null);
-    moments.wait(fault.when, (here) => {
+    triggers.wait(fault.when, (here) => {
       const isClean = fault.type === 'crash' && fault.survival === null;
       if (INSTANT.has(fault.type) && !isClean) this.#begin(fault, here);
       else scheduler.schedule(0, () => this.#begin(fault, here));
@@ -76,8 +76,8 @@ export class FaultInjector {
 
   /** Ends everything that lasts, and starts everybody who can be started. */
   healAll(): void {
-    const { network, nodes, triggers: moments } = this.#world;
-    moments.clear();
+    const { network, nodes, triggers } = this.#world;
+    triggers.clear();
     this.#cuts.clear();
     this.#world.cuts.clear();
     this.#world.clientLoss = 0;

@@ -68,13 +68,13 @@ export class KeysClients {
   }
 
   start(context: Omit<Parameters<TestClient['open']>[0], 'process'>): void {
-    const { plan, scheduler, throttle: lulls } = this.#world;
+    const { plan, scheduler, throttle } = this.#world;
     const rate = this.#load.operationsPerSecond / this.#load.clients;
     for (const process of this.#processes) {
       void process.client.open({ ...context, process: process.number });
       const pace = new Stagger(plan.seed + process.number, rate, 0);
       const next = (): void => {
-        lulls.after(pace.next(scheduler.nowMs), () => {
+        throttle.after(pace.next(scheduler.nowMs), () => {
           if (!this.#stopped) this.#execute(process, this.#workload.next(process.number), next);
         });
       };

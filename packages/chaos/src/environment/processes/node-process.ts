@@ -6,10 +6,10 @@ import { dirname } from 'node:path';
 import { ChaosError, messageOf } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import type { ProcessCount } from '../environment.ts';
-import { newMarker, openMarkerFile, withMarker, type Launch } from '../processes/marker.ts';
-import { HAS_PROC, isStopped, readProcessTable } from '../processes/process-table.ts';
-import { ProcessTree, type TreeRecord } from '../processes/process-tree.ts';
 import type { NodeCommand } from '../system.ts';
+import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts';
+import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
+import { ProcessTree, type TreeRecord } from './process-tree.ts';
 
 /** A node that has not ended by itself so long after it was asked to is killed. */
 const END_MS = 10_000;

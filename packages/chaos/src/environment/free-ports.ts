@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 
-import { ChaosError } from '../../errors.ts';
+import { ChaosError } from '../errors.ts';
 
 // Below the range from which systems give ports to outgoing connections, so that nothing takes the port of a node
 // while the node is down.

@@ -1,0 +1,26 @@
+import { readFile } from 'node:fs/promises';
+
+import { ChaosError, messageOf } from '../errors.ts';
+
+/** Where the caller is; task runners change the working directory. */
+export function startFolder(): string {
+  return process.env['INIT_CWD'] ?? process.cwd();
+}
+
+/** Throws `bad_arguments`. `shown` is the path as the user typed it; `unreadable` begins the message if the file cannot be read. */
+export async function readJsonFile(
+  path: string,
+  { shown = path, unreadable }: { readonly shown?: string; readonly unreadable: string },
+): Promise<unknown> {
+  let text: string;
+  try {
+    text = await readFile(path, 'utf8');
+  } catch (cause) {
+    throw new ChaosError('bad_arguments', `${unreadable} ${shown}: ${messageOf(cause)}`, { cause });
+  }
+  try {
+    return JSON.parse(text) as unknown;
+  } catch (cause) {
+    throw new ChaosError('bad_arguments', `${shown}: expected JSON (${messageOf(cause)})`, { cause });
+  }
+}
