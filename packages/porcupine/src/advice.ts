@@ -9,7 +9,7 @@ import type { CheckResult, PartitionResult } from './result.ts';
 /** Where `nil` may be what Knossos takes it for. */
 const OF_JEPSEN: ReadonlySet<HistoryFormat | undefined> = new Set(['edn', 'jepsen-txt', 'jepsen-log']);
 
-/** What decides a history without a search; as in the README. */
+/** What decides a history without a search; as in docs/reference/checker-models.md. */
 const QUICK: Readonly<Record<string, string>> = {
   register: 'every value is written once, and a refused cas tells what it found',
   'cas-register': 'every value is written once, and a refused cas tells what it found',

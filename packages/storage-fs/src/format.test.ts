@@ -9,7 +9,7 @@ import { chunksOf, DIRECTORY, load } from './testing/opened.test.support.ts';
 import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
 /*
- * Reads the bytes as FORMAT.md says, with none of the code that writes them. When this fails, the format has changed:
+ * Reads the bytes as docs/internals/storage-format.md says, with none of the code that writes them. When this fails, the format has changed:
  * then its number must, too.
  */
 
@@ -37,9 +37,12 @@ function position16(bytes: Buffer, at: number): readonly [bigint, bigint] {
 }
 
 describe('format 1', () => {
-  it('has this identity, which FORMAT.md shows', async () => {
+  it('has this identity, which the manual shows', async () => {
     const text = bytesOf(await written(), 'identity').toString();
-    const document = await readFile(new URL('../FORMAT.md', import.meta.url), 'utf8');
+    const document = await readFile(
+      new URL('../../../docs/internals/storage-format.md', import.meta.url),
+      'utf8',
+    );
     expect(document).toContain(text);
     const body = 'seaworthy storage format 1\n{"clusterId":"harbour","nodeId":"n1"}\n';
     expect(text).toBe(`${body}crc32 ${crc32(body).toString(16).padStart(8, '0')}\n`);

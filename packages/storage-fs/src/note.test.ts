@@ -39,12 +39,14 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('two');
   });
 
-  it('has these bytes, which FORMAT.md shows', async () => {
+  it('has these bytes, which the manual shows', async () => {
     const body = 'seaworthy note format 1\n{"any":"bytes"}';
     const checksum = crc32(body).toString(16).padStart(8, '0');
     const text = Buffer.from((await withNote('{"any":"bytes"}')).contents(NOTE)).toString();
     expect(text).toBe(`${body}\ncrc32 ${checksum}\n`);
-    expect(await readFile(new URL('../FORMAT.md', import.meta.url), 'utf8')).toContain(text);
+    expect(
+      await readFile(new URL('../../../docs/internals/storage-format.md', import.meta.url), 'utf8'),
+    ).toContain(text);
   });
 
   it('may hold anything: nothing, any byte, and 64 KiB of it, but no more', async () => {

@@ -1,4 +1,5 @@
 export { freeBasePort, freePort, freePorts } from './free-ports.ts';
+export { codeSpans, ManualPage } from './manual.ts';
 export { moduleOf, NODE_FLAGS, programArgs } from './program-args.ts';
 export { TestProcess } from './test-process.ts';
 export { until } from './until.ts';

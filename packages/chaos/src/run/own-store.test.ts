@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { NODE_FLAGS } from '@seaworthy/test-support';
+import { ManualPage, NODE_FLAGS } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/own-store/test.mjs', import.meta.url));
@@ -20,7 +20,7 @@ it('the example of a system of one’s own runs, and loses what its first node k
   }
 });
 
-it('the README shows it as it is', async () => {
-  const readme = await readFile(new URL('../../README.md', import.meta.url), 'utf8');
-  expect(readme).toContain(`\`\`\`js\n${await readFile(EXAMPLE, 'utf8')}\`\`\``);
+it('the manual shows it as it is', async () => {
+  const samples = ManualPage.read('guides/test-your-system.md').blocks('js');
+  expect(samples).toContain(await readFile(EXAMPLE, 'utf8'));
 });

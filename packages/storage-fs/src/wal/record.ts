@@ -12,7 +12,7 @@ import {
 
 import { align8, readUint53, writeUint53 } from './numbers.ts';
 
-/** See FORMAT.md. Every record begins with a header of this size, at a multiple of eight. */
+/** See docs/internals/storage-format.md. Every record begins with a header of this size, at a multiple of eight. */
 export const RECORD_HEADER_BYTES = 24;
 /** Term and index of an entry stand before its data. */
 export const ENTRY_PREFIX_BYTES = 16;

@@ -97,7 +97,7 @@ function encodedEntriesSize(entries: readonly Entry[]): number {
   return size;
 }
 
-/** Encodes one message; FORMAT.md has the layout. */
+/** Encodes one message; docs/internals/peer-protocol.md has the layout. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new ByteWriter(encodedMessageSize(message));
   writeMessage(writer, message);

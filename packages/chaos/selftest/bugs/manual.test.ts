@@ -1,0 +1,18 @@
+import { ManualPage } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
+
+import { PLANTED_BUGS } from './catalog.ts';
+import type { PlantedBug } from './planted-bug.ts';
+
+function huntedWith({ overrides, needsFeatures = false }: PlantedBug): string {
+  if (overrides?.faults !== undefined) return 'a hand-written schedule of faults';
+  if (overrides !== undefined) return 'generated faults, but a prescribed network or cluster size';
+  return needsFeatures ? 'generated plans that have `features`' : 'generated plans';
+}
+
+it('the manual says how many planted bugs are hunted with which plans', () => {
+  const counts = new Map([['in total', PLANTED_BUGS.length]]);
+  for (const plans of PLANTED_BUGS.map(huntedWith)) counts.set(plans, (counts.get(plans) ?? 0) + 1);
+  const rows = ManualPage.read('internals/self-tests.md').section('Planted bugs').rows();
+  expect(new Map(rows.map(([count, plans]) => [plans, Number(count)]))).toEqual(counts);
+});

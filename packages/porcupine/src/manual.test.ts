@@ -1,0 +1,47 @@
+import { codeSpans, ManualPage } from '@seaworthy/test-support';
+import { describe, expect, it } from 'vitest';
+
+import { USAGE } from './cli/command.ts';
+import { HISTORY_FORMATS } from './history/format.ts';
+import * as library from './index.ts';
+import type { BuiltInModel } from './models/built-in.ts';
+
+/** The operations that a model reads, as its error for an unknown one lists them. */
+function operationsOf(model: BuiltInModel): string[] {
+  try {
+    library.readHistory([{ process: 0, type: 'invoke', f: 'unheard-of', key: 'k' }], model);
+  } catch (error) {
+    if (error instanceof library.HistoryError) return error.expected.replace(/.*one of /, '').split(', ');
+  }
+  throw new Error(`the model ${model.name} did not refuse an unknown operation`);
+}
+
+describe('the manual', () => {
+  const models = ManualPage.read('reference/checker-models.md');
+
+  it('lists the input formats', () => {
+    const formats = ManualPage.read('reference/checker-formats.md').section('Formats');
+    expect(formats.names()).toEqual([...HISTORY_FORMATS].sort());
+  });
+
+  it('lists the flags of the command', () => {
+    const flags = USAGE.match(/(?<=^ {2})--(?!help|version)[a-z-]+(?: [A-Z]+)?/gm) ?? [];
+    expect(ManualPage.read('reference/checker.md').section('Command').names()).toEqual(flags.sort());
+  });
+
+  it('lists the models', () => {
+    expect(models.section('Built-in models').names()).toEqual([...library.builtInModels.keys()].sort());
+  });
+
+  it.each([...library.builtInModels])('gives the export and the operations of %s', (name, model) => {
+    const rows = models.section('Built-in models').rows();
+    const [, exported = '', operations = ''] = rows.find(([first]) => first === `\`${name}\``) ?? [];
+    expect(Reflect.get(library, codeSpans(exported).join())).toBe(model);
+    expect(codeSpans(operations).sort()).toEqual(operationsOf(model).sort());
+  });
+
+  it('lists the models that have a fast path', () => {
+    const fast = [...library.builtInModels.values()].filter(({ fastPaths = [] }) => fastPaths.length > 0);
+    expect(models.section('Fast paths').names()).toEqual(fast.map(({ name }) => name).sort());
+  });
+});
