@@ -50,8 +50,8 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'kv-server/src/machine/sessions/once.ts',
-        find: 'sequence, floor }: SessionMark,',
-        replace: 'sequence, floor, op }: SessionMark & { op: string },',
+        find: 'sequence, floor }: IdempotencyKey,',
+        replace: 'sequence, floor, op }: IdempotencyKey & { op: string },',
       },
       // A repeated transaction would be noticed by the check of ordered keys, and hide whether a repeated put is.
       {

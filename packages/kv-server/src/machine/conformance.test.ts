@@ -1,5 +1,11 @@
 import { logIndex, term, type Entry, type Random } from '@seaworthy/core';
-import { encodeCommand, NO_SESSION, stampTime, type Request, type SessionMark } from '@seaworthy/client/wire';
+import {
+  encodeCommand,
+  NO_SESSION,
+  stampTime,
+  type Request,
+  type IdempotencyKey,
+} from '@seaworthy/client/wire';
 import { SeededRandom, stateMachineConformance, type StateMachineHarness } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
@@ -50,7 +56,7 @@ class Client {
     }
   }
 
-  #mark(): SessionMark {
+  #mark(): IdempotencyKey {
     if (this.#below(3) === 0) return NO_SESSION;
     const sequence = this.#below(9);
     const floor = this.#below(3) === 0 ? this.#below(sequence + 2) : 0;

@@ -5,7 +5,7 @@ import {
   stampTime,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
@@ -30,7 +30,7 @@ class Replica {
     return this.machine.apply([this.entry(data)])[0] as Replies;
   }
 
-  run(request: Request, mark: SessionMark = NO_SESSION, time = 0): Reply {
+  run(request: Request, mark: IdempotencyKey = NO_SESSION, time = 0): Reply {
     const data = encodeCommand(request, mark);
     stampTime(data, time);
     return this.apply(data)[0] as Reply;
@@ -164,7 +164,11 @@ describe('the data model', () => {
 });
 
 describe('sessions', () => {
-  const mark = (session: number, sequence: number, floor = 1): SessionMark => ({ session, sequence, floor });
+  const mark = (session: number, sequence: number, floor = 1): IdempotencyKey => ({
+    session,
+    sequence,
+    floor,
+  });
 
   it('answers a repeated command as the first time', () => {
     const replica = new Replica();

@@ -62,7 +62,7 @@ export class Backups {
 
   /**
    * Captures the state with all that was answered before or, if `serializable`, with what this replica has applied. Null where too
-   * many are open. Rejects with a `Refusal`, also where the visitor lacks the role root.
+   * many are open. Rejects with a `ErrorReply`, also where the visitor lacks the role root.
    */
   async begin(caller: Caller, serializable: boolean): Promise<BegunBackup | null> {
     await this.#readAnyKey(serializable);

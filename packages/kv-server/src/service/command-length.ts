@@ -1,4 +1,4 @@
-import { COMMAND_HEADER_BYTES, type Refusal } from '@seaworthy/client/wire';
+import { COMMAND_HEADER_BYTES, type ErrorReply } from '@seaworthy/client/wire';
 
 import { refusal } from './refusals.ts';
 import type { KvServiceOptions } from './service-options.ts';
@@ -14,7 +14,7 @@ export function whyTooLong(
   { length }: Uint8Array,
   isAgreeing: boolean,
   { stateMachine, limits }: KvServiceOptions,
-): Refusal | null {
+): ErrorReply | null {
   if (length > MAX_COMMAND_BYTES)
     return refusal('frame_too_large', `the request has ${length} bytes; the maximum is ${MAX_COMMAND_BYTES}`);
   if (!isAgreeing) return null;

@@ -9,7 +9,7 @@ import {
   type Action,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
@@ -40,14 +40,14 @@ function setUp(options: Partial<KvServiceOptions> & { settings?: Settings } = {}
   clock.runDeferred();
   const { proposals: agreed } = node;
   node.proposals = 0;
-  const start = (request: Request | Uint8Array, mark?: SessionMark): Reply[] => {
+  const start = (request: Request | Uint8Array, mark?: IdempotencyKey): Reply[] => {
     const replies: Reply[] = [];
     service.handle(request instanceof Uint8Array ? request : encodeCommand(request, mark), (reply) =>
       replies.push(reply),
     );
     return replies;
   };
-  const run = (request: Request | Uint8Array, mark?: SessionMark): Reply => {
+  const run = (request: Request | Uint8Array, mark?: IdempotencyKey): Reply => {
     const replies = start(request, mark);
     clock.runDeferred();
     expect(replies).toHaveLength(1);

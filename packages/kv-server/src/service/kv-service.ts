@@ -9,7 +9,7 @@ import {
   type ErrorCode,
   type Limits,
   type Operation,
-  type Refusal,
+  type ErrorReply,
   type Reply,
   type WatchRequest,
 } from '@seaworthy/client/wire';
@@ -358,7 +358,7 @@ export class KvService {
     if (why !== null) return this.#refuse(respond, why);
     if (caller === undefined || !(this.#guard.isOn || op === 'open-session'))
       return this.#write(op, encoded, respond, isLightClient, scanCost);
-    const go = (denied: Refusal | null, sender?: Sender): void => {
+    const go = (denied: ErrorReply | null, sender?: Sender): void => {
       if (denied !== null) return this.#refuse(respond, denied);
       const redacted =
         sender === undefined || (op !== 'append' && op !== 'txn') ? respond : withoutLength(respond);
@@ -383,7 +383,7 @@ export class KvService {
   }
 
   /** Why a write would be refused now, whatever its value of about `bytes` is; that is not worth reading then. */
-  refuseUnread(keyBytes: number, bytes: number, forwardWrites: boolean): Refusal | null {
+  refuseUnread(keyBytes: number, bytes: number, forwardWrites: boolean): ErrorReply | null {
     const why =
       this.#whyClosed() ??
       this.#whyNoWrites(forwardWrites) ??
@@ -396,7 +396,7 @@ export class KvService {
   readonly isFull = (bytes: number): boolean => this.#proposer.isFull(bytes, true);
 
   /** Counts a refusal that a door gave. */
-  refused<Why extends Refusal>(refusal: Why): Why {
+  refused<Why extends ErrorReply>(refusal: Why): Why {
     return this.#counters.refused(refusal);
   }
 
@@ -423,7 +423,7 @@ export class KvService {
     await this.#proposer.drained();
   }
 
-  #whyClosed(): Refusal | null {
+  #whyClosed(): ErrorReply | null {
     if (this.#node === null) return refusal('busy', 'this server is still recovering its data');
     if (this.#stopping) return refusal('shutting_down', 'this server is stopping');
     const { maxInFlight = DEFAULT_MAX_IN_FLIGHT } = this.#options;
@@ -431,13 +431,13 @@ export class KvService {
     return refusal('busy', `too many open requests: ${this.inFlight}`);
   }
 
-  #whyNoWrites(forwardWrites: boolean): Refusal | null {
+  #whyNoWrites(forwardWrites: boolean): ErrorReply | null {
     if (this.#leads || forwardWrites || (this.#options.forwardWrites ?? this.#options.passOn) === true)
       return null;
     return notLeading(this.#leader, this.#options.findUrl);
   }
 
-  #whyTooLate(bytes: number, isLightClient: boolean, scanCost = 0): Refusal | null {
+  #whyTooLate(bytes: number, isLightClient: boolean, scanCost = 0): ErrorReply | null {
     return this.#proposer.isFull(bytes, isLightClient, scanCost) ? TOO_MANY_WRITES : null;
   }
 
@@ -494,7 +494,7 @@ export class KvService {
     this.#refuse(respond, refusalOf(error, this.#options.findUrl));
   }
 
-  #refuse(respond: ReplyCallback, why: Refusal): void {
+  #refuse(respond: ReplyCallback, why: ErrorReply): void {
     respond(this.#counters.replied({ ok: false, refusal: why }));
   }
 }

@@ -1,4 +1,4 @@
-import type { Refusal, Reply } from '@seaworthy/client/wire';
+import type { ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
@@ -28,7 +28,7 @@ export function answerRead(read: Read, source: Source, guard: AccessGuard, count
   const { stateMachine: machine } = source;
   const { isQuery, respond, whenWritable = alwaysWritable, caller, encoded } = read;
   if (!isQuery && !guard.isOn) return respond(replyTo(read, source, counters));
-  const answer = (why: Refusal | null): void => {
+  const answer = (why: ErrorReply | null): void => {
     if (why !== null) respond(counters.replied({ ok: false, refusal: why }));
     else respond(replyTo(read, source, counters));
   };

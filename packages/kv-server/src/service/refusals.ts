@@ -1,26 +1,26 @@
 import type { NodeId, RaftError } from '@seaworthy/core';
-import type { ErrorCode, Limits, Refusal, Reply } from '@seaworthy/client/wire';
+import type { ErrorCode, Limits, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 /** Where the clients of a node go, or null where nobody said. */
 export type FindUrl = (node: NodeId) => string | null;
 
-export function refusal(code: ErrorCode, message: string): Refusal {
+export function refusal(code: ErrorCode, message: string): ErrorReply {
   return { code, message, leader: null, leaderUrl: null };
 }
 
 /** The client hears no more of a fault of the server: its text may quote what the client may not read. */
-export const INTERNAL: Refusal = refusal('internal', 'internal server error; see the log of the server');
+export const INTERNAL: ErrorReply = refusal('internal', 'internal server error; see the log of the server');
 
 /** It passes as soon as those are done. */
-export const TOO_MANY_WRITES: Refusal = refusal('busy', 'too many writes are waiting');
+export const TOO_MANY_WRITES: ErrorReply = refusal('busy', 'too many writes are waiting');
 
 /** Whether something that was thrown is a refusal of the service. */
-export function isRefusal(thrown: unknown): thrown is Refusal {
+export function isRefusal(thrown: unknown): thrown is ErrorReply {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;
 }
 
 /** Says after how many milliseconds to try again. Clients that know nothing of it pass over it. */
-export interface LateRefusal extends Refusal {
+export interface LateRefusal extends ErrorReply {
   readonly retryAfterMs: number;
 }
 
@@ -30,14 +30,14 @@ export function tooFast(retryAfterMs: number): LateRefusal {
 }
 
 /** Sends a client to the leader, where one is known. */
-export function notLeading(leader: NodeId | null, findUrl: FindUrl): Refusal {
+export function notLeading(leader: NodeId | null, findUrl: FindUrl): ErrorReply {
   const hint = leader === null ? 'no leader is known' : `the leader is ${leader}`;
   const leaderUrl = leader === null ? null : findUrl(leader);
   return { code: 'not_leader', message: `this node is not the leader; ${hint}`, leader, leaderUrl };
 }
 
 /** Says in the terms of the wire why Raft did not do what was asked. */
-export function refusalOf(error: RaftError, findUrl: FindUrl): Refusal {
+export function refusalOf(error: RaftError, findUrl: FindUrl): ErrorReply {
   switch (error.code) {
     case 'not_leader':
       return {
@@ -70,7 +70,7 @@ export function withoutLength(respond: (reply: Reply) => void): (reply: Reply) =
 }
 
 /** Why a key of so many bytes is refused. */
-export function whyNoKey(bytes: number, { keyBytes }: Limits): Refusal | null {
+export function whyNoKey(bytes: number, { keyBytes }: Limits): ErrorReply | null {
   if (bytes <= keyBytes) return null;
   return refusal('key_too_long', `the key has ${bytes} bytes; the maximum is ${keyBytes}`);
 }

@@ -5,7 +5,7 @@ import {
   WireError,
   type Action,
   type Limits,
-  type Refusal,
+  type ErrorReply,
   type Transaction,
   type WatchRequest,
 } from '@seaworthy/client/wire';
@@ -16,7 +16,7 @@ import { refusal } from './refusals.ts';
 
 /** A request with a body of its own, or why it is none. */
 export type BodyRequest =
-  | { readonly op: 'refused'; readonly refusal: Refusal }
+  | { readonly op: 'refused'; readonly refusal: ErrorReply }
   | { readonly op: 'watch'; readonly watch: WatchRequest }
   /** `usesOrder`: whether it needs keys in their order. */
   | { readonly op: 'transaction'; readonly transaction: Transaction; readonly usesOrder: boolean };

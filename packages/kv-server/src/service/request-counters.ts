@@ -1,4 +1,4 @@
-import type { ErrorCode, Operation, Refusal, Reply } from '@seaworthy/client/wire';
+import type { ErrorCode, Operation, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 /** Counts requests by operation, and refusals by code. */
 export class RequestCounters {
@@ -17,7 +17,7 @@ export class RequestCounters {
     this.#requests.set(op, (this.#requests.get(op) ?? 0) + 1);
   }
 
-  refused<Why extends Refusal>(refusal: Why): Why {
+  refused<Why extends ErrorReply>(refusal: Why): Why {
     const { code } = refusal;
     this.#refusals.set(code, (this.#refusals.get(code) ?? 0) + 1);
     return refusal;

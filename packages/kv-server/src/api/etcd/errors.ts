@@ -1,4 +1,4 @@
-import type { ErrorCode, Refusal } from '@seaworthy/client/wire';
+import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
@@ -32,7 +32,7 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
 };
 
 /** `isNamed`: whether the client said who it is. */
-export function errorOf({ code, message, leader }: Refusal, isNamed: boolean): GrpcError {
+export function errorOf({ code, message, leader }: ErrorReply, isNamed: boolean): GrpcError {
   if (code === 'not_leader')
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
   if (code === 'unauthenticated' && !isNamed) return etcdError('invalidArgument', 'user name is empty');

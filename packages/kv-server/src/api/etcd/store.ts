@@ -11,10 +11,10 @@ import {
   type KeyItem,
   type KeyRange,
   type Outcome,
-  type Refusal,
+  type ErrorReply,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
   type Transaction,
 } from '@seaworthy/client/wire';
 
@@ -175,12 +175,12 @@ export class EtcdStore {
   async #repeat(operation: Request, call: CallContext, write: IdempotentWrite | null): Promise<Answer> {
     const { clock } = this;
     const endsAt = clock.monotonicNow() + TIMEOUT_MS;
-    const fail = (why: Refusal): never => {
+    const fail = (why: ErrorReply): never => {
       throw errorOf(why, call.caller.authorization !== undefined);
     };
     let idempotencyKey = write?.idempotencyKey ?? NO_SESSION;
     /** Why nobody knows whether it was done. */
-    let unknown: Refusal | null = null;
+    let unknown: ErrorReply | null = null;
     for (let attempts = 1; ; attempts++) {
       // A write that may have been done is followed to its end: a lock must know whether it has a key to take back.
       const attemptCall = unknown === null ? call : pastDeadline(call);
@@ -218,10 +218,10 @@ export class EtcdStore {
   /** `isFull`: whether it is refused because others wait, which passes; there are other reasons to be busy. */
   async #attempt(
     operation: Request,
-    idempotencyKey: SessionMark,
+    idempotencyKey: IdempotencyKey,
     { caller, whenWritable, isCancelled }: CallContext,
     endsAt: number,
-  ): Promise<{ readonly result: Answer | Refusal; readonly isFull: boolean }> {
+  ): Promise<{ readonly result: Answer | ErrorReply; readonly isFull: boolean }> {
     const { service } = this;
     const isWrite = operation.op !== 'query';
     const bytes = commandBytes(operation);

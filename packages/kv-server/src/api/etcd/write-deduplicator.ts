@@ -1,11 +1,11 @@
-import { Session, type SessionMark } from '@seaworthy/client/wire';
+import { Session, type IdempotencyKey } from '@seaworthy/client/wire';
 
 /** Users who have a session at a time; writes of others have no marks. */
 const MAX_USERS = 256;
 
 /** A write that may be sent again with the same mark: it is done once. */
 export interface IdempotentWrite {
-  readonly idempotencyKey: SessionMark;
+  readonly idempotencyKey: IdempotencyKey;
   /** It will not be sent again. */
   readonly finish: () => void;
   /** The store does not know the session any more. */

@@ -3,10 +3,10 @@ import {
   encodeCommand,
   NO_SESSION,
   type Answer,
-  type Refusal,
+  type ErrorReply,
   type Reply,
   type Request as Operation,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
@@ -33,7 +33,7 @@ export function keyOf({ req }: Context): Uint8Array {
 }
 
 /** The session that the headers name. Throws `invalid_request` if only part of it is named. */
-export function idempotencyKeyOf({ req }: Context): SessionMark {
+export function idempotencyKeyOf({ req }: Context): IdempotencyKey {
   // Only these: there may be thousands of others.
   const names = Object.keys(sessionHeaders.shape);
   const given = Object.fromEntries(names.map((name) => [name, req.header(name)]));
@@ -55,7 +55,7 @@ export async function execute(
   service: KvService,
   context: Context,
   operation: Operation,
-  idempotencyKey: SessionMark,
+  idempotencyKey: IdempotencyKey,
 ): Promise<Answer> {
   const isLarge = commandBytes(operation) > LARGE_BYTES;
   const encoded = isLarge
@@ -68,7 +68,7 @@ export async function execute(
 export function executorOf(
   service: KvService,
   context: Context,
-  idempotencyKey: SessionMark = NO_SESSION,
+  idempotencyKey: IdempotencyKey = NO_SESSION,
 ): Execute {
   return (operation) => execute(service, context, operation, idempotencyKey);
 }
@@ -114,13 +114,13 @@ export async function requireRoot(service: KvService, context: Context, what: st
   await service.privileges.requireRoot(callerIn(context), what).catch(refused);
 }
 
-/** Throws a `Refusal` that the service rejected with as the error that it is. */
+/** Throws a `ErrorReply` that the service rejected with as the error that it is. */
 export function refused(thrown: unknown): never {
   throw isRefusal(thrown) ? refusalError(thrown) : thrown;
 }
 
 /** The error that a refusal is. */
-export function refusalError({ code, message, leader, leaderUrl, since }: Refusal): HttpError {
+export function refusalError({ code, message, leader, leaderUrl, since }: ErrorReply): HttpError {
   if (code === 'unauthenticated')
     return new HttpError(code, message, {
       headers: { 'www-authenticate': 'Basic realm="Seaworthy", charset="UTF-8"' },
@@ -130,7 +130,7 @@ export function refusalError({ code, message, leader, leaderUrl, since }: Refusa
 }
 
 /** The same, which sends the client to the leader if that is known. */
-function redirected(refusal: Refusal, url: string): HttpError {
+function redirected(refusal: ErrorReply, url: string): HttpError {
   const { code, message, leaderUrl } = refusal;
   const error = refusalError(refusal);
   if (code !== 'not_leader' || leaderUrl === null || isDowngrade(url, leaderUrl)) return error;

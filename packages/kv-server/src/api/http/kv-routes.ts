@@ -5,7 +5,7 @@ import {
   type Action,
   type Comparison,
   type KeyState,
-  type SessionMark,
+  type IdempotencyKey,
   type Transaction,
 } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
@@ -244,7 +244,7 @@ async function readCommand(
   read: ReadBody,
   op: 'put' | 'append',
   key: Uint8Array,
-  idempotencyKey: SessionMark,
+  idempotencyKey: IdempotencyKey,
 ): Promise<Uint8Array> {
   const blank = { op, key, value: new Uint8Array(0) };
   let command = blank.value;

@@ -1,11 +1,11 @@
-import { encodeRefusal, type Refusal } from '@seaworthy/client/wire';
+import { encodeRefusal, type ErrorReply } from '@seaworthy/client/wire';
 
 /** Encodes refusals, of which thousands alike may follow one another. */
 export class EncodedRefusals {
-  #last: Refusal | null = null;
+  #last: ErrorReply | null = null;
   #bytes = new Uint8Array(0);
 
-  encode(refusal: Refusal): Uint8Array {
+  encode(refusal: ErrorReply): Uint8Array {
     if (this.#last === null || !areAlike(this.#last, refusal)) {
       this.#bytes = new Uint8Array(encodeRefusal(refusal));
       this.#last = refusal;
@@ -14,6 +14,6 @@ export class EncodedRefusals {
   }
 }
 
-function areAlike(a: Refusal, b: Refusal): boolean {
-  return (Object.keys(b) as (keyof Refusal)[]).every((name) => a[name] === b[name]);
+function areAlike(a: ErrorReply, b: ErrorReply): boolean {
+  return (Object.keys(b) as (keyof ErrorReply)[]).every((name) => a[name] === b[name]);
 }

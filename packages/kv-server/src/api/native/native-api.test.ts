@@ -8,7 +8,7 @@ import {
   decodeWelcome,
   encodeCommand,
   encodeItems,
-  FRAME_PASS_ON,
+  FRAME_FORWARD,
   FRAME_REPLIES,
   FRAME_REQUESTS,
   NATIVE_PATH,
@@ -268,11 +268,11 @@ describe('the native door of a follower', () => {
       leaderUrl: 'http://n2.invalid:7400',
     });
     expect(await write(peer, 1)).toMatchObject(SENT_AWAY);
-    peer.socket.send(Uint8Array.of(FRAME_PASS_ON));
+    peer.socket.send(Uint8Array.of(FRAME_FORWARD));
     expect(await write(peer, 2)).toMatchObject({ ok: true });
     follow('n3');
     expect(await write(peer, 3)).toMatchObject({ refusal: { leader: 'n3' } });
-    peer.socket.send(Uint8Array.of(FRAME_PASS_ON));
+    peer.socket.send(Uint8Array.of(FRAME_FORWARD));
     expect(await write(peer, 4)).toMatchObject({ ok: true });
   });
 
@@ -297,7 +297,7 @@ describe('hostile frames', () => {
     ['nothing', new Uint8Array(0), 1002, /nothing/],
     ['another kind of frame', Uint8Array.of(0x55, 1, 2), 1002, /0x55/],
     ['a frame of the server', Uint8Array.of(FRAME_REPLIES), 1002, /0x82/],
-    ['a wish with something behind it', Uint8Array.of(FRAME_PASS_ON, 1), 1002, /0x2/],
+    ['a wish with something behind it', Uint8Array.of(FRAME_FORWARD, 1), 1002, /0x2/],
     ['half an item header', Uint8Array.of(FRAME_REQUESTS, 1, 2, 3), 1002, /item header/],
     [
       'an item beyond its frame',

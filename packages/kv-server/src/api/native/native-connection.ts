@@ -4,7 +4,7 @@ import {
   encodeWelcome,
   decodeItems,
   forEachItem,
-  FRAME_PASS_ON,
+  FRAME_FORWARD,
   FRAME_REQUESTS,
   FRAME_TRACES,
   TRACE_BYTES,
@@ -14,7 +14,7 @@ import {
   WireError,
   type Item,
   type OutgoingReply,
-  type Refusal,
+  type ErrorReply,
   type Reply,
   type TraceContext,
   type Welcome,
@@ -89,7 +89,7 @@ export interface NativeConnectionOptions {
   /** The same for those of connections that have little under way: they do not wait behind thousands of others. */
   readonly lightBudget: TickBudget;
   readonly welcome: Welcome;
-  /** Whether writes are passed on to the leader without being asked for it, as {@link FRAME_PASS_ON} does. */
+  /** Whether writes are passed on to the leader without being asked for it, as {@link FRAME_FORWARD} does. */
   readonly forwardWrites: boolean;
   /** Called when the client was sent to the leader. */
   readonly onRedirect: () => void;
@@ -198,7 +198,7 @@ export class NativeConnection {
     this.#markAlive();
     this.#lastRequestAt = this.#lastAliveAt;
     if (!isBinary) return this.#closeForViolation(CLOSE.unsupported, 'a frame must be binary');
-    if (data[0] === FRAME_PASS_ON && data.length === 1) {
+    if (data[0] === FRAME_FORWARD && data.length === 1) {
       this.#forwardTo = this.#options.service.leader;
       return;
     }
@@ -347,7 +347,7 @@ export class NativeConnection {
     this.#refuse(id, refusal('busy', message));
   }
 
-  #refuse(id: number, why: Refusal): void {
+  #refuse(id: number, why: ErrorReply): void {
     this.#reply(id, { ok: false, refusal: this.#options.service.refused(why) });
   }
 

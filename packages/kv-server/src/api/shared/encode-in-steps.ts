@@ -8,7 +8,7 @@ import {
   type Action,
   type Comparison,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
   type Transaction,
 } from '@seaworthy/client/wire';
 
@@ -23,7 +23,7 @@ const LISTS = ['if', 'then', 'else'] as const;
 /** Encodes a command as `encodeCommand` does, one with a long body piece by piece. */
 export async function encodeCommandInSteps(
   request: Request,
-  idempotencyKey: SessionMark,
+  idempotencyKey: IdempotencyKey,
   throttle: Throttle,
 ): Promise<Uint8Array> {
   if (!('body' in request) || request.body.length <= PIECE_BYTES) {

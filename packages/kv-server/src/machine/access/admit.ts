@@ -1,4 +1,4 @@
-import { WireError, type CommandReader, type Refusal, type Reply } from '@seaworthy/client/wire';
+import { WireError, type CommandReader, type ErrorReply, type Reply } from '@seaworthy/client/wire';
 
 import { UnreadableEntryError } from '../entries/level.ts';
 import { refusal } from '../replies.ts';
@@ -44,6 +44,6 @@ export function whyChangeRefused(
   return replyOf(denied ?? (!takesCertificates && locksOut(access, change, logTime) ? LOCKED_OUT : null));
 }
 
-function replyOf(why: Refusal | null): Reply | null {
+function replyOf(why: ErrorReply | null): Reply | null {
   return why === null ? null : { ok: false, refusal: why };
 }

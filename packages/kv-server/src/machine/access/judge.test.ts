@@ -3,7 +3,7 @@ import {
   stampChecked,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { logIndex, term } from '@seaworthy/core';
 import { describe, expect, it, vi } from 'vitest';
@@ -47,7 +47,7 @@ function setUp(level = 5) {
     apply(encodeBatch([encodeSender(sender), checked(command)]));
   const change = (...changes: readonly AccessChange[]): string[] =>
     changes.map((each) => codeOf(apply(checked(encodeAccess(each, false)))));
-  const ask = (sender: Sender, request: Request, mark?: SessionMark): string =>
+  const ask = (sender: Sender, request: Request, mark?: IdempotencyKey): string =>
     codeOf(as(sender, encodeCommand(request, mark)));
   apply(encodeLevel(level));
   change(

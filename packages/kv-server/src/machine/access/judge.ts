@@ -1,4 +1,4 @@
-import type { CommandReader, Refusal } from '@seaworthy/client/wire';
+import type { CommandReader, ErrorReply } from '@seaworthy/client/wire';
 
 import type { Leases } from '../leases/leases.ts';
 import { ROOT, type Access } from './access.ts';
@@ -22,11 +22,11 @@ export interface JudgedState {
   ownerOf(session: number): string | null | undefined;
 }
 
-export const WRONG_PASSWORD: Refusal = denial('unauthenticated', 'the user name or the password is wrong');
-export const WRONG_TOKEN: Refusal = denial('unauthenticated', 'the token is unknown, or has expired');
+export const WRONG_PASSWORD: ErrorReply = denial('unauthenticated', 'the user name or the password is wrong');
+export const WRONG_TOKEN: ErrorReply = denial('unauthenticated', 'the token is unknown, or has expired');
 
 /** Why a sender may not have a command carried out; null if it may. */
-export function whyDenied(state: JudgedState, sender: Sender, command: CommandReader): Refusal | null {
+export function whyDenied(state: JudgedState, sender: Sender, command: CommandReader): ErrorReply | null {
   const rights = rightsOf(state, sender);
   if ('code' in rights) return rights;
   const { session } = command;
@@ -40,7 +40,7 @@ export function whyDenied(state: JudgedState, sender: Sender, command: CommandRe
 }
 
 /** Why a sender may not make a change of access; null if it may. */
-export function whyChangeDenied(state: JudgedState, sender: Sender, change: AccessChange): Refusal | null {
+export function whyChangeDenied(state: JudgedState, sender: Sender, change: AccessChange): ErrorReply | null {
   const rights = rightsOf(state, sender);
   if ('code' in rights) return rights;
   const { user, by, credential } = sender;
@@ -75,16 +75,16 @@ export function isOwnPassword(
   return name === user && typeof password === 'string' && roles === undefined && when !== 'new';
 }
 
-export function lacksRoot(user: string): Refusal {
+export function lacksRoot(user: string): ErrorReply {
   return denial('permission_denied', `${user} lacks the role ${ROOT}`);
 }
 
-export function noSession(session: number, { user }: Sender): Refusal {
+export function noSession(session: number, { user }: Sender): ErrorReply {
   return denial('session_expired', `${user} has no session ${session}`);
 }
 
 /** The rights of a sender whose credential still holds. */
-function rightsOf({ access, logTime }: JudgedState, { user, by, credential }: Sender): Rights | Refusal {
+function rightsOf({ access, logTime }: JudgedState, { user, by, credential }: Sender): Rights | ErrorReply {
   if (by === 'password' && access.users.get(user)?.password !== credential) return WRONG_PASSWORD;
   if (by === 'token') {
     const token = access.tokens.get(credential);
@@ -105,6 +105,6 @@ function described(need: Need): string {
   return `${right} the keys from ${text(range.key)}${end}`;
 }
 
-function denial(code: Refusal['code'], message: string): Refusal {
+function denial(code: ErrorReply['code'], message: string): ErrorReply {
   return { code, message, leader: null, leaderUrl: null };
 }

@@ -1,4 +1,4 @@
-import type { Refusal } from '@seaworthy/client/wire';
+import type { ErrorReply } from '@seaworthy/client/wire';
 
 import { ROOT, type Access } from './access.ts';
 import type { AccessChange } from './changes.ts';
@@ -9,7 +9,7 @@ interface RootCredential {
   readonly token: string | null;
 }
 
-export const LOCKED_OUT: Refusal = {
+export const LOCKED_OUT: ErrorReply = {
   code: 'root_required',
   message: `while access control is on, a user with the role ${ROOT} must have a password or a token; give it one first`,
   leader: null,

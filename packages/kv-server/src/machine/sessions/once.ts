@@ -1,4 +1,4 @@
-import type { Reply, SessionMark } from '@seaworthy/client/wire';
+import type { Reply, IdempotencyKey } from '@seaworthy/client/wire';
 
 import type { Settings } from '../entries/settings.ts';
 import { refusal } from '../replies.ts';
@@ -11,7 +11,7 @@ import type { Sessions } from './sessions.ts';
  */
 export function answerOrSession(
   sessions: Sessions,
-  { session: id, sequence, floor }: SessionMark,
+  { session: id, sequence, floor }: IdempotencyKey,
   now: number,
   settings: Settings,
 ): Reply | Session {

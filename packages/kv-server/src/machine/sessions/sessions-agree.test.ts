@@ -4,7 +4,7 @@ import {
   stampTime,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { logIndex, term, type Entry } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
@@ -18,7 +18,7 @@ const { sessionTtlMs } = INITIAL_SETTINGS;
 class Log {
   readonly entries: Entry[] = [];
 
-  add(ofTerm: number, time: number, request: Request, mark: SessionMark = NO_SESSION): this {
+  add(ofTerm: number, time: number, request: Request, mark: IdempotencyKey = NO_SESSION): this {
     const data = encodeCommand(request, mark);
     stampTime(data, time);
     const index = logIndex(this.entries.length + 1);
@@ -33,7 +33,7 @@ const append = (value: string): Request => ({
   value: Buffer.from(value),
 });
 
-function mark(session: number, sequence: number): SessionMark {
+function mark(session: number, sequence: number): IdempotencyKey {
   return { session, sequence, floor: 1 };
 }
 

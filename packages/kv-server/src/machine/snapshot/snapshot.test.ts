@@ -1,13 +1,19 @@
 import fc from 'fast-check';
 import { logIndex, term, type Entry } from '@seaworthy/core';
-import { encodeCommand, NO_SESSION, stampTime, type Request, type SessionMark } from '@seaworthy/client/wire';
+import {
+  encodeCommand,
+  NO_SESSION,
+  stampTime,
+  type Request,
+  type IdempotencyKey,
+} from '@seaworthy/client/wire';
 import { describe, expect, it } from 'vitest';
 
 import { KvStateMachine } from '../kv-state-machine.ts';
 import { encodeSettings, INITIAL_SETTINGS } from '../entries/settings.ts';
 import { RecordWriter } from './snapshot-records.ts';
 
-type Step = { request: Request; mark: SessionMark; time: number } | { settings: Uint8Array };
+type Step = { request: Request; mark: IdempotencyKey; time: number } | { settings: Uint8Array };
 
 const bytes = fc.uint8Array({ maxLength: 6 });
 const key = fc.constantFrom(...['a', 'b', 'c', '\xff'].map((name) => Buffer.from(name, 'latin1')));

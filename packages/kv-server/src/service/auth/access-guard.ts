@@ -1,4 +1,4 @@
-import { CommandReader, type Refusal } from '@seaworthy/client/wire';
+import { CommandReader, type ErrorReply } from '@seaworthy/client/wire';
 
 import { encodeAccess, type AccessChange } from '../../machine/access/changes.ts';
 import { lacksRoot, noSession, whyChangeDenied, whyDenied } from '../../machine/access/judge.ts';
@@ -10,7 +10,7 @@ import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
 
 /** Hears why a request is refused, or null. `sender`: who may make it; missing where nobody is asked. */
-export type OnVerdict = (why: Refusal | null, sender?: Sender) => void;
+export type OnVerdict = (why: ErrorReply | null, sender?: Sender) => void;
 
 /** Decides what visitors may do, by what this replica knows. Writes are judged again when they are applied. */
 export class AccessGuard {
@@ -57,7 +57,7 @@ export class AccessGuard {
   }
 
   /** Why a change would lock root out of a server without client certificates, where the replicas are too old to see that. */
-  whyLockedOut(change: AccessChange): Refusal | null {
+  whyLockedOut(change: AccessChange): ErrorReply | null {
     const { access, logTime, level } = this.#machine;
     return level < SENDER_LEVEL && locksOut(access, change, logTime) ? LOCKED_OUT : null;
   }
@@ -73,7 +73,7 @@ export class AccessGuard {
     );
   }
 
-  #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => Refusal | null): void {
+  #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => ErrorReply | null): void {
     if (!this.isOn) return done(null);
     this.#find(caller, (identity) => {
       if ('code' in identity) done(identity);
@@ -81,7 +81,7 @@ export class AccessGuard {
     });
   }
 
-  #find(caller: Caller, done: (identity: Sender | Refusal) => void): void {
+  #find(caller: Caller, done: (identity: Sender | ErrorReply) => void): void {
     const identity = this.authenticator.of(caller);
     if (identity !== null) return done(identity);
     void this.authenticator.verifyPassword(caller).then((busy) => {
@@ -90,7 +90,7 @@ export class AccessGuard {
     });
   }
 
-  #whyDenied(sender: Sender, encoded: Uint8Array): Refusal | null {
+  #whyDenied(sender: Sender, encoded: Uint8Array): ErrorReply | null {
     const machine = this.#machine;
     const command = this.#command.read(encoded);
     const { session } = command;

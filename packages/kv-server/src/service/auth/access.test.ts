@@ -4,7 +4,7 @@ import {
   encodeWatch,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
@@ -51,7 +51,7 @@ async function setUp() {
       await done;
     }
   };
-  const ask = (request: Request, who?: Caller, mark?: SessionMark): Reply => {
+  const ask = (request: Request, who?: Caller, mark?: IdempotencyKey): Reply => {
     const replies: Reply[] = [];
     service.handle(encodeCommand(request, mark), (reply) => replies.push(reply), false, true, undefined, who);
     clock.runDeferred();

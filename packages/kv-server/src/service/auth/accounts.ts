@@ -33,7 +33,7 @@ export interface NewToken {
   readonly note: string;
 }
 
-/** Users, roles and tokens, for those who may see and change them. All methods reject with a `Refusal`. */
+/** Users, roles and tokens, for those who may see and change them. All methods reject with a `ErrorReply`. */
 export class Accounts {
   readonly #privileges: Privileges;
   readonly #machine: KvStateMachine;

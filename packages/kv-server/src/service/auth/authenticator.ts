@@ -1,7 +1,7 @@
 // eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-import type { Refusal } from '@seaworthy/client/wire';
+import type { ErrorReply } from '@seaworthy/client/wire';
 
 import type { Requester } from '../../admission/fair-queue.ts';
 import { WRONG_PASSWORD, WRONG_TOKEN } from '../../machine/access/judge.ts';
@@ -16,7 +16,7 @@ interface Authentication {
   readonly revision: number;
   /** In log time. */
   readonly endsAt: number;
-  readonly result: Sender | Refusal;
+  readonly result: Sender | ErrorReply;
 }
 
 /** Passwords that fit are remembered, as programs send them with each request. */
@@ -44,7 +44,7 @@ export class Authenticator {
   }
 
   /** Who a visitor is, or why it is refused; null where a password must be looked at first: see {@link verifyPassword}. */
-  of(caller: Caller): Sender | Refusal | null {
+  of(caller: Caller): Sender | ErrorReply | null {
     const { access, logTime } = this.#machine;
     const known = this.#authentications.get(caller);
     if (known?.revision === access.revision && logTime < known.endsAt) return known.result;
@@ -67,7 +67,7 @@ export class Authenticator {
   }
 
   /** Looks at a visitor's password, after which {@link of} knows. Fails where that would have to wait for too many others. */
-  async verifyPassword(caller: Caller): Promise<Refusal | null> {
+  async verifyPassword(caller: Caller): Promise<ErrorReply | null> {
     const [user, password] = passwordOf(caller) ?? ['', ''];
     const stored = this.#machine.access.users.get(user)?.password ?? null;
     try {
@@ -131,7 +131,7 @@ export class Authenticator {
     return { ...this.#authentication({ user: token.user, by: 'token', credential: id }), endsAt };
   }
 
-  #authentication(result: Sender | Refusal): Authentication {
+  #authentication(result: Sender | ErrorReply): Authentication {
     return { revision: this.#machine.access.revision, endsAt: Infinity, result };
   }
 

@@ -1,4 +1,4 @@
-import type { Answer, Refusal, Reply } from '@seaworthy/client/wire';
+import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import { encodeAccess, whyInvalid, type AccessChange } from '../../machine/access/changes.ts';
 import type { Sender } from '../../machine/access/sender.ts';
@@ -26,7 +26,7 @@ export interface PrivilegesOptions {
   readonly write: (entry: Uint8Array, respond: ReplyCallback, sender: Sender | undefined) => void;
 }
 
-/** What not everybody may do, and is no command of the store. All methods reject with a `Refusal`. */
+/** What not everybody may do, and is no command of the store. All methods reject with a `ErrorReply`. */
 export class Privileges {
   readonly #options: PrivilegesOptions;
 
@@ -49,7 +49,7 @@ export class Privileges {
   /** {@link userOf} for a visitor that tries its credential: a failure is written down. Rejects where it could not be checked. */
   async logIn(caller: Caller): Promise<string | null> {
     const { guard, audit } = this.#options;
-    const why = await new Promise<Refusal | null>((resolve) => guard.authenticate(caller, resolve));
+    const why = await new Promise<ErrorReply | null>((resolve) => guard.authenticate(caller, resolve));
     if (why === null) return guard.userOf(caller);
     const { credentials, authorization, certificate } = caller;
     if ((credentials ?? authorization ?? certificate) !== undefined)

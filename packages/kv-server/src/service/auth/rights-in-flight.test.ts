@@ -2,10 +2,10 @@ import {
   DEFAULT_LIMITS,
   encodeCommand,
   encodeWatch,
-  type Refusal,
+  type ErrorReply,
   type Reply,
   type Request,
-  type SessionMark,
+  type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
@@ -60,7 +60,7 @@ async function setUp(level = 5) {
     const outcomes: string[] = [];
     call.then(
       () => outcomes.push('ok'),
-      (why: Refusal) => outcomes.push(why.code),
+      (why: ErrorReply) => outcomes.push(why.code),
     );
     while (outcomes[0] === undefined) {
       clock.runDeferred();
@@ -74,7 +74,7 @@ async function setUp(level = 5) {
   const send = (
     request: Request,
     who: Caller,
-    mark?: SessionMark,
+    mark?: IdempotencyKey,
     whenWritable?: WhenWritable,
   ): Promise<Reply> =>
     new Promise((resolve) =>
@@ -212,7 +212,7 @@ it('checks a first login before the wrong passwords of another address', async (
   const logIn = (caller: Caller, name: string): Promise<unknown> =>
     accounts.login(caller, 1_000).then(
       () => outcomes.push(name),
-      (why: Refusal) => outcomes.push(`${name} ${why.code}`),
+      (why: ErrorReply) => outcomes.push(`${name} ${why.code}`),
     );
   const guesses = Array.from({ length: 70 }, (_, at) => logIn(withPassword('ann', `guess ${at}`), 'guess'));
   await Promise.all([...guesses, logIn(withPassword('ann', 'first', '10.0.0.2:1'), 'first')]);

@@ -1,16 +1,16 @@
-import type { Refusal } from '@seaworthy/client/wire';
+import type { ErrorReply } from '@seaworthy/client/wire';
 
 import type { OnChanges, OpenWatch } from './watches.ts';
 
 /** Begins a watch whose permission is checked before each answer; the first denial takes the place of that answer and ends it. */
 export function guardWatch(
-  judge: (done: (denied: Refusal | null) => void) => void,
+  judge: (done: (denied: ErrorReply | null) => void) => void,
   begin: (guarded: OnChanges) => OpenWatch,
   onChanges: OnChanges,
 ): OpenWatch {
   let open: OpenWatch | null = null;
   // It stays though its reason may pass: no answer may follow one that was kept back.
-  let why: Refusal | null = null;
+  let why: ErrorReply | null = null;
   open = begin((reply, hasMore) =>
     judge((denied) => {
       why ??= denied;
