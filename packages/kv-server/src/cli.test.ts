@@ -5,20 +5,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { NATIVE_PATH, NATIVE_PROTOCOL } from '@seaworthy/client/wire';
+import { freeBasePort, until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../bundle.mjs';
-import { freeBasePort } from './testing/free-ports.ts';
-import { Program } from './testing/server-process.ts';
+import { fetchWhenAvailable } from './testing/fetch-when-available.ts';
+import { ServerProcess } from './testing/server-process.ts';
 import { VERSION } from './version.ts';
 
 const NOBODY = 65_534;
 let home: string;
 let bundle: string;
 let directory: string;
-const programs = new Set<Program>();
+const programs = new Set<ServerProcess>();
 
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'seaworthy-bundle-'));
@@ -35,13 +36,13 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
-  await Promise.all([...programs].map((program) => program.end('SIGKILL')));
+  await Promise.all([...programs].map((program) => program.stop('SIGKILL')));
   programs.clear();
   await rm(directory, { recursive: true, force: true });
 });
 
-function start(args: readonly string[], env: Record<string, string> = {}): Program {
-  const program = new Program(bundle, args, env);
+function start(args: readonly string[], env: Record<string, string> = {}): ServerProcess {
+  const program = new ServerProcess(bundle, args, env);
   programs.add(program);
   return program;
 }
@@ -52,48 +53,44 @@ function nodeFlags(data: string): string[] {
   return ['--node-id', 'n1', '--data-dir', data, '--election-timeout-ms', '200', ...listen];
 }
 
-function node(more: readonly string[] = [], data = join(directory, 'n1')): Program {
+function node(more: readonly string[] = [], data = join(directory, 'n1')): ServerProcess {
   return start([...nodeFlags(data), ...more]);
 }
 
-async function clientUrl(program: Program): Promise<string> {
+async function clientUrl(program: ServerProcess): Promise<string> {
   return String((await program.logged('serving'))['clients']);
 }
 
 async function put(url: string, key: string, value: string): Promise<number> {
-  for (;;) {
-    const response = await fetch(`${url}/v1/kv/${key}`, {
-      method: 'PUT',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ value }),
-    });
-    if (response.status !== 503) return response.status;
-  }
+  const response = await fetchWhenAvailable(`${url}/v1/kv/${key}`, {
+    method: 'PUT',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ value }),
+  });
+  return response.status;
 }
 
 async function get(url: string, key: string): Promise<unknown> {
-  for (;;) {
-    const response = await fetch(`${url}/v1/kv/${key}`);
-    if (response.status !== 503) return ((await response.json()) as { value?: unknown }).value;
-  }
+  const response = await fetchWhenAvailable(`${url}/v1/kv/${key}`);
+  return ((await response.json()) as { value?: unknown }).value;
 }
 
 describe('the command line', () => {
   it('tells its version, its help and its configuration', async () => {
     const version = start(['--version']);
-    expect(await version.ended).toBe(0);
+    expect(await version.exited()).toBe(0);
     expect(version.stdout).toBe(`${VERSION}\n`);
     const help = start(['run', '--help']);
-    expect(await help.ended).toBe(0);
+    expect(await help.exited()).toBe(0);
     expect(help.stdout).toContain('--election-timeout-ms <ms>');
     const print = start(['--print-config', '--node-id', 'x'], { SEAWORTHY_HEARTBEAT_MS: '50' });
-    expect(await print.ended).toBe(0);
+    expect(await print.exited()).toBe(0);
     expect(JSON.parse(print.stdout)).toMatchObject({
       'node-id': { value: 'x', from: 'flag --node-id' },
       'heartbeat-ms': { value: '50', from: 'environment variable SEAWORTHY_HEARTBEAT_MS' },
     });
     const usage = start(['help']);
-    expect(await usage.ended).toBe(0);
+    expect(await usage.exited()).toBe(0);
     expect(usage.stdout).toContain('seaworthy-server up');
   });
 
@@ -101,15 +98,15 @@ describe('the command line', () => {
     const wrong = start(['--nod-id', 'x', '--node-id', 'b', '--cluster', 'a=127.0.0.1:1'], {
       SEAWORTHY_KEEP: '1',
     });
-    expect(await wrong.ended).toBe(64);
+    expect(await wrong.exited()).toBe(64);
     expect(wrong.stderr).toMatch(/--nod-id: unknown flag/);
     expect(wrong.stderr).toMatch(/SEAWORTHY_KEEP: unknown option/);
     expect(wrong.stderr).toMatch(/cluster: this node, b, is missing in the list of members: a/);
     const unknown = start(['launch']);
-    expect(await unknown.ended).toBe(64);
+    expect(await unknown.exited()).toBe(64);
     expect(unknown.stderr).toMatch(/there is no command "launch"/);
     const up = start(['up', '--nodes', '0', '--what']);
-    expect(await up.ended).toBe(64);
+    expect(await up.exited()).toBe(64);
     expect(up.stderr).toMatch(/nodes: expected a whole number from 1/);
     expect(up.stderr).toMatch(/--what: unknown flag/);
   });
@@ -118,8 +115,8 @@ describe('the command line', () => {
     const file = join(directory, 'file');
     await writeFile(file, '');
     const program = node([], file);
-    expect(await program.ended).toBe(73);
-    const last = program.lines.at(-1);
+    expect(await program.exited()).toBe(73);
+    const last = program.records.at(-1);
     expect(last).toMatchObject({ level: 'fatal', msg: 'the server could not start' });
     expect(JSON.stringify(last)).not.toContain('stack');
   });
@@ -129,10 +126,10 @@ describe('the command line', () => {
     await chmod(directory, 0o555);
     // The superuser may write anywhere.
     const uid = process.getuid?.() === 0 ? NOBODY : undefined;
-    const program = new Program(bundle, nodeFlags(join(directory, 'n1')), {}, uid);
+    const program = new ServerProcess(bundle, nodeFlags(join(directory, 'n1')), {}, uid);
     programs.add(program);
-    expect(await program.ended).toBe(73);
-    expect(JSON.stringify(program.lines.at(-1))).toMatch(/EACCES/);
+    expect(await program.exited()).toBe(73);
+    expect(JSON.stringify(program.records.at(-1))).toMatch(/EACCES/);
     await chmod(directory, 0o755);
   });
 
@@ -140,21 +137,21 @@ describe('the command line', () => {
     const first = node();
     const url = await clientUrl(first);
     const second = node();
-    expect(await second.ended).toBe(73);
-    expect(JSON.stringify(second.lines.at(-1))).toMatch(/locked/);
+    expect(await second.exited()).toBe(73);
+    expect(JSON.stringify(second.records.at(-1))).toMatch(/locked/);
     expect(await put(url, 'a', '1')).toBe(200);
   });
 
   it('ends with 65 on data of another cluster, of nobody, or corrupt', async () => {
     const first = node();
     await put(await clientUrl(first), 'a', '1');
-    await first.end();
-    expect(await node(['--cluster-id', 'other']).ended).toBe(65);
+    await first.stop();
+    expect(await node(['--cluster-id', 'other']).exited()).toBe(65);
 
     const foreign = join(directory, 'foreign');
     await mkdir(foreign);
     await writeFile(join(foreign, 'precious.txt'), 'mine');
-    expect(await node([], foreign).ended).toBe(65);
+    expect(await node([], foreign).exited()).toBe(65);
     expect(await readFile(join(foreign, 'precious.txt'), 'utf8')).toBe('mine');
   });
 
@@ -163,10 +160,10 @@ describe('the command line', () => {
     const first = node(flags);
     const url = await clientUrl(first);
     for (let count = 0; count < 12; count++) await put(url, `k${count}`, 'x'.repeat(100));
-    await first.until(({ lines }) =>
-      lines.find(({ event }) => (event as { type?: string })?.type === 'snapshot-taken'),
+    await first.until('a snapshot', ({ records }) =>
+      records.find(({ event }) => (event as { type?: string })?.type === 'snapshot-taken'),
     );
-    await first.end();
+    await first.stop();
     const snapshots = join(directory, 'n1', 'snapshots');
     const files = (await readdir(snapshots)).filter((name) => name.includes('snap') || /\d/.test(name));
     expect(files.length).toBeGreaterThan(0);
@@ -177,21 +174,21 @@ describe('the command line', () => {
       await writeFile(path, bytes);
     }
     const again = node(flags);
-    expect(await again.ended).toBe(65);
-    expect(JSON.stringify(again.lines.at(-1))).toMatch(/snapshot/);
+    expect(await again.exited()).toBe(65);
+    expect(JSON.stringify(again.records.at(-1))).toMatch(/snapshot/);
   });
 
   it('inspects a data directory, for people and for programs, and ends with 65 where something is wrong', async () => {
     const data = join(directory, 'n1');
     const first = node();
     await put(await clientUrl(first), 'a', '1');
-    await first.end();
+    await first.stop();
     const people = start(['inspect', data]);
-    expect(await people.ended).toBe(0);
+    expect(await people.exited()).toBe(0);
     expect(people.stdout).toContain(`${data}: node n1 of cluster seaworthy\nlog:\n`);
     expect(people.stdout).toMatch(/problems:\n {2}none\n$/);
     const programs = start(['inspect', data, '--json']);
-    expect(await programs.ended).toBe(0);
+    expect(await programs.exited()).toBe(0);
     expect(JSON.parse(programs.stdout)).toMatchObject({ identity: { nodeId: 'n1' }, problems: [] });
 
     const segment = join(data, 'wal', '0000000000000001.wal');
@@ -199,20 +196,20 @@ describe('the command line', () => {
     bytes.writeUInt8(bytes.readUInt8(540) ^ 1, 540);
     await writeFile(segment, bytes);
     const harmed = start(['inspect', '--json', data]);
-    expect(await harmed.ended).toBe(65);
+    expect(await harmed.exited()).toBe(65);
     expect(JSON.parse(harmed.stdout)).toMatchObject({ log: null, problems: [{ code: 'corrupt_log' }] });
 
-    expect(await start(['inspect', join(directory, 'nothing')]).ended).toBe(73);
-    expect(await start(['inspect']).ended).toBe(64);
-    expect(await start(['inspect', data, '--yaml']).ended).toBe(64);
+    expect(await start(['inspect', join(directory, 'nothing')]).exited()).toBe(73);
+    expect(await start(['inspect']).exited()).toBe(64);
+    expect(await start(['inspect', data, '--yaml']).exited()).toBe(64);
   });
 
   it('ends with 69 where an address is taken', async () => {
     const first = node();
     const { host } = new URL(await clientUrl(first));
     const peers = String((await first.logged('serving'))['peers']);
-    expect(await node(['--listen-clients', host], join(directory, 'n2')).ended).toBe(69);
-    expect(await node(['--listen-peers', peers], join(directory, 'n3')).ended).toBe(69);
+    expect(await node(['--listen-clients', host], join(directory, 'n2')).exited()).toBe(69);
+    expect(await node(['--listen-peers', peers], join(directory, 'n3')).exited()).toBe(69);
   });
 });
 
@@ -220,8 +217,8 @@ describe('a daemon', () => {
   it('logs what happens to its node, one JSON object per line', async () => {
     const program = node();
     await put(await clientUrl(program), 'a', '1');
-    expect(await program.end()).toBe(0);
-    const events = program.lines.filter(({ msg }) => msg === 'raft');
+    expect(await program.stop()).toBe(0);
+    const events = program.records.filter(({ msg }) => msg === 'raft');
     for (const line of events)
       expect(line).toMatchObject({
         level: 'info',
@@ -239,7 +236,7 @@ describe('a daemon', () => {
   it.each(['SIGTERM', 'SIGINT'] as const)('stops in an orderly way on %s, with 0', async (signal) => {
     const program = node();
     await put(await clientUrl(program), 'a', signal);
-    expect(await program.end(signal)).toBe(0);
+    expect(await program.stop(signal)).toBe(0);
     const again = node();
     expect(await get(await clientUrl(again), 'a')).toBe(signal);
   });
@@ -248,14 +245,14 @@ describe('a daemon', () => {
     const program = node();
     const url = await clientUrl(program);
     for (let count = 0; count < 50; count++) expect(await put(url, `k${count}`, String(count))).toBe(200);
-    expect(await program.end('SIGKILL')).toBe(null);
+    expect(await program.stop('SIGKILL')).toBe(null);
     const again = await clientUrl(node());
     for (let count = 0; count < 50; count++) expect(await get(again, `k${count}`)).toBe(String(count));
   });
 
   it('writes for people when asked', async () => {
     const program = node(['--log-format', 'pretty']);
-    await program.until(({ stdout }) => (stdout.includes('"role":"leader"') ? true : undefined));
+    await program.printed(/"role":"leader"/);
     expect(program.stdout).toMatch(/^\d\d:\d\d:\d\d\.\d{3} INFO {2}n1 starting version=/);
   });
 
@@ -285,7 +282,7 @@ describe('a daemon', () => {
     expect(code).toBe(1009);
     expect(await get(url, 'a')).toBe('1');
     expect(await put(url, 'a', '2')).toBe(200);
-    expect(await program.end()).toBe(0);
+    expect(await program.stop()).toBe(0);
   });
 
   it('answers about its health', async () => {
@@ -293,7 +290,8 @@ describe('a daemon', () => {
     const url = await clientUrl(program);
     await put(url, 'a', '1');
     // It looks ten times a second whether it has caught up.
-    while (!(await fetch(`${url}/readyz`)).ok) await get(url, 'a');
+    await get(url, 'a');
+    await until('the server to be ready', async () => (await fetch(`${url}/readyz`)).ok);
     const ready = (await (await fetch(`${url}/readyz?verbose`)).json()) as {
       checks: { name: string; ok: boolean }[];
     };
@@ -321,31 +319,29 @@ describe('up', () => {
       join(directory, 'data'),
       ...(await upFlags()),
     ]);
-    const url = await program.until(({ stdout }) => /n1 runs: (\S+),/.exec(stdout)?.[1]);
-    await program.until(({ stdout }) =>
-      /n\d leader term=\d+ last=\d+ commit=\d+ applied=\d+/.test(stdout) ? true : undefined,
-    );
+    const url = await program.until('the URL of n1', ({ stdout }) => /n1 runs: (\S+),/.exec(stdout)?.[1]);
+    await program.printed(/n\d leader term=\d+ last=\d+ commit=\d+ applied=\d+/);
     expect(await put(url, 'a', '1')).toBe(200);
     const pids = [...program.stdout.matchAll(/process (\d+)/g)].map(([, pid]) => Number(pid));
     expect(pids).toHaveLength(3);
-    expect(await program.end('SIGINT')).toBe(0);
+    expect(await program.stop('SIGINT')).toBe(0);
     expect(program.stdout).toMatch(/stopping\nstopped\n$/);
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
     const smaller = start(['up', '--nodes', '2', '--data-dir', join(directory, 'data')]);
-    expect(await smaller.ended).toBe(64);
+    expect(await smaller.exited()).toBe(64);
     expect(smaller.stderr).toMatch(/expected 3 or more, got 2.* has n1, n2, n3/);
     // The ports are as they were, too.
     const larger = start(['up', '--nodes', '4', '--data-dir', join(directory, 'data')]);
-    await larger.until(({ stdout }) => (/n4 follower/.test(stdout) ? true : undefined));
+    await larger.printed(/n4 follower/);
     expect(await get(url, 'a')).toBe('1');
-    expect(await larger.end('SIGINT')).toBe(0);
+    expect(await larger.stop('SIGINT')).toBe(0);
   });
 
   it('says why a node did not start', async () => {
     const first = node();
     const { port } = new URL(await clientUrl(first));
     const program = start(['up', '--nodes', '2', '--ephemeral', '--base-port', port]);
-    expect(await program.ended).toBe(69);
+    expect(await program.exited()).toBe(69);
     // On a busy machine the port of n2 may be taken as well.
     expect(program.stderr).toMatch(/n[12] exited with code 69.*EADDRINUSE/);
   });
@@ -359,15 +355,16 @@ describe('up', () => {
       join(directory, 'data'),
       ...(await upFlags()),
     ]);
-    const pid = Number(await program.until(({ stdout }) => /process (\d+)/.exec(stdout)?.[1]));
-    await program.end('SIGKILL');
-    for (;;) {
+    const pid = Number(
+      await program.until('a process id', ({ stdout }) => /process (\d+)/.exec(stdout)?.[1]),
+    );
+    await program.stop('SIGKILL');
+    await until(`the node's process ${pid} to end`, () => {
       try {
-        process.kill(pid, 0);
-        await new Promise((resolve) => setImmediate(resolve));
+        return !process.kill(pid, 0);
       } catch {
-        break;
+        return true;
       }
-    }
+    });
   });
 });

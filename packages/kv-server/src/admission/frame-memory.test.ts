@@ -11,10 +11,11 @@ import {
   NATIVE_PROTOCOL,
   type Reply,
 } from '@seaworthy/client/wire';
+import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { closeApis, openApis, until, type OpenApis } from '../testing/apis.ts';
+import { closeApis, openApis, type OpenApis } from '../testing/apis.ts';
 
 afterEach(closeApis);
 
@@ -47,7 +48,7 @@ class Client {
   }
 
   async reply(id: number): Promise<Reply | undefined> {
-    await until(() => this.replies.has(id));
+    await until(`the reply to request ${id}`, () => this.replies.has(id));
     return this.replies.get(id);
   }
 }
@@ -62,7 +63,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBeGreaterThan(1.5 * MIB);
     const other = await Client.connect(apis);
     const first = other.put(MIB);
-    await until(() => apis.service.inFlight === 3);
+    await until('3 requests in flight', () => apis.service.inFlight === 3);
     apis.node.release();
     for (const id of ids.slice(0, 2)) expect(await client.reply(id)).toMatchObject({ ok: true });
     expect(await other.reply(first)).toMatchObject({ ok: true });
@@ -91,7 +92,7 @@ describe('requests over WebSocket', () => {
     for (let round = 0; round < 20; round++) {
       for (let ping = 0; ping < 40; ping++) client.socket.ping('x'.repeat(125));
       client.socket.ping(`last of ${round}`);
-      await until(() => pongs.at(-1) === `last of ${round}`);
+      await until('the last pong', () => pongs.at(-1) === `last of ${round}`);
     }
     expect(pongs.length).toBeLessThan(400);
     expect(apis.service.memory.taken).toBe(0);
@@ -105,7 +106,7 @@ describe('requests over WebSocket', () => {
     const items = Array.from({ length: 10_000 }, (_, id) => ({ id, bytes: encodeCommand(request) }));
     client.socket.send(encodeItems(FRAME_REQUESTS, items.slice(0, 9_999)));
     client.socket.send(encodeItems(FRAME_REQUESTS, items.slice(9_999)));
-    await until(() => client.replies.size === 10_000);
+    await until('10,000 replies', () => client.replies.size === 10_000);
     // A slow machine may refuse some.
     const revisions = items.flatMap(({ id }) => {
       const reply = client.replies.get(id);

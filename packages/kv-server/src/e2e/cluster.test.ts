@@ -1,86 +1,23 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { NodeEvent } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { startServer, type KvServer } from '../server/kv-server.ts';
-import type { KvServerOptions } from '../server/server-options.ts';
-import { freePorts } from '../testing/free-ports.ts';
-import type { Address } from '../util/address.ts';
+import type { KvServer } from '../server/kv-server.ts';
+import { ServerCluster } from '../testing/server-cluster.ts';
 
+let cluster: ServerCluster;
 let directory: string;
-const running = new Set<KvServer>();
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'seaworthy-'));
+  cluster = await ServerCluster.create();
+  ({ directory } = cluster);
 });
 
 afterEach(async () => {
-  await Promise.all([...running].map((server) => server.stop()));
-  running.clear();
-  await rm(directory, { recursive: true });
+  await cluster.close();
 });
-
-class Cluster {
-  readonly members = new Map<string, Address>();
-  readonly servers = new Map<string, KvServer>();
-  readonly events: { node: string; event: NodeEvent }[] = [];
-
-  static async start(count: number, more: Partial<KvServerOptions> = {}): Promise<Cluster> {
-    const cluster = new Cluster();
-    const ports = await freePorts(count);
-    for (const [position, port] of ports.entries())
-      cluster.members.set(`n${position + 1}`, { host: '127.0.0.1', port });
-    await Promise.all([...cluster.members.keys()].map((id) => cluster.boot(id, more)));
-    return cluster;
-  }
-
-  async boot(id: string, more: Partial<KvServerOptions> = {}): Promise<KvServer> {
-    const server = await startServer({
-      nodeId: id,
-      members: this.members,
-      listenPeers: this.members.get(id) as Address,
-      dataDirectory: join(directory, id),
-      heartbeatMs: 20,
-      electionTimeoutMs: 150,
-      onEvent: (event) => this.events.push({ node: id, event }),
-      ...more,
-    });
-    this.servers.set(id, server);
-    running.add(server);
-    return server;
-  }
-
-  async halt(id: string): Promise<void> {
-    await this.servers.get(id)?.stop();
-    this.servers.delete(id);
-  }
-
-  /** Resolves when all have the same entries. Nobody is told of the last commit before the next message. */
-  async untilAlike(): Promise<void> {
-    await eventually(() => {
-      const lasts = [...this.servers.values()].map((server) => server.status()?.last);
-      return new Set(lasts).size === 1 ? true : undefined;
-    });
-  }
-
-  async leader(): Promise<KvServer> {
-    return await eventually(() => {
-      for (const server of this.servers.values()) if (server.status()?.role === 'leader') return server;
-      return undefined;
-    });
-  }
-}
-
-async function eventually<Value>(look: () => Value | undefined | Promise<Value | undefined>): Promise<Value> {
-  for (;;) {
-    const found = await look();
-    if (found !== undefined) return found;
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
 
 interface Told {
   status: number;
@@ -99,7 +36,7 @@ async function ask(server: KvServer, method: string, path: string, body?: unknow
 
 /** Asks until somebody leads; a write whose outcome is unknown is not asked again. */
 async function persist(server: KvServer, method: string, path: string, body?: unknown): Promise<Told> {
-  return await eventually(async () => {
+  return await until(`an answer to ${method} ${path}`, async () => {
     const told = await ask(server, method, path, body);
     return told.status === 503 ? undefined : told;
   });
@@ -107,9 +44,7 @@ async function persist(server: KvServer, method: string, path: string, body?: un
 
 describe('one node', () => {
   it('serves, tells about itself, and keeps its data over a restart', async () => {
-    const alone = new Cluster();
-    alone.members.set('n1', { host: '127.0.0.1', port: 0 });
-    const server = await alone.boot('n1');
+    const server = await cluster.start('n1');
     await server.ready();
     await server.ready();
     expect((await ask(server, 'PUT', '/v1/kv/a', { value: '1' })).body).toEqual({
@@ -148,28 +83,25 @@ describe('one node', () => {
       /^# TYPE seaworthy_requests counter\nseaworthy_requests_total{operation="put"} [1-9]/m,
     );
     expect(open).toMatch(/\n# EOF\n$/);
-    await alone.halt('n1');
-    const again = await alone.boot('n1');
+    await cluster.stop('n1');
+    const again = await cluster.start('n1');
     expect((await persist(again, 'GET', '/v1/kv/a')).body).toMatchObject({ value: '1', revision: 1 });
-    expect(alone.events[0]).toMatchObject({ node: 'n1', event: { type: 'started', last: 0 } });
+    expect(cluster.events[0]).toMatchObject({ node: 'n1', event: { type: 'started', last: 0 } });
   });
 
   it('refuses a directory that another server holds, and one of another cluster', async () => {
-    const alone = new Cluster();
-    alone.members.set('n1', { host: '127.0.0.1', port: 0 });
-    await alone.boot('n1');
-    await expect(alone.boot('n1')).rejects.toMatchObject({ code: 'locked' });
-    await alone.halt('n1');
-    await expect(alone.boot('n1', { clusterId: 'other' })).rejects.toMatchObject({ code: 'wrong_cluster' });
-    await alone.boot('n1');
+    await cluster.start('n1');
+    await expect(cluster.start('n1')).rejects.toMatchObject({ code: 'locked' });
+    await cluster.stop('n1');
+    await expect(cluster.start('n1', { clusterId: 'other' })).rejects.toMatchObject({
+      code: 'wrong_cluster',
+    });
+    await cluster.start('n1');
   });
 
   it('tells whoever waits for a leader when it stops before there is one', async () => {
-    const half = new Cluster();
-    const [port = 0, other = 0] = await freePorts(2);
-    half.members.set('n1', { host: '127.0.0.1', port });
-    half.members.set('n2', { host: '127.0.0.1', port: other });
-    const server = await half.boot('n1');
+    await cluster.setMembers('n1', 'n2');
+    const server = await cluster.start('n1');
     const ready = expect(server.ready()).rejects.toMatchObject({ code: 'stopped' });
     await server.stop();
     await ready;
@@ -177,12 +109,10 @@ describe('one node', () => {
   });
 
   it('applies its settings through the log', async () => {
-    const alone = new Cluster();
-    alone.members.set('n1', { host: '127.0.0.1', port: 0 });
     const limits = { keyBytes: 10, valueBytes: 5, frameBytes: 1000, inFlight: 10 };
-    const server = await alone.boot('n1', { limits });
+    const server = await cluster.start('n1', { limits });
     let tries = 0;
-    const refused = await eventually(async () => {
+    const refused = await until('an append to be refused', async () => {
       const key = `/v1/kv/${tries++}`;
       await persist(server, 'PUT', key, { value: '123' });
       const told = await ask(server, 'POST', `${key}/append`, { value: '456' });
@@ -194,13 +124,13 @@ describe('one node', () => {
 
 describe('three nodes', () => {
   it('agree, send clients to the leader, and end with the same state', async () => {
-    const cluster = await Cluster.start(3);
+    await cluster.startThree();
     const leader = await cluster.leader();
     const follower = [...cluster.servers.values()].find((server) => server !== leader) as KvServer;
     for (let round = 0; round < 20; round++)
       expect((await persist(follower, 'POST', '/v1/kv/a/append', { value: 'x' })).status).toBe(200);
     expect((await persist(follower, 'GET', '/v1/kv/a')).body['value']).toBe('x'.repeat(20));
-    const { body } = await eventually(async () => {
+    const { body } = await until('the follower to answer a write', async () => {
       const response = await fetch(`${follower.clientUrl}/v1/kv/b`, {
         method: 'PUT',
         body: JSON.stringify({ value: '1' }),
@@ -212,7 +142,7 @@ describe('three nodes', () => {
         : undefined;
     });
     expect(body).toMatchObject({ code: 'not_leader', leaderUrl: leader.clientUrl });
-    const hashes = await eventually(() => {
+    const hashes = await until('all servers to apply all entries', () => {
       const found = [...cluster.servers.values()].map((server) => server.status(true));
       const [first] = found;
       return found.every((status) => status?.applied === first?.last)
@@ -224,19 +154,19 @@ describe('three nodes', () => {
 
   it('survive the loss of any one of them, which catches up by a snapshot when it returns', async () => {
     const more = { snapshotEveryEntries: 20, keepEntries: 5 };
-    const cluster = await Cluster.start(3, more);
+    await cluster.startThree(more);
     // It begins with all of them.
     await cluster.leader();
     let writes = 0;
     for (const id of ['n1', 'n2', 'n3']) {
-      await cluster.halt(id);
+      await cluster.stop(id);
       const leader = await cluster.leader();
       for (const end = writes + 40; writes < end; writes++)
         expect((await persist(leader, 'PUT', `/v1/kv/k${writes}`, { value: String(writes) })).status).toBe(
           200,
         );
-      const returned = await cluster.boot(id, more);
-      await eventually(() => (returned.status()?.keys === writes ? true : undefined));
+      const returned = await cluster.start(id, more);
+      await until(`${id} to have all keys again`, () => returned.status()?.keys === writes);
     }
     expect(cluster.events.some(({ event }) => event.type === 'snapshot-installed')).toBe(true);
     const [first, second, third] = [...cluster.servers.values()];
@@ -247,11 +177,11 @@ describe('three nodes', () => {
   });
 
   it('hand leadership over when the leader stops, and lose nothing', async () => {
-    const cluster = await Cluster.start(3);
+    await cluster.startThree();
     const leader = await cluster.leader();
     const { node } = leader.status() ?? { node: '' };
     await persist(leader, 'PUT', '/v1/kv/a', { value: '1' });
-    await cluster.halt(node);
+    await cluster.stop(node);
     const next = await cluster.leader();
     expect((await persist(next, 'GET', '/v1/kv/a')).body['value']).toBe('1');
     expect(cluster.events.filter(({ event }) => event.type === 'stopped')).toMatchObject([{ node }]);
@@ -270,13 +200,13 @@ async function spoil(node: string, text: string): Promise<void> {
 
 describe('nodes all of whose disks lost something', () => {
   it('come back by themselves, with everything, as long as two of them have each entry between them', async () => {
-    const cluster = await Cluster.start(3);
+    await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
       await persist(leader, 'PUT', `/v1/kv/k${count}`, { value: `value ${count} ${'x'.repeat(40)}` });
     const nodes = [...cluster.servers.keys()];
-    await cluster.untilAlike();
-    for (const id of nodes) await cluster.halt(id);
+    await cluster.untilSameLog();
+    await cluster.stop(...nodes);
     for (const [place, id] of nodes.entries()) {
       await spoil(id, `value ${5 + place} x`);
       await spoil(id, `value ${12 + place} x`);
@@ -284,7 +214,7 @@ describe('nodes all of whose disks lost something', () => {
 
     // The third never returns.
     const [one = '', two = ''] = nodes;
-    const back = await Promise.all([cluster.boot(one), cluster.boot(two)]);
+    const back = await Promise.all([cluster.start(one), cluster.start(two)]);
     const next = await cluster.leader();
     for (let count = 0; count < 20; count++) {
       const { body } = await persist(next, 'GET', `/v1/kv/k${count}`);
@@ -296,24 +226,24 @@ describe('nodes all of whose disks lost something', () => {
 
 describe('a node whose disk lost something', () => {
   it('gets it from its peers, votes again, and can keep the cluster going', async () => {
-    const cluster = await Cluster.start(3);
+    await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
       await persist(leader, 'PUT', `/v1/kv/k${count}`, { value: 'x'.repeat(50) });
     const [damaged = '', other = ''] = [...cluster.servers]
       .filter(([, server]) => server !== leader)
       .map(([id]) => id);
-    await cluster.untilAlike();
-    await cluster.halt(damaged);
+    await cluster.untilSameLog();
+    await cluster.stop(damaged);
     const segment = join(directory, damaged, 'wal', '0000000000000001.wal');
     const bytes = await readFile(segment);
     bytes.writeUInt8(bytes.readUInt8(1200) ^ 1, 1200);
     await writeFile(segment, bytes);
 
     const sound = [...cluster.servers.keys()];
-    for (const id of sound) await cluster.halt(id);
+    await cluster.stop(...sound);
     const warnings: string[] = [];
-    const back = await cluster.boot(damaged, { onWarning: ({ code }) => warnings.push(code) });
+    const back = await cluster.start(damaged, { onWarning: ({ code }) => warnings.push(code) });
     expect(warnings).toEqual(expect.arrayContaining(['log_damaged']));
     expect((await ask(back, 'GET', '/v1/status')).body).toMatchObject({
       role: 'follower',
@@ -323,28 +253,31 @@ describe('a node whose disk lost something', () => {
       /^seaworthy_raft_has_lost_entries 1$/m.test(await (await fetch(`${back.clientUrl}/metrics`)).text());
     expect(await misses()).toBe(true);
 
-    await Promise.all(sound.map((id) => cluster.boot(id)));
-    await eventually(() => (back.status()?.revision === 20 ? true : undefined));
+    await Promise.all(sound.map((id) => cluster.start(id)));
+    await until('the server to reach revision 20', () => back.status()?.revision === 20);
     expect(back.status()?.lost).toBeNull();
     expect(await misses()).toBe(false);
 
     // The two others lose one more: without the vote of the repaired node nobody could lead.
-    await cluster.halt(other);
+    await cluster.stop(other);
     const next = await cluster.leader();
     expect(await persist(next, 'PUT', '/v1/kv/more', { value: '1' })).toMatchObject({ status: 200 });
   });
 
   it('gets it while the others go on', async () => {
-    const cluster = await Cluster.start(3);
+    await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
       await persist(leader, 'PUT', `/v1/kv/k${count}`, { value: `value ${count} ${'x'.repeat(40)}` });
     const follower = [...cluster.servers].find(([, server]) => server !== leader)?.[0] ?? '';
-    await eventually(() => (cluster.servers.get(follower)?.status()?.revision === 20 ? true : undefined));
-    await cluster.halt(follower);
+    await until(
+      'the server to reach revision 20',
+      () => cluster.servers.get(follower)?.status()?.revision === 20,
+    );
+    await cluster.stop(follower);
     await spoil(follower, 'value 3 x');
-    const back = await cluster.boot(follower);
-    await eventually(() => (back.status()?.revision === 20 ? true : undefined));
+    const back = await cluster.start(follower);
+    await until('the server to reach revision 20', () => back.status()?.revision === 20);
     expect(back.status()?.lost).toBeNull();
   });
 });

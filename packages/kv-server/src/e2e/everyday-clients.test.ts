@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { startAlone } from '../testing/etcd-server.ts';
+import { startAlone } from '../testing/server-cluster.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 const agent = new Agent({ keepAlive: true, maxSockets: 1 });

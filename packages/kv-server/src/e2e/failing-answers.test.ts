@@ -1,8 +1,9 @@
+import { until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { WatchPageCache } from '../service/watch/watch-page-cache.ts';
-import { startAlone } from '../testing/etcd-server.ts';
+import { startAlone } from '../testing/server-cluster.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 
@@ -30,7 +31,7 @@ it.each([
 
 it('a watch whose changes cannot be read ends alone', async () => {
   const events = await fetch(`${server.clientUrl}/v1/watch?key=a`);
-  await expect.poll(() => server.service.watching).toBe(1);
+  await until('one watch', () => server.service.watching, { accept: (found) => found === 1 });
   vi.spyOn(WatchPageCache.prototype, 'add').mockImplementationOnce(fail);
   expect((await put()).status).toBe(200);
   expect(await events.text()).not.toContain('changes');

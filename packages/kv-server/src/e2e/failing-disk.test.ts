@@ -1,6 +1,7 @@
 import { MemoryLogStore, MemorySnapshotStore, VirtualClock } from '@seaworthy/core/testing';
 import type { LogWrite } from '@seaworthy/core';
 import { StorageError } from '@seaworthy/storage-fs';
+import { freePorts, until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { EXIT, exitCodeOf } from '../commands/exit-codes.ts';
@@ -9,7 +10,6 @@ import { NodeMonitor } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
-import { freePorts } from '../testing/free-ports.ts';
 import { within } from '../util/deadline.ts';
 
 /** A disk that syncs until a test says otherwise. */
@@ -67,7 +67,7 @@ describe('a disk that fails', () => {
     let tell: (error: Error) => void = () => undefined;
     const failed = new Promise<Error>((resolve) => (tell = resolve));
     const node = await serve(disk, (error) => tell(error));
-    while ((await put(node, '1')).status !== 200);
+    await until('a write to succeed', () => put(node, '1'), { accept: ({ status }) => status === 200 });
     disk.mode = 'fails';
     expect((await put(node, 'fatal')).status).toBe(504);
     const error = await failed;
@@ -82,7 +82,7 @@ describe('a disk that fills up', () => {
   it('stops writes, not reads, until there is space again', async () => {
     const disk = new Disk();
     const node = await serve(disk);
-    while ((await put(node, '1')).status !== 200);
+    await until('a write to succeed', () => put(node, '1'), { accept: ({ status }) => status === 200 });
     disk.mode = 'fills up';
     const refused = await put(node, '2');
     expect(refused.status).toBe(503);
@@ -123,11 +123,11 @@ describe('a leader whose disk fills up', () => {
     );
     try {
       const [first] = servers as [KvServer];
-      while ((await put(first, '1')).status !== 200);
+      await until('a write to succeed', () => put(first, '1'), { accept: ({ status }) => status === 200 });
       const leader = first.status()?.leader as string;
       (disks.get(leader) as Disk).mode = 'fills up';
       // Redirections lead to whoever leads.
-      while ((await put(first, '2')).status !== 200);
+      await until('a write to succeed', () => put(first, '2'), { accept: ({ status }) => status === 200 });
       await first.ready();
       expect(first.status()?.leader).not.toBe(leader);
     } finally {

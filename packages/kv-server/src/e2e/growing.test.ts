@@ -131,13 +131,13 @@ describe('a cluster that is to grow', () => {
     // It is a member as soon as it was taken in, and killed at several moments on its way to a vote.
     for (const moment of [/asks|serving/, /"type":"started"/, /"configuration"/]) {
       n2.start('--join', n1.peers);
-      await n2.program.until(({ stdout }) => (moment.test(stdout) ? true : undefined));
+      await n2.program.printed(moment);
       await n2.kill();
     }
     n2.start('--join', n1.peers);
     await n2.ready();
     n3.start('--join', n1.peers);
-    await n3.program.until(({ stdout }) => (stdout.includes('"type":"started"') ? true : undefined));
+    await n3.program.printed(/"type":"started"/);
     await n3.kill();
     await writer.calm();
     await writer.write();

@@ -1,7 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 
 import {
   decodeItems,
@@ -13,12 +10,13 @@ import {
   NATIVE_PROTOCOL,
   type Request as Command,
 } from '@seaworthy/client/wire';
+import { freePort, until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
 import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
-import { startServer, type KvServer } from '../server/kv-server.ts';
-import { freePorts } from '../testing/free-ports.ts';
+import type { KvServer } from '../server/kv-server.ts';
+import { ServerCluster } from '../testing/server-cluster.ts';
 
 /** What is told to everybody: nothing of the keys is in it. */
 const OPEN = [
@@ -33,7 +31,7 @@ const OPEN = [
 ];
 const ROOT = { authorization: `Basic ${Buffer.from('root:correct horse').toString('base64')}` };
 
-let directory: string;
+let cluster: ServerCluster;
 let server: KvServer;
 let lines: { host: string; port: number };
 
@@ -45,19 +43,21 @@ const call = (method: string, path: string, body?: unknown, headers = {}): Promi
   });
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'seaworthy-'));
-  const [port] = (await freePorts(1)) as [number];
+  cluster = await ServerCluster.create();
+  const port = await freePort();
   lines = { host: '127.0.0.1', port };
-  server = await startServer({ nodeId: 'n1', dataDirectory: directory, listenLines: lines });
+  server = await cluster.start('n1', { listenLines: lines });
   await server.ready();
   const user = { name: 'root', password: 'correct horse', roles: ['root'] };
-  while ((await call('POST', '/v1/users', user)).status === 503);
+  await until(
+    'the user root to be created',
+    async () => (await call('POST', '/v1/users', user)).status !== 503,
+  );
   expect((await call('POST', '/v1/access', { enabled: true })).status).toBe(200);
 });
 
 afterAll(async () => {
-  await server.stop();
-  await rm(directory, { recursive: true });
+  await cluster.close();
 });
 
 it('lets nobody through the HTTP door who is unknown', async () => {

@@ -1,7 +1,14 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { change, cluster, membersOf, Site, until, untilVoters } from '../testing/process-cluster.ts';
+import {
+  change,
+  cluster,
+  membersOf,
+  Site,
+  untilWhileRunning,
+  untilVoters,
+} from '../testing/process-cluster.ts';
 
 let site: Site;
 
@@ -49,7 +56,7 @@ describe('nodes whose addresses changed', () => {
     await n3.kill();
     const where = async (): Promise<string | null | undefined> =>
       (await membersOf(n1)).find(({ name, active }) => name === 'n3' && !active)?.peerAddress;
-    await until('n3 is silent', async () => (await where()) === n3.peers, n1);
+    await untilWhileRunning('n3 to be silent', async () => (await where()) === n3.peers, n1);
     const { body } = await change(n1, 'POST', '/v3/cluster/member/list');
     const { ID } = (body as { members: { ID: string; name: string }[] }).members.find(
       ({ name }) => name === 'n3',

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 
 import { GATEWAY_PATHS } from '../api/etcd/gateway.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { startAlone } from '../testing/etcd-server.ts';
+import { startAlone } from '../testing/server-cluster.ts';
 
 /** All of them are base64 as well. */
 const TEXTS = ['', 'AA==', 'YQ==', 'Yg==', '/w==', 'root', 'x'.repeat(132), 'x'.repeat(5_000)];

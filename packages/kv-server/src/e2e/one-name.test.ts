@@ -65,8 +65,8 @@ describe('nodes under one DNS name, with --expect 3', () => {
     for (const node of first) node.start(...BY_NAME);
     // Each has found the other two, and names only the silent addresses.
     for (const node of first)
-      await node.program.until(({ lines }) =>
-        lines
+      await node.program.until('a log message that names only the silent addresses', ({ records }) =>
+        records
           .map(({ msg }) => String(msg))
           .find(
             (said) =>

@@ -33,7 +33,7 @@ describe('a member that is removed', () => {
     writer.storm();
     const removed = await change(first, 'DELETE', `/v1/members/${leader.name}`);
     expect(removed.status).toBe(200);
-    expect(await leader.program.ended).toBe(0);
+    expect(await leader.program.exited()).toBe(0);
     await writer.calm();
     await writer.write();
     await writer.confirm(first, second);
@@ -67,7 +67,7 @@ describe('a member that is removed', () => {
     expect((await change(leader, 'DELETE', `/v1/members/${away.name}`)).status).toBe(200);
     await writer.write();
     away.start(...list);
-    expect(await away.program.ended).toBe(0);
+    expect(await away.program.exited()).toBe(0);
     away.start(...list);
     expect(await away.refusal()).toMatch(/was removed/);
     await writer.write();

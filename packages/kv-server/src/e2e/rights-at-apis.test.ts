@@ -1,9 +1,6 @@
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
 import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
 import {
@@ -16,6 +13,7 @@ import {
   NATIVE_PROTOCOL,
   type Request as Command,
 } from '@seaworthy/client/wire';
+import { freePort, until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
@@ -24,9 +22,9 @@ import * as messages from '../api/etcd/messages.ts';
 import { fromJson } from '../api/grpc/message-json.ts';
 import type { Draft, Fields, MessageType } from '../api/grpc/message-type.ts';
 import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
-import { startServer, type KvServer } from '../server/kv-server.ts';
+import type { KvServer } from '../server/kv-server.ts';
 import { NEEDS } from '../testing/access-needs.ts';
-import { freePorts } from '../testing/free-ports.ts';
+import { ServerCluster } from '../testing/server-cluster.ts';
 
 /** Rights on the key `a`, which is on the lease 7. `root`: all of them do not help. */
 type Needs = readonly ('read' | 'write')[] | 'root';
@@ -41,7 +39,7 @@ const KEY = Buffer.from('a').toString('base64');
 const ELECTION = Buffer.from('ab').toString('base64');
 const LEASE = 7;
 
-let directory: string;
+let cluster: ServerCluster;
 let server: KvServer;
 let lines: { host: string; port: number };
 
@@ -80,21 +78,23 @@ async function fill(): Promise<void> {
 }
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'seaworthy-'));
-  const [port] = (await freePorts(1)) as [number];
+  cluster = await ServerCluster.create();
+  const port = await freePort();
   lines = { host: '127.0.0.1', port };
-  server = await startServer({ nodeId: 'n1', dataDirectory: directory, listenLines: lines });
+  server = await cluster.start('n1', { listenLines: lines });
   await server.ready();
   const user = (name: string, role: string) => ({ name, password: 'correct horse', roles: [role] });
-  while ((await call('POST', '/v1/users', user('root', 'root'))) === 503);
+  await until(
+    'the user root to be created',
+    async () => (await call('POST', '/v1/users', user('root', 'root'))) !== 503,
+  );
   await grant([]);
   await asRoot('POST', '/v1/users', user('u', 'some'));
   await asRoot('POST', '/v1/access', { enabled: true });
 });
 
 afterAll(async () => {
-  await server.stop();
-  await rm(directory, { recursive: true });
+  await cluster.close();
 });
 
 /** Each request is refused to strangers, refused without any of its rights, and not refused with them. */

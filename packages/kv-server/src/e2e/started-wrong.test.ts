@@ -2,7 +2,14 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { nameOf } from '../members/member-id.ts';
 import { Writer } from '../testing/background-writer.ts';
-import { change, cluster, findLeader, Site, until, untilVoters } from '../testing/process-cluster.ts';
+import {
+  change,
+  cluster,
+  findLeader,
+  Site,
+  untilWhileRunning,
+  untilVoters,
+} from '../testing/process-cluster.ts';
 
 let site: Site;
 
@@ -28,7 +35,7 @@ describe('nodes that are started', () => {
     for (const node of nodes) await node.stop();
     // Alone, it leads nobody and takes nothing.
     n3.start();
-    const voters = await until('n3 has a status', async () => (await n3.status())?.voters, n3);
+    const voters = await untilWhileRunning('a status of n3', async () => (await n3.status())?.voters, n3);
     expect(voters).toEqual(['n1', 'n2', 'n3']);
     for (const node of nodes.slice(0, 2)) node.start();
     await writer.write();
@@ -148,7 +155,7 @@ describe('nodes that are started', () => {
     await writer.confirm(...all);
     // One of the first three is taken out, and everybody's list still names it.
     expect(await change(n4, 'DELETE', '/v1/members/n2')).toMatchObject({ status: 200 });
-    expect(await n2.program.ended).toBe(0);
+    expect(await n2.program.exited()).toBe(0);
     const left = [n1, n3, n4, n5];
     for (const node of left) await node.kill();
     for (const node of left) node.start(...cluster(...all));

@@ -1,17 +1,18 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { freePort, freePorts } from '@seaworthy/test-support';
 import { chromium, type BrowserContext, type Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { startServer, type KvServer } from '../server/kv-server.ts';
-import { freePorts } from '../testing/free-ports.ts';
+import type { KvServer } from '../server/kv-server.ts';
+import { ServerCluster } from '../testing/server-cluster.ts';
 
+const TIMING = { heartbeatMs: 30, electionTimeoutMs: 300 };
 const executablePath = process.env['CHROMIUM_PATH'] ?? '/usr/bin/chromium';
 const isThere = existsSync(executablePath);
 const HOSTILE = '<img src=x onerror="window.pwned=1">';
@@ -19,37 +20,30 @@ const HOSTILE = '<img src=x onerror="window.pwned=1">';
 describe.skipIf(!isThere)(
   `the live page in a browser${isThere ? '' : ` (skipped: no ${executablePath}; set CHROMIUM_PATH)`}`,
   () => {
-    const servers = new Map<string, KvServer>();
-    let folder: string;
+    let cluster: ServerCluster;
     let browser: BrowserContext;
     let page: Page;
     let url: string;
     /** Errors and warnings; a good page has none. */
     let trouble: string[];
     let sockets: string[];
-    let boot: (id: string) => Promise<void>;
+    let boot: (name: string) => Promise<KvServer>;
 
     beforeAll(async () => {
-      folder = await mkdtemp(join(tmpdir(), 'seaworthy-live-'));
-      const [ports, clientPorts] = [await freePorts(3), await freePorts(3)];
-      const members = new Map(ports.map((port, at) => [`n${at + 1}`, { host: '127.0.0.1', port }]));
-      boot = async (id) => {
-        const at = Number(id.slice(1)) - 1;
-        const server = await startServer({
-          nodeId: id,
-          members,
-          listenPeers: { host: '127.0.0.1', port: ports[at] as number },
-          listenClients: { host: '127.0.0.1', port: clientPorts[at] as number },
-          dataDirectory: join(folder, id),
-          heartbeatMs: 30,
-          electionTimeoutMs: 300,
+      cluster = await ServerCluster.create();
+      const names = ['n1', 'n2', 'n3'];
+      await cluster.setMembers(...names);
+      // The page reconnects to a restarted server at the same address.
+      const ports = await freePorts(names.length);
+      boot = (name) =>
+        cluster.start(name, {
+          ...TIMING,
+          listenClients: { host: '127.0.0.1', port: ports[names.indexOf(name)] as number },
         });
-        servers.set(id, server);
-      };
-      await Promise.all([...members.keys()].map(boot));
-      await Promise.all([...servers.values()].map((server) => server.ready()));
-      url = (servers.get('n1') as KvServer).clientUrl;
-      browser = await chromium.launchPersistentContext(join(folder, 'profile'), {
+      const servers = await Promise.all(names.map(boot));
+      await Promise.all(servers.map((server) => server.ready()));
+      url = (cluster.servers.get('n1') as KvServer).clientUrl;
+      browser = await chromium.launchPersistentContext(join(cluster.directory, 'profile'), {
         executablePath,
         headless: true,
         viewport: { width: 1280, height: 860 },
@@ -59,8 +53,7 @@ describe.skipIf(!isThere)(
 
     afterAll(async () => {
       await browser.close();
-      await Promise.all([...servers.values()].map((server) => server.stop()));
-      await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+      await cluster.close();
     });
 
     beforeEach(async () => {
@@ -176,7 +169,7 @@ describe.skipIf(!isThere)(
         .waitFor();
       await page.keyboard.press('End');
       await press('Care');
-      await servers.get('n3')?.stop();
+      await cluster.servers.get('n3')?.stop();
       await page.getByText(/2 of 3 nodes up; no other may fail/).waitFor();
       await page
         .locator('.troubles')
@@ -209,9 +202,9 @@ describe.skipIf(!isThere)(
     });
 
     it('says that its own server is gone, and goes on when it is back', async () => {
-      await page.goto((servers.get('n2') as KvServer).clientUrl);
+      await page.goto((cluster.servers.get('n2') as KvServer).clientUrl);
       await page.getByText(/All 3 nodes up/).waitFor();
-      await servers.get('n2')?.stop();
+      await cluster.servers.get('n2')?.stop();
       await page.getByText(/This server has not answered for/).waitFor();
       await boot('n2');
       await page.getByText(/This server has not answered for/).waitFor({ state: 'detached' });
@@ -219,18 +212,14 @@ describe.skipIf(!isThere)(
     });
 
     it('replaces a node that is gone', async () => {
-      await servers.get('n3')?.stop();
-      const [port = 0] = await freePorts(1);
-      const newcomer = await startServer({
-        nodeId: 'n4',
+      await cluster.servers.get('n3')?.stop();
+      const port = await freePort();
+      const newcomer = await cluster.start('n4', {
         join: [],
         listenPeers: { host: '127.0.0.1', port },
         listenClients: { host: '127.0.0.1', port: 0 },
-        dataDirectory: join(folder, 'n4'),
-        heartbeatMs: 30,
-        electionTimeoutMs: 300,
+        ...TIMING,
       });
-      servers.set('n4', newcomer);
       await page.getByText(/2 of 3 nodes up; no other may fail/).waitFor();
       await press('Care');
       await page.getByText('Add or replace a node').click();

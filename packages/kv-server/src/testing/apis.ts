@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { nodeId, systemClock, term } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { VirtualClock } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 
 import {
   listenForClients,
@@ -23,10 +24,6 @@ const cleanUps: (() => Promise<void> | void)[] = [];
 
 export async function closeApis(): Promise<void> {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
-}
-
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setImmediate(resolve));
 }
 
 /** Both doors on a port of this machine, in front of a node that stands alone. */
@@ -99,25 +96,32 @@ export class Peer {
   readonly socket: Socket;
   text = '';
   hasEnded = false;
-  #wake: () => void = () => undefined;
 
   constructor({ listener }: OpenApis) {
     this.socket = connect(listener.address.port, '127.0.0.1');
     this.socket.on('data', (chunk) => {
       this.text += chunk.toString('latin1');
-      this.#wake();
     });
     this.socket.on('error', () => undefined);
     this.socket.on('close', () => {
       this.hasEnded = true;
-      this.#wake();
     });
     cleanUps.push(() => void this.socket.destroy());
   }
 
-  async until(condition: (peer: this) => boolean): Promise<this> {
-    while (!condition(this)) await new Promise<void>((resolve) => (this.#wake = resolve));
+  async until(what: string, condition: (peer: this) => boolean): Promise<this> {
+    await until(what, () => condition(this), {
+      details: () => `received: ${JSON.stringify(this.text.slice(-1000))}`,
+    });
     return this;
+  }
+
+  received(part: string): Promise<this> {
+    return this.until(JSON.stringify(part), ({ text }) => text.includes(part));
+  }
+
+  ended(): Promise<this> {
+    return this.until('the connection to end', ({ hasEnded }) => hasEnded);
   }
 
   /** Sends the head of a request, and with it what there is of the body. */
@@ -132,7 +136,10 @@ export class Peer {
 
   /** The next answer with a body of JSON. */
   async answer(): Promise<string> {
-    await this.until(({ text }) => text.includes('\r\n\r\n') && text.endsWith('}'));
+    await this.until(
+      'an answer with a JSON body',
+      ({ text }) => text.includes('\r\n\r\n') && text.endsWith('}'),
+    );
     return this.text;
   }
 }

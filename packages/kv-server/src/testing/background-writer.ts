@@ -1,4 +1,4 @@
-import { ask, until, type Machine } from './process-cluster.ts';
+import { ask, untilWhileRunning, type Machine } from './process-cluster.ts';
 
 let writers = 0;
 
@@ -26,8 +26,8 @@ export class Writer {
   async write(count = 5): Promise<void> {
     for (let made = 0; made < count; made++) {
       const key = `${this.#name}-${this.#count++}`;
-      await until(
-        `${key} is acknowledged`,
+      await untilWhileRunning(
+        `${key} to be acknowledged`,
         async () => {
           const machine = this.#machines[this.#turn++ % this.#machines.length] as Machine;
           const told = await ask(
@@ -65,8 +65,8 @@ export class Writer {
   /** Each of these machines gives everything that was acknowledged, and all have the very same copy. */
   async confirm(...machines: readonly Machine[]): Promise<void> {
     await Promise.all(machines.map((machine) => this.#readAll(machine)));
-    await until(
-      `${machines.map(({ name }) => name).join(', ')} have the same copy`,
+    await untilWhileRunning(
+      `${machines.map(({ name }) => name).join(', ')} to have the same copy`,
       async () => {
         const all = await Promise.all(machines.map((machine) => machine.status()));
         const copies = new Set(all.map((status) => `${status?.applied} ${status?.stateHash}`));
@@ -78,8 +78,8 @@ export class Writer {
 
   async #readAll(machine: Machine): Promise<void> {
     for (const [key, value] of this.#acknowledged) {
-      const found = await until(
-        `${machine.name} reads ${key}`,
+      const found = await untilWhileRunning(
+        `${machine.name} to read ${key}`,
         async () => {
           const told = await ask(machine.url, 'GET', `/v1/kv/${key}`);
           return told?.status === 200 || told?.status === 404 ? told.body : null;

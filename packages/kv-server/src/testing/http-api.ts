@@ -1,5 +1,6 @@
 import { systemClock } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
+import { until } from '@seaworthy/test-support';
 
 import type { Check, Operations } from '../api/http/operations-routes.ts';
 import { createHttpApi } from '../api/listener/http-api.ts';
@@ -74,7 +75,7 @@ export function setUp(
     };
   };
   const upgraded = async (): Promise<void> => {
-    while (machine.level < NEWEST_LEVEL) await new Promise((resolve) => setImmediate(resolve));
+    await until('the newest feature level', () => machine.level >= NEWEST_LEVEL);
   };
   return { app, call, node, machine, checks, internal, operations, service, upgraded };
 }

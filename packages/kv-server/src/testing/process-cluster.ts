@@ -2,18 +2,16 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { freePorts, until } from '@seaworthy/test-support';
+
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../../bundle.mjs';
 import type { ServerStatus } from '../api/http/schemas.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
-import { freePorts } from './free-ports.ts';
-import { Program } from './server-process.ts';
+import { ServerProcess } from './server-process.ts';
 
 /** Short, yet nothing that a busy machine could not keep. */
 const PACE = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];
-const CHECK_MS = 50;
-/** Of a machine that is very busy. */
-const TIMEOUT_MS = 300_000;
 const LOG_CHARACTERS = 5000;
 
 /** Where an operator works: machines, the program that they run, and the commands that start it. */
@@ -70,7 +68,7 @@ export class Machine {
   /** Environment variables of its node. */
   env: Record<string, string> = {};
   readonly #file: string;
-  #program: Program | null = null;
+  #program: ServerProcess | null = null;
 
   constructor(file: string, name: string, directory: string) {
     this.#file = file;
@@ -78,14 +76,13 @@ export class Machine {
     this.directory = directory;
   }
 
-  get program(): Program {
+  get program(): ServerProcess {
     if (this.#program === null) throw new Error(`${this.name} was not started`);
     return this.#program;
   }
 
   get runs(): boolean {
-    const child = this.#program?.child;
-    return child !== undefined && child.exitCode === null && child.signalCode === null;
+    return this.#program?.isRunning ?? false;
   }
 
   get log(): string {
@@ -107,25 +104,25 @@ export class Machine {
   start(...flags: readonly string[]): this {
     const own = ['--node-id', this.name, '--data-dir', this.directory];
     const listen = ['--listen-clients', this.clients, '--listen-peers', this.peers];
-    this.#program = new Program(this.#file, [...own, ...listen, ...PACE, ...flags], this.env);
+    this.#program = new ServerProcess(this.#file, [...own, ...listen, ...PACE, ...flags], this.env);
     return this;
   }
 
   /** Types another command of the program, which must succeed. */
   async run(...words: readonly string[]): Promise<string> {
-    const program = new Program(this.#file, words);
-    const code = await program.ended;
+    const program = new ServerProcess(this.#file, words);
+    const code = await program.exited();
     if (code !== 0)
       throw new Error(`${words.join(' ')} ended with ${code}: ${program.stdout}${program.stderr}`);
     return program.stdout;
   }
 
   async stop(): Promise<void> {
-    await this.#program?.end();
+    await this.#program?.stop();
   }
 
   async kill(): Promise<void> {
-    await this.#program?.end('SIGKILL');
+    await this.#program?.stop('SIGKILL');
   }
 
   /** The disk is new, or somebody has deleted the wrong directory. */
@@ -156,16 +153,16 @@ export class Machine {
 
   /** What the node said as it ended with 65. */
   async refusal(): Promise<string> {
-    const code = await this.program.ended;
-    const last = this.program.lines.at(-1);
+    const code = await this.program.exited();
+    const last = this.program.records.at(-1);
     if (code !== 65) throw new Error(`${this.name} ended with ${code}: ${this.program.stdout.slice(-2000)}`);
     return String(last?.['msg']);
   }
 
   /** The first thing that the node said which is like this. */
   async says(what: RegExp): Promise<string> {
-    return await this.program.until(({ lines }) =>
-      lines.map(({ msg }) => String(msg)).find((message) => what.test(message)),
+    return await this.program.until(`a log message like ${String(what)}`, ({ records }) =>
+      records.map(({ msg }) => String(msg)).find((message) => what.test(message)),
     );
   }
 
@@ -176,8 +173,8 @@ export class Machine {
   }
 
   async ready(): Promise<this> {
-    await until(
-      `${this.name} is ready`,
+    await untilWhileRunning(
+      `${this.name} to be ready`,
       async () => (await ask(this.url, 'GET', '/readyz'))?.status === 200,
       this,
     );
@@ -217,26 +214,21 @@ export async function ask(
   }
 }
 
-/**
- * Looks until something holds. Fails when it does not for minutes, or when all of the machines that it depends on have ended,
- * and tells what these machines said.
- */
-export async function until<Value>(
+/** `until` for a condition that depends on machines: it fails at once when all of them have ended, and shows their logs. */
+export async function untilWhileRunning<Value>(
   what: string,
   look: () => Promise<Value | undefined | null | false>,
   ...machines: readonly Machine[]
 ): Promise<Value> {
-  const end = performance.now() + TIMEOUT_MS;
-  for (;;) {
+  const details = (): string =>
+    machines.map(({ name, log }) => `${name}:\n${log.slice(-LOG_CHARACTERS)}`).join('\n');
+  const probeWhileRunning = async (): Promise<Value | undefined | null | false> => {
     const found = await look();
-    if (found !== undefined && found !== null && found !== false) return found;
-    const isOver = machines.length > 0 && machines.every(({ runs }) => !runs);
-    if (isOver || performance.now() > end) {
-      const logs = machines.map(({ name, log }) => `${name}:\n${log.slice(-LOG_CHARACTERS)}`);
-      throw new Error([`${isOver ? 'all' : 'time'} ended before this held: ${what}`, ...logs].join('\n'));
-    }
-    await new Promise((resolve) => setTimeout(resolve, CHECK_MS));
-  }
+    if ((found ?? false) === false && machines.length > 0 && machines.every(({ runs }) => !runs))
+      throw new Error(`all machines ended while waiting for ${what}\n${details()}`);
+    return found;
+  };
+  return await until(what, probeWhileRunning, { details });
 }
 
 /** The members as a machine lists them. */
@@ -247,8 +239,8 @@ export async function membersOf(machine: Machine): Promise<readonly MemberStatus
 
 /** Waits until exactly the nodes of these names vote, and all of them answer the leader. */
 export async function untilVoters(machine: Machine, ...names: readonly string[]): Promise<void> {
-  await until(
-    `${names.join(', ')} vote`,
+  await untilWhileRunning(
+    `${names.join(', ')} to vote`,
     async () => {
       const members = await membersOf(machine);
       const voters = members.filter(({ role, active }) => role === 'voter' && active).map(({ name }) => name);
@@ -262,8 +254,8 @@ export async function untilVoters(machine: Machine, ...names: readonly string[])
 export async function findLeader(
   ...machines: readonly Machine[]
 ): Promise<{ leader: Machine; followers: readonly Machine[] }> {
-  const leader = await until(
-    'all follow one leader',
+  const leader = await untilWhileRunning(
+    'all to follow one leader',
     async () => {
       const all = await Promise.all(machines.map((machine) => machine.status()));
       const [first] = all;
@@ -278,8 +270,8 @@ export async function findLeader(
 /** Asks a machine to change the members, once more as long as nobody leads, or nobody knows what came of it. */
 export async function change(machine: Machine, method: string, path: string, body?: unknown): Promise<Told> {
   let isUnsure = false;
-  return await until(
-    `${machine.name} answers ${method} ${path}`,
+  return await untilWhileRunning(
+    `${machine.name} to answer ${method} ${path}`,
     async () => {
       const told = await ask(machine.url, method, path, body);
       if (isUnsure && method === 'DELETE' && told?.status === 404) return { status: 200, body: {} };

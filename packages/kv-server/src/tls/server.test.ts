@@ -1,22 +1,22 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { Agent, request, type RequestOptions } from 'node:https';
 import { request as requestPlain, type IncomingMessage } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 
+import { freePort, freePorts } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Address } from '../util/address.ts';
 
 import { createAuthority, createCertificate, type Issued } from '../commands/certs/certificate.ts';
-import { startServer, type KvServer } from '../server/kv-server.ts';
+import type { KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
-import { freePorts } from '../testing/free-ports.ts';
 import { AUTHORITY, CLIENT, hasOpenssl, issue, revoke } from '../testing/openssl.ts';
+import { ServerCluster } from '../testing/server-cluster.ts';
 import type { CertificateFiles } from './files.ts';
 
 const CLI = fileURLToPath(new URL('../../../client/bin/seaworthy.js', import.meta.url));
@@ -34,31 +34,17 @@ const forClient = (name: string): CertificateFiles =>
   filesOf(createCertificate({ name, hosts: [] }, validity, authority));
 
 describe('a server with TLS', () => {
+  let cluster: ServerCluster;
   let directory: string;
-  const running = new Set<KvServer>();
 
   beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'seaworthy-'));
+    cluster = await ServerCluster.create();
+    ({ directory } = cluster);
   });
 
   afterEach(async () => {
-    await Promise.all([...running].map((server) => server.stop()));
-    running.clear();
-    await rm(directory, { recursive: true });
+    await cluster.close();
   });
-
-  async function start(nodeId: string, more: Partial<KvServerOptions>): Promise<KvServer> {
-    const dataDirectory = join(directory, nodeId);
-    const server = await startServer({
-      nodeId,
-      dataDirectory,
-      heartbeatMs: 20,
-      electionTimeoutMs: 150,
-      ...more,
-    });
-    running.add(server);
-    return server;
-  }
 
   function put(url: string, options: RequestOptions = {}): Promise<number | string> {
     return new Promise((resolve) => {
@@ -81,9 +67,9 @@ describe('a server with TLS', () => {
   }
 
   it('serves clients over HTTPS, and those of the line protocol, and nobody else', async () => {
-    const [port] = (await freePorts(1)) as [number];
+    const port = await freePort();
     const tls = { read: () => forServer('n1') };
-    const server = await start('n1', { tls, listenLines: { host: '127.0.0.1', port } });
+    const server = await cluster.start('n1', { tls, listenLines: { host: '127.0.0.1', port } });
     await server.ready();
     expect(server.clientUrl).toMatch(/^https:/);
     expect(await put(server.clientUrl)).toBe(200);
@@ -96,7 +82,7 @@ describe('a server with TLS', () => {
 
   it('turns clients without a certificate away, where it is told to', async () => {
     const tls = { read: () => forServer('n1'), requireCertificate: true };
-    const server = await start('n1', { tls });
+    const server = await cluster.start('n1', { tls });
     await server.ready();
     expect(await put(server.clientUrl)).not.toBe(200);
     const { cert, key } = forClient('alice');
@@ -108,7 +94,7 @@ describe('a server with TLS', () => {
     const intermediate = issue('intermediate', AUTHORITY, root);
     const { certificate, key } = issue('alice', CLIENT, intermediate);
     const files = { ...forServer('n1'), ca: root.certificate, crl: revoke(root, intermediate) };
-    const server = await start('n1', { tls: { read: () => files } });
+    const server = await cluster.start('n1', { tls: { read: () => files } });
     await server.ready();
     const post = async (path: string, body: object, options: RequestOptions): Promise<unknown> => {
       const headers = { 'content-type': 'application/json' };
@@ -125,7 +111,7 @@ describe('a server with TLS', () => {
   it('warns that clients need no certificate while TLS is optional', async () => {
     const messages: string[] = [];
     const tls = { read: () => forServer('n1'), requireCertificate: true, isOptional: true };
-    await start('n1', { tls, onWarning: ({ message }) => messages.push(message) });
+    await cluster.start('n1', { tls, onWarning: ({ message }) => messages.push(message) });
     expect(messages).toEqual([expect.stringContaining('--tls-optional')]);
   });
 
@@ -133,7 +119,11 @@ describe('a server with TLS', () => {
     const codes: string[] = [];
     const tls = { read: () => forServer('n1') };
     const advertiseClients = 'http://db.example.com:7400';
-    const server = await start('n1', { tls, advertiseClients, onWarning: ({ code }) => codes.push(code) });
+    const server = await cluster.start('n1', {
+      tls,
+      advertiseClients,
+      onWarning: ({ code }) => codes.push(code),
+    });
     expect([server.clientUrl, codes]).toEqual(['https://db.example.com:7400', ['advertised_url']]);
   });
 
@@ -146,7 +136,7 @@ describe('a server with TLS', () => {
     const members = new Map(peers.map((it, at) => [`n${at + 1}`, { host: '127.0.0.1', port: it }]));
     const tls = { read: () => forServer('n1'), isOptional: true };
     const boot = (id: string, clients: number): Promise<KvServer> =>
-      start(id, {
+      cluster.start(id, {
         members,
         tls,
         advertiseClients,
@@ -167,7 +157,7 @@ describe('a server with TLS', () => {
 
   it('uses no other cipher suites than it is told', async () => {
     const tls = { read: () => ({ ...forServer('n1'), ciphers: 'TLS_AES_256_GCM_SHA384' }) };
-    const server = await start('n1', { tls });
+    const server = await cluster.start('n1', { tls });
     await server.ready();
     expect(await put(server.clientUrl)).toBe(200);
     expect(await put(server.clientUrl, { ciphers: 'TLS_AES_128_GCM_SHA256' })).not.toBe(200);
@@ -178,7 +168,7 @@ describe('a server with TLS', () => {
     const members = new Map(ports.map((port, at) => [`n${at + 1}`, { host: '127.0.0.1', port }]));
     const read = (): CertificateFiles => forServer('node');
     const boot = (id: string, more: Partial<KvServerOptions>): Promise<KvServer> =>
-      start(id, { members, listenPeers: members.get(id) as { host: string; port: number }, ...more });
+      cluster.start(id, { members, listenPeers: members.get(id) as { host: string; port: number }, ...more });
     const servers = new Map(
       await Promise.all([...members.keys()].map(async (id) => [id, await boot(id, {})] as const)),
     );

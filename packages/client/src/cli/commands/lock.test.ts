@@ -137,7 +137,10 @@ describe('lock', () => {
         const waiting = kv.run({
           args: ['lock', 'jobs'],
           onSignalable: (interrupt) => {
-            void until('the second lease', () => kv.model.leases.size === 2).then(() => {
+            void until(
+              'the waiter to queue',
+              () => kv.model.leases.size === 2 && kv.model.keys.size === 2,
+            ).then(() => {
               interrupt('SIGINT');
             });
           },

@@ -1,6 +1,7 @@
+import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 beforeAll(async () => void (server = await startAlone()));
@@ -21,7 +22,9 @@ it.each(['lock/lock', 'election/campaign'])(
     const enter = async (place: number) => {
       const { ID } = await post('lease/grant', { TTL: 3_600 });
       const answer = post(path, { name: btoa(path), lease: ID });
-      while (Number((await post('kv/range', line))['count']) !== place);
+      await until(`${place} keys in the queue`, () => post('kv/range', line), {
+        accept: ({ count }) => Number(count) === place,
+      });
       return { answer, leave: () => post('lease/revoke', { ID }) };
     };
     const [first, second, third] = [await enter(1), await enter(2), await enter(3)];

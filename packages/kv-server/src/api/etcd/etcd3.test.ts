@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 
+import { until } from '@seaworthy/test-support';
 import { Etcd3, type Watcher } from 'etcd3';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
 let etcd: Etcd3;
@@ -66,7 +67,7 @@ describe('the usual client of etcd for Node', () => {
     await native('PUT', 'w1', 'x');
     await native('PUT', 'other', 'x');
     await native('DELETE', 'w1');
-    while (seen.length < 2) await once(watcher, 'data');
+    await until('two events', () => seen.length >= 2);
     expect(seen).toEqual(['w1=x', '-w1']);
     await watcher.cancel();
   });
@@ -153,7 +154,11 @@ describe('the usual client of etcd for Node', () => {
       .txn({ success: [{ request_range: range }, { request_delete_range: range }] })
       .finally(() => (isDone = true));
     // Writes give back the memory of what is compacted.
-    while (!isDone) await etcd.put('other').value('x');
+    const write = async (): Promise<boolean> => {
+      await etcd.put('other').value('x');
+      return isDone;
+    };
+    await until('the transaction to end', write, { intervalMs: 0 });
     const kvs = (await taking).responses[0]?.response_range.kvs ?? [];
     large.close();
     expect(kvs.filter((kv, at) => kv.value.equals(value(10 + at))).length).toBe(50);

@@ -1,16 +1,14 @@
-import { execFile, spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
 import { openBackup } from '@seaworthy/client/backup';
+import { freePorts, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { startAlone } from '../../testing/etcd-server.ts';
-import { freePorts } from '../../testing/free-ports.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 const run = promisify(execFile);
 /** Debian: `etcd-client`. */
@@ -42,11 +40,10 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
 
   /** With something to read. */
   const tell = async (args: readonly string[], input: string): Promise<string> => {
-    const child = spawn('etcdctl', [...args], { env, stdio: ['pipe', 'pipe', 'inherit'] });
-    child.stdin.end(input);
-    let said = '';
-    for await (const piece of child.stdout) said += String(piece);
-    return said.trim();
+    const command = new TestProcess('etcdctl', args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
+    command.child.stdin?.end(input);
+    await command.exited();
+    return command.stdout.trim();
   };
 
   it('puts, gets and deletes', async () => {
@@ -70,13 +67,11 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
 
   it('watches, from the past on', async () => {
     await ctl('put', 'w1', 'x');
-    const child = spawn('etcdctl', ['watch', 'w', '--prefix', '--rev', '1'], { env });
-    const lines: string[] = [];
-    const reader = createInterface(child.stdout).on('line', (line) => lines.push(line));
+    const watch = new TestProcess('etcdctl', ['watch', 'w', '--prefix', '--rev', '1'], { env });
     await ctl('del', 'w1');
-    while (lines.length < 6) await once(reader, 'line');
-    expect(lines).toEqual(['PUT', 'w1', 'x', 'DELETE', 'w1', '']);
-    child.kill();
+    await watch.until('two events', ({ lines }) => lines.length >= 6);
+    expect(watch.lines).toEqual(['PUT', 'w1', 'x', 'DELETE', 'w1', '']);
+    await watch.stop();
   });
 
   it('grants, renews, shows and revokes leases', async () => {
@@ -95,14 +90,13 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
 
   it('locks and elects', async () => {
     expect(await ctl('lock', 'm', 'echo', 'inside')).toBe('inside');
-    const leader = spawn('etcdctl', ['elect', 'e', 'me'], { env });
-    await once(leader.stdout, 'data');
-    const observer = spawn('etcdctl', ['elect', '-l', 'e'], { env });
-    const [first] = (await once(createInterface(observer.stdout), 'line')) as [string];
+    const leader = new TestProcess('etcdctl', ['elect', 'e', 'me'], { env });
+    await leader.until('the end of its campaign', ({ lines }) => lines[0]);
+    const observer = new TestProcess('etcdctl', ['elect', '-l', 'e'], { env });
+    const first = await observer.until('the leader', ({ lines }) => lines[0]);
     expect(first).toMatch(/^e\//);
-    observer.kill();
-    leader.kill('SIGINT');
-    await once(leader, 'exit');
+    await observer.stop();
+    await leader.stop('SIGINT');
   });
 
   it('compacts', async () => {

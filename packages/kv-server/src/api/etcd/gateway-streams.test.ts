@@ -1,7 +1,7 @@
 import { Hono } from 'hono';
 import { expect, it, vi } from 'vitest';
 
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 import { stream, type Outgoing } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { addEtcdRoutes, type GatewayOptions } from './gateway.ts';

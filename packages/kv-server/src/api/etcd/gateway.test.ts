@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { isAccessCommand } from '../../machine/access/changes.ts';
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 

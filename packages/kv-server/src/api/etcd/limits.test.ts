@@ -1,9 +1,10 @@
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 
+import { until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 import { MAX_REQUEST_FIELDS } from '../grpc/message-type.ts';
 import { ProtoReader } from '../grpc/proto-reader.ts';
 import { JsonReader } from '../shared/json-reader.ts';
@@ -172,7 +173,7 @@ it('ends only the watch whose changes cannot be encoded, over gRPC and as JSON',
   await new Promise((resolve) => stream.once('data', resolve));
   const body = JSON.stringify({ create_request: { key: key.toString('base64') } });
   const lines = await fetch(`${server.clientUrl}/v3/watch`, { method: 'POST', body });
-  await expect.poll(() => server.service.watching).toBe(2);
+  await until('two watches', () => server.service.watching, { accept: (found) => found === 2 });
   vi.spyOn(EtcdStore.prototype, 'leaseId').mockImplementation(() => {
     throw new RangeError('no lease id');
   });

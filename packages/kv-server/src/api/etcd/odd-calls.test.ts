@@ -2,9 +2,10 @@ import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node
 
 import { systemClock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 import type { Field, MessageType } from '../grpc/message-type.ts';
 import { GRPC } from '../grpc/status.ts';
 import { etcdMethods, type EtcdOptions } from './etcd-api.ts';
@@ -65,5 +66,5 @@ it('answers odd messages to every method without an internal error, and keeps no
     Number(/^seaworthy_watches (\d+)/m.exec(await (await fetch(`${server.clientUrl}/metrics`)).text())?.[1]);
   expect(await watches()).toBeGreaterThan(0);
   client.destroy();
-  await expect.poll(watches, { timeout: 10_000 }).toBe(0);
+  await until('all watches to end', watches, { accept: (found) => found === 0 });
 });

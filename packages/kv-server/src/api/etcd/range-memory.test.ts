@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
-import { startAlone } from '../../testing/etcd-server.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 it('a node without free memory refuses a long range and answers one with a limit', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };

@@ -6,6 +6,7 @@ import { alwaysWritable } from '../../admission/when-writable.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, TOO_MANY_WRITES } from '../../service/refusals.ts';
+import { settleInVirtualTime } from '../../testing/settle-in-virtual-time.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { asEtcd } from './cluster.ts';
 import { EtcdStore } from './store.ts';
@@ -31,68 +32,57 @@ function setUp(...replies: readonly Reply[]) {
   const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
   const machine = { access: { isOn: false } } as KvStateMachine;
   const store = new EtcdStore({ service, machine, clock, location });
-  const until = async (promise: Promise<unknown>): Promise<unknown> => {
-    let settled: { readonly value: unknown } | null = null;
-    promise.then(
-      (value) => (settled = { value }),
-      (value: unknown) => (settled = { value }),
-    );
-    while (settled === null) {
-      await Promise.resolve();
-      clock.advance(1);
-    }
-    return (settled as { readonly value: unknown }).value;
-  };
-  return { clock, store, until };
+  const settle = (promise: Promise<unknown>) => settleInVirtualTime(clock, promise);
+  return { clock, store, settle };
 }
 
 const put = { op: 'put', key: Buffer.from('a'), value: Buffer.from('1') } as const;
 
 it('tries again where a server is busy for a moment only', async () => {
-  const { store, until } = setUp(BUSY, BUSY);
-  expect(await until(store.execute(put, call))).toMatchObject({ revision: 5 });
+  const { store, settle } = setUp(BUSY, BUSY);
+  expect(await settle(store.execute(put, call))).toMatchObject({ revision: 5 });
   const longer = setUp(BUSY, BUSY, BUSY);
-  expect(await longer.until(longer.store.execute(put, call))).toMatchObject({ code: 'resourceExhausted' });
+  expect(await longer.settle(longer.store.execute(put, call))).toMatchObject({ code: 'resourceExhausted' });
 });
 
 it('does not try again when the client has given up', async () => {
-  const { clock, store, until } = setUp(
+  const { clock, store, settle } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );
   const isCancelled = (): boolean => clock.monotonicNow() > 100;
-  expect(await until(store.execute(put, { ...call, isCancelled }))).toMatchObject({
+  expect(await settle(store.execute(put, { ...call, isCancelled }))).toMatchObject({
     code: 'deadlineExceeded',
   });
 });
 
 it('does not change users or members when a leader is found after the deadline', async () => {
-  const { clock, store, until } = setUp();
+  const { clock, store, settle } = setUp();
   const isCancelled = (): boolean => clock.monotonicNow() > 100;
   const change = vi.fn<() => Promise<string>>(() => Promise.resolve('done'));
   for (let count = 0; count < 10; count++) change.mockRejectedValueOnce(refusal('not_leader', 'no leader'));
-  expect(await until(asEtcd(store, { ...call, isCancelled }, change))).toMatchObject({
+  expect(await settle(asEtcd(store, { ...call, isCancelled }, change))).toMatchObject({
     code: 'deadlineExceeded',
   });
 });
 
 it('waits where wide transactions have no room', async () => {
-  const { store, until } = setUp(
+  const { store, settle } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );
-  expect(await until(store.execute(put, call))).toMatchObject({ revision: 5 });
+  expect(await settle(store.execute(put, call))).toMatchObject({ revision: 5 });
 });
 
 it('waits for a leader as long as an election takes, and no longer', async () => {
-  const { clock, store, until } = setUp();
+  const { clock, store, settle } = setUp();
   let attempts = 0;
   const none = new Error('no leader');
   const lacksLeader = (error: unknown): boolean => error === none;
   const later = (): Promise<string> => (++attempts < 5 ? Promise.reject(none) : Promise.resolve('done'));
-  expect(await until(store.retryWithoutLeader(later, lacksLeader))).toBe('done');
+  expect(await settle(store.retryWithoutLeader(later, lacksLeader))).toBe('done');
   const begun = clock.monotonicNow();
-  expect(await until(store.retryWithoutLeader(() => Promise.reject(none), lacksLeader))).toBe(none);
+  expect(await settle(store.retryWithoutLeader(() => Promise.reject(none), lacksLeader))).toBe(none);
   expect(clock.monotonicNow() - begun).toBeGreaterThanOrEqual(7_000);
   // Another failure is final.
   attempts = 0;
-  expect([await until(store.retryWithoutLeader(later, () => false)), attempts]).toEqual([none, 1]);
+  expect([await settle(store.retryWithoutLeader(later, () => false)), attempts]).toEqual([none, 1]);
 });

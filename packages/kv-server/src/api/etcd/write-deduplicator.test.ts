@@ -9,6 +9,7 @@ import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine, type Replies } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
+import { settleInVirtualTime } from '../../testing/settle-in-virtual-time.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { EtcdStore, only } from './store.ts';
 
@@ -44,48 +45,37 @@ function setUp() {
   const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
   const store = new EtcdStore({ service, machine, clock, location });
   const add = () => store.transact(only({ do: 'add', key: Buffer.from('n'), amount: 1 }), call);
-  const until = async (promise: Promise<unknown>): Promise<unknown> => {
-    let settled: { readonly value: unknown } | null = null;
-    promise.then(
-      (value) => (settled = { value }),
-      (value: unknown) => (settled = { value }),
-    );
-    while (settled === null) {
-      await Promise.resolve();
-      clock.advance(1);
-    }
-    return (settled as { readonly value: unknown }).value;
-  };
+  const settle = (promise: Promise<unknown>) => settleInVirtualTime(clock, promise);
   const number = (): string => Buffer.from(machine.get(Buffer.from('n')).current?.value ?? []).toString();
-  return { clock, machine, node, add, until, number };
+  return { clock, machine, node, add, settle, number };
 }
 
 describe('a write of which nobody knows whether it was done', () => {
   it('is repeated, and done once', async () => {
-    const { node, add, until, number } = setUp();
-    await until(add());
+    const { node, add, settle, number } = setUp();
+    await settle(add());
     node.fates = ['done', 'lost', 'done'];
-    expect(await until(add())).toMatchObject({ outcomes: [{ did: 'add', value: 2 }] });
+    expect(await settle(add())).toMatchObject({ outcomes: [{ did: 'add', value: 2 }] });
     expect(number()).toBe('2');
   });
 
   it('is not repeated as long as there is no session: it might be done twice', async () => {
-    const { node, add, until, number } = setUp();
+    const { node, add, settle, number } = setUp();
     // The first is that of the session.
     node.fates = ['lost', 'done'];
-    expect(await until(add())).toMatchObject({ code: 'unavailable' });
+    expect(await settle(add())).toMatchObject({ code: 'unavailable' });
     expect(number()).toBe('1');
   });
 
   it('is given up when an election takes too long', async () => {
-    const { clock, node, add, until, number } = setUp();
-    await until(add());
+    const { clock, node, add, settle, number } = setUp();
+    await settle(add());
     node.fates = ['lost'];
     const late = add();
     await Promise.resolve();
     node.error = new RaftError('not_leader', 'this node is not the leader', { leader: null });
     const begun = clock.monotonicNow();
-    expect(await until(late)).toMatchObject({
+    expect(await settle(late)).toMatchObject({
       code: 'unavailable',
       message: 'etcdserver: request timed out',
     });
@@ -94,13 +84,13 @@ describe('a write of which nobody knows whether it was done', () => {
   });
 
   it('is done without a session when the store has forgotten it', async () => {
-    const { machine, node, add, until, number } = setUp();
-    await until(add());
+    const { machine, node, add, settle, number } = setUp();
+    await settle(add());
     machine.succeed(machine.revision, true);
-    expect(await until(add())).toMatchObject({ outcomes: [{ did: 'add', value: 2 }] });
-    await until(add());
+    expect(await settle(add())).toMatchObject({ outcomes: [{ did: 'add', value: 2 }] });
+    await settle(add());
     node.fates = ['lost'];
-    expect(await until(add())).toMatchObject({ outcomes: [{ did: 'add', value: 4 }] });
+    expect(await settle(add())).toMatchObject({ outcomes: [{ did: 'add', value: 4 }] });
     expect(number()).toBe('4');
   });
 });

@@ -3,10 +3,11 @@ import { connect as connectHttp2, constants, type ClientHttp2Session } from 'nod
 import { connect, type Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { RateLimiter } from '../../admission/rate-limiter.ts';
-import { closeApis, openApis, until, type OpenApis } from '../../testing/apis.ts';
+import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
 import { GrpcApi } from './grpc-api.ts';
 import { HTTP2_CODES, type Http2Code } from './http2/errors.ts';
 import {
@@ -207,7 +208,7 @@ describe('calls', () => {
       'content-type': 'application/grpc',
     });
     unread.end(framed(Buffer.alloc(0)));
-    await until(() => pages === 2);
+    await until('two pages', () => pages === 2);
     expect((await call(client, '/test/Large', framed(Buffer.alloc(0)))).status).toBe('0');
     expect(pages).toBe(2);
     await once(unread.resume(), 'end');
@@ -416,7 +417,7 @@ describe('whoever breaks a rule', () => {
   ])('with %s hears so and is disconnected', async (_, code, sent) => {
     const rude = new Rude();
     rude.socket.write(sent);
-    await until(() => rude.isOver);
+    await until('the connection to end', () => rude.isOver);
     expect(rude.goodbye).toBe(HTTP2_CODES[code]);
     expect(violations).toEqual([code]);
     const client = connectHttp2(`http://127.0.0.1:${port}`);
@@ -428,7 +429,7 @@ describe('whoever breaks a rule', () => {
     const rude = new Rude();
     const most = apis.service.limits.inFlight;
     for (let count = 0; count <= most; count++) rude.socket.write(open(2 * count + 1));
-    await until(() => rude.frames.some(({ type }) => type === FRAME.reset));
+    await until('a reset of the stream', () => rude.frames.some(({ type }) => type === FRAME.reset));
     const [reset] = rude.frames.filter(({ type }) => type === FRAME.reset);
     expect([reset?.stream, reset?.payload.readUInt32BE(0)]).toEqual([
       2 * most + 1,

@@ -1,13 +1,13 @@
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { freePort, TestProcess, until } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { startServer } from '../../server/kv-server.ts';
-import { freePorts } from '../../testing/free-ports.ts';
 
 /** Not every machine has `nc`. */
 const NC = `nc() { node -e '
@@ -29,27 +29,28 @@ async function examples(): Promise<readonly [command: string, output: string][]>
 
 /** Runs a command until it ends, or has said what is expected of it. */
 async function outputOf(command: string, expected: string): Promise<string> {
-  const shell = spawn('bash', ['-c', `${NC}\nexec 2>&1\n${command.replace(/^curl /, 'exec curl -s ')}`]);
-  let output = '';
-  shell.stdout.on('data', (piece: Buffer) => {
-    output += piece.toString();
-    // A watch has no end.
-    if (command.startsWith('curl -N') && output.trim().length >= expected.length) shell.kill();
-  });
-  await new Promise((resolve) => shell.once('close', resolve));
-  return output.trim();
+  const shell = new TestProcess('bash', [
+    '-c',
+    `${NC}\nexec 2>&1\n${command.replace(/^curl /, 'exec curl -s ')}`,
+  ]);
+  // A watch has no end.
+  if (command.startsWith('curl -N')) {
+    await shell.until('the events', ({ stdout }) => stdout.trim().length >= expected.length);
+    await shell.stop();
+  } else await shell.exited();
+  return shell.stdout.trim();
 }
 
 it('the README shows what commands print', async ({ skip }) => {
   await promisify(execFile)('curl', ['--version']).catch(() => skip('there is no curl'));
-  const [port] = await freePorts(1);
+  const port = await freePort();
   const dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-readme-'));
-  const listenLines = { host: '127.0.0.1', port: port as number };
+  const listenLines = { host: '127.0.0.1', port };
   const server = await startServer({ nodeId: 'n1', dataDirectory, listenLines });
   try {
     const { host } = new URL(server.clientUrl);
     // A store that is alone is soon able to do all that this release knows.
-    while ((await fetch(`http://${host}/v1/kv`)).status !== 200);
+    await until('ranges to be served', async () => (await fetch(`http://${host}/v1/kv`)).ok);
     const shown = await examples();
     expect(shown.length).toBeGreaterThan(10);
     for (const [command, output] of shown) {

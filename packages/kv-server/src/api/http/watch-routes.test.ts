@@ -5,11 +5,12 @@ import {
   type PlainTransaction,
 } from '@seaworthy/client/wire';
 import { systemClock, type Clock } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, expect, it } from 'vitest';
 
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
-import { closeApis, openApis, Peer, until, type OpenApis } from '../../testing/apis.ts';
+import { closeApis, openApis, Peer, type OpenApis } from '../../testing/apis.ts';
 import { WatchLimiter } from '../shared/watch-feed.ts';
 
 afterEach(closeApis);
@@ -23,8 +24,11 @@ const MEGABYTE = 'x'.repeat(1_000_000);
 async function open(options: Parameters<typeof openApis>[0] = {}): Promise<OpenApis> {
   const settings = { ...INITIAL_SETTINGS, historyBytes: 2 * COUNT * MEGABYTE.length };
   const apis = await openApis({ settings, ...options });
-  await until(() => apis.machine.level === NEWEST_LEVEL);
-  await until(() => apis.machine.settings.historyBytes === settings.historyBytes);
+  await until('the newest feature level', () => apis.machine.level === NEWEST_LEVEL);
+  await until(
+    'the settings to be applied',
+    () => apis.machine.settings.historyBytes === settings.historyBytes,
+  );
   return apis;
 }
 
@@ -50,12 +54,12 @@ function eventsIn({ text }: Peer): { id: number; data: unknown }[] {
 it('tells the changes of each revision together, and goes on exactly behind the last one', async () => {
   const apis = await open();
   const all = watch(apis, 'prefix=a&previous=true');
-  await all.until(({ text }) => text.includes('id: 0\n\n'));
+  await all.received('id: 0\n\n');
   expect(all.text).toMatch(/^HTTP\/1\.1 200 .*content-type: text\/event-stream\r\n/is);
   await change(apis, { put: 'a1', value: 'x' }, { put: 'a2', value: 'y' }, { put: 'b', value: '' });
   await change(apis, { put: 'b', value: 'z' });
   await change(apis, { delete: 'a1' });
-  await all.until((peer) => eventsIn(peer).length === 2);
+  await all.until('two events', (peer) => eventsIn(peer).length === 2);
   const history = { encoding: 'utf8', createRevision: 1, modRevision: 1, version: 1 };
   const [a1, a2] = [
     { key: 'a1', value: 'x', ...history },
@@ -86,7 +90,7 @@ it('tells the changes of each revision together, and goes on exactly behind the 
     ['prefix=a&previous=true&only=deletes&since=1', {}, events.slice(1)],
   ] as const) {
     const peer = watch(apis, query, headers);
-    await peer.until(({ text }) => text.includes('id: 3\n'));
+    await peer.received('id: 3\n');
     expect(eventsIn(peer)).toEqual(expected);
   }
 });
@@ -94,9 +98,9 @@ it('tells the changes of each revision together, and goes on exactly behind the 
 it('says that nothing happened, so that a later start is possible', async () => {
   const apis = await open({ clock: HASTY });
   const peer = watch(apis, 'key=a');
-  await peer.until(({ text }) => text.includes('id: 0\n\n'));
+  await peer.received('id: 0\n\n');
   await change(apis, { put: 'b', value: '' });
-  await peer.until(({ text }) => text.includes('id: 1\n\n'));
+  await peer.received('id: 1\n\n');
   expect(eventsIn(peer)).toEqual([]);
 });
 
@@ -107,7 +111,7 @@ it('says from where on there is history, before it begins, and where it cannot g
   const answer = await watch(apis, 'since=1').answer();
   expect(answer).toMatch(/^HTTP\/1\.1 410 .*"code":"compacted","retryable":false,"since":3\}$/s);
   const resumed = watch(apis, 'since=1', { 'last-event-id': '1', connection: 'close' });
-  await resumed.until(({ hasEnded }) => hasEnded);
+  await resumed.ended();
   expect(resumed.text).toMatch(/^HTTP\/1\.1 200 .*event: compacted\ndata: \{.*"since":3\}\n\n/s);
   expect(await watch(apis, 'since=9').answer()).toMatch(/^HTTP\/1\.1 400 .*future_revision/s);
   expect(await watch(apis, 'key=a&prefix=a').answer()).toMatch(/^HTTP\/1\.1 400 .*either/s);
@@ -115,14 +119,16 @@ it('says from where on there is history, before it begins, and where it cannot g
 
 it('has a place for so many, which is free as soon as a connection ends', async () => {
   const apis = await open({ watchers: new WatchLimiter(1) });
-  const first = await watch(apis, '').until(({ text }) => text.includes('id: '));
+  const first = await watch(apis, '').received('id: ');
   expect(await watch(apis, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);
-  expect(await new Peer(apis).begin('HEAD', '/v1/watch').until(({ text }) => text !== '')).toMatchObject({
+  expect(
+    await new Peer(apis).begin('HEAD', '/v1/watch').until('an answer', ({ text }) => text !== ''),
+  ).toMatchObject({
     text: expect.stringMatching(/^HTTP\/1\.1 200 /) as string,
   });
   first.socket.destroy();
-  await until(() => apis.listener.connections < 3);
-  await watch(apis, '').until(({ text }) => text.includes('id: '));
+  await until('a connection to close', () => apis.listener.connections < 3);
+  await watch(apis, '').received('id: ');
 });
 
 it('asks for nothing that its reader does not take, and leaves out nothing', async () => {
@@ -131,13 +137,16 @@ it('asks for nothing that its reader does not take, and leaves out nothing', asy
   const peer = watch(apis, 'since=1');
   peer.socket.pause();
   const asked = (): number => apis.service.requests.get('watch') ?? 0;
-  await until(() => asked() > 1);
+  await until('the watch to read again', () => asked() > 1);
   // Other requests are answered meanwhile.
   for (let count = 0; count < 50; count++) await new Peer(apis).begin('GET', '/livez').answer();
   expect(asked()).toBeLessThan(20);
   peer.socket.resume();
   // To search all of it for each piece would take a minute.
-  await peer.until(({ text }) => text.length > COUNT * MEGABYTE.length && text.endsWith(']}\n\n\r\n'));
+  await peer.until(
+    'all events',
+    ({ text }) => text.length > COUNT * MEGABYTE.length && text.endsWith(']}\n\n\r\n'),
+  );
   expect(peer.text.match(/id: \d+\n/g)).toHaveLength(COUNT);
 });
 
@@ -146,13 +155,13 @@ it('gives up a reader that takes nothing for long', async () => {
   for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
   const peer = watch(apis, 'since=1');
   peer.socket.pause();
-  await until(() => apis.listener.connections === 1);
-  await until(() => apis.listener.connections === 0);
+  await until('1 open connection', () => apis.listener.connections === 1);
+  await until('all connections to close', () => apis.listener.connections === 0);
 });
 
 it('ends when the server does', async () => {
   const apis = await open();
-  const peer = await watch(apis, '').until(({ text }) => text.includes('id: '));
+  const peer = await watch(apis, '').received('id: ');
   apis.service.refuseNew();
-  await peer.until(({ text }) => text.endsWith('\r\n0\r\n\r\n'));
+  await peer.until('the last chunk', ({ text }) => text.endsWith('\r\n0\r\n\r\n'));
 });

@@ -2,6 +2,7 @@ import { connect, type Socket } from 'node:net';
 
 import { nodeId, systemClock, term, type Clock } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { ConnectionLimiter } from '../../admission/connection-limiter.ts';
@@ -18,10 +19,6 @@ const cleanUps: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
 });
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setImmediate(resolve));
-}
 
 type Answer = Record<string, unknown>;
 
@@ -57,12 +54,15 @@ class Client {
   async ask(...requests: (object | string)[]): Promise<readonly Answer[]> {
     this.text = '';
     this.send(...requests);
-    await until(() => this.hasEnded || this.text.split('\n').length > requests.length);
+    await until(
+      `${requests.length} answers`,
+      () => this.hasEnded || this.text.split('\n').length > requests.length,
+    );
     return this.answers;
   }
 
   async end(): Promise<readonly Answer[]> {
-    await until(() => this.hasEnded);
+    await until('the connection to end', () => this.hasEnded);
     return this.answers;
   }
 }
@@ -95,7 +95,7 @@ async function open(options: Partial<KvServiceOptions> & { limiter?: number; wat
     api.closeNow();
     await api.close();
   });
-  await until(() => machine.level === NEWEST_LEVEL);
+  await until('the newest feature level', () => machine.level === NEWEST_LEVEL);
   const client = (): Client => new Client(api.address.port);
   return { machine, node, service, limiter, door: api, client };
 }
@@ -247,7 +247,7 @@ describe('a line', () => {
   ])('with %s is answered, and the next one, too', async (_, line, expected) => {
     const { client } = await open();
     const peer = client().send(line, '', ' \r', '{"op":"count"}\r');
-    await until(() => peer.answers.length === 2);
+    await until('2 answers', () => peer.answers.length === 2);
     expect(peer.answers).toMatchObject([expected, { count: 0 }]);
   });
 
@@ -284,7 +284,7 @@ describe('a connection', () => {
     node.held = true;
     // The last line lacks its end, as `printf` leaves it.
     peer.socket.end('{"op":"get","key":"a"}');
-    await until(() => node.held && peer.socket.writableFinished);
+    await until('the request to be sent and held', () => node.held && peer.socket.writableFinished);
     node.release();
     expect(await peer.end()).toMatchObject([{ revision: 1 }, { value: '1' }]);
   });
@@ -303,7 +303,7 @@ describe('a connection', () => {
     await peer.ask({ op: 'put', key: 'a', value: 'x'.repeat(1_000_000) });
     peer.socket.pause();
     peer.send(...Array.from({ length: 40 }, () => ({ op: 'get', key: 'a' })));
-    await until(() => limiter.taken === 0);
+    await until('all connections to be released', () => limiter.taken === 0);
   });
 
   it('ends with the server, and writes pass a follower', async () => {
@@ -334,7 +334,7 @@ describe('a watch', () => {
       { id: 1, watch: 1, since: 1 },
     ]);
     await writer.ask({ op: 'put', key: 'a', value: 'x' }, { op: 'put', key: 'b', value: 'x' });
-    await until(() => watcher.answers.length === 2);
+    await until('2 answers', () => watcher.answers.length === 2);
     const item = { key: 'a', value: 'x', encoding: 'utf8', createRevision: 1, modRevision: 1, version: 1 };
     expect(watcher.answers[1]).toEqual({
       watch: 1,
@@ -344,7 +344,7 @@ describe('a watch', () => {
     expect(await watcher.ask({ op: 'unwatch', watch: 1 })).toEqual([{ succeeded: true }]);
     await writer.ask({ op: 'put', key: 'a', value: 'y' });
     await watcher.ask({ op: 'watch', key: 'a', since: 1 }, { op: 'count' });
-    await until(() => watcher.answers.length === 4);
+    await until('4 answers', () => watcher.answers.length === 4);
     expect(watcher.answers.find(({ count }) => count === 2)).toBeDefined();
     expect(watcher.answers.filter(({ watch }) => watch === 2)).toMatchObject([
       { since: 1 },
@@ -363,13 +363,14 @@ describe('a watch', () => {
     all.socket.end();
     const writer = client();
     await writer.ask({ op: 'put', key: 'a', value: 'x' });
-    await until(() => all.answers.length === 9);
+    await until('9 answers', () => all.answers.length === 9);
     all.socket.destroy();
-    await until(() => all.hasEnded);
+    await until('the connection to end', () => all.hasEnded);
     // Only what is sent tells the server that nobody is there.
     const again = [{ op: 'put', key: 'a', value: 'y' }, { op: 'watch' }];
-    let answers = await writer.ask(...again);
-    while (answers[1]?.['code'] === 'busy') answers = await writer.ask(...again);
+    const answers = await until('a watch to be admitted', () => writer.ask(...again), {
+      accept: ([, watch]) => watch?.['code'] !== 'busy',
+    });
     expect(answers[1]).toMatchObject({ watch: 1 });
   });
 
@@ -394,10 +395,10 @@ it('gives the place of a watch back whose client left while it began', async () 
   const { client, node, limiter } = await open({ watchers });
   node.held = true;
   const leaving = client().send({ op: 'watch', key: 'a' });
-  await until(() => enter.mock.calls.length > 0);
+  await until('the connection to be admitted', () => enter.mock.calls.length > 0);
   leaving.socket.resetAndDestroy();
-  await until(() => limiter.taken === 0);
+  await until('all connections to be released', () => limiter.taken === 0);
   expect(leave).not.toHaveBeenCalled();
   node.release();
-  await until(() => leave.mock.calls.length > 0);
+  await until('the connection to be released', () => leave.mock.calls.length > 0);
 });

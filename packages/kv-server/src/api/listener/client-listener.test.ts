@@ -9,10 +9,11 @@ import {
   NATIVE_PATH,
   NATIVE_PROTOCOL,
 } from '@seaworthy/client/wire';
+import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { closeApis, openApis, Peer, until, type OpenApis } from '../../testing/apis.ts';
+import { closeApis, openApis, Peer, type OpenApis } from '../../testing/apis.ts';
 
 afterEach(closeApis);
 
@@ -25,7 +26,7 @@ describe('when all connections are in use', () => {
   it('a newcomer is refused at once, though it has not asked for anything', async () => {
     const apis = await openApis({ maxConnections: 1 });
     await asks(new Peer(apis));
-    const late = await new Peer(apis).until(({ hasEnded }) => hasEnded);
+    const late = await new Peer(apis).ended();
     expect(late.text).toMatch(/^HTTP\/1\.1 503 Service Unavailable\r\n/);
     expect(late.text).toMatch(/retry-after: 1\r\n/);
     expect(late.text).toMatch(/"code":"busy","retryable":true/);
@@ -37,10 +38,10 @@ describe('when all connections are in use', () => {
     const polite = new Peer(apis);
     await asks(polite);
     const silent = new Peer(apis);
-    await until(() => apis.listener.connections === 2);
+    await until('2 open connections', () => apis.listener.connections === 2);
     apis.idle(1_000);
     await asks(new Peer(apis));
-    await silent.until(({ hasEnded }) => hasEnded);
+    await silent.ended();
     await asks(polite);
     expect(apis.listener.turnedAway).toBe(0);
   });
@@ -60,9 +61,9 @@ describe('when all connections are in use', () => {
     const apis = await openApis({ maxConnections: 1 });
     apis.node.held = true;
     const waiting = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': 1 }, 'x');
-    await until(() => apis.service.inFlight === 1);
+    await until('1 request in flight', () => apis.service.inFlight === 1);
     apis.idle(60_000);
-    await new Peer(apis).until(({ hasEnded }) => hasEnded);
+    await new Peer(apis).ended();
     apis.node.release();
     expect(await waiting.answer()).toMatch(/"revision":1/);
   });
@@ -81,10 +82,10 @@ it('does not let others wait for all that one connection asks for ahead of its a
   const answers = (): number => greedy.text.split('HTTP/1.1 404').length - 1;
   const get = 'GET /v1/kv/a HTTP/1.1\r\nhost: n1:7400\r\n';
   greedy.socket.write(`${`${get}\r\n`.repeat(1_999)}${get}connection: close\r\n\r\n`);
-  await greedy.until(({ text }) => text !== '');
+  await greedy.until('an answer', ({ text }) => text !== '');
   expect(await asks(new Peer(apis))).toMatch(/^HTTP\/1\.1 200 /);
   expect(answers()).toBeLessThan(1_000);
-  await greedy.until(({ hasEnded }) => hasEnded);
+  await greedy.ended();
   expect(answers()).toBe(2_000);
 });
 
@@ -130,7 +131,7 @@ describe('a body that is not worth reading', () => {
     expect(await peer.answer()).toMatch(expected);
     expect(peer.text).toMatch(/connection: close\r\n/i);
     for (let sent = 0; sent < MIB; sent += 65_536) peer.socket.write(Buffer.alloc(65_536));
-    await peer.until(({ hasEnded }) => hasEnded);
+    await peer.ended();
     expect(peer.text).toMatch(expected);
     expect(apis.internal).toEqual([]);
   });
@@ -139,7 +140,7 @@ describe('a body that is not worth reading', () => {
     const apis = await openApis();
     const expecting = { ...RAW, expect: '100-continue', 'content-length': 1 };
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', expecting);
-    await peer.until(({ text }) => text === 'HTTP/1.1 100 Continue\r\n\r\n');
+    await peer.until('100 Continue', ({ text }) => text === 'HTTP/1.1 100 Continue\r\n\r\n');
     peer.socket.write('x');
     expect(await peer.answer()).toMatch(/"revision":1/);
     apis.follow('n2');
@@ -160,7 +161,7 @@ describe('a body', () => {
     apis.node.held = true;
     const headers = { ...RAW, 'content-length': MIB };
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', headers, 'x'.repeat(MIB));
-    await until(() => apis.service.inFlight === 1);
+    await until('1 request in flight', () => apis.service.inFlight === 1);
     expect(apis.service.memory.taken).toBe(MIB);
     apis.node.release();
     expect(await peer.answer()).toMatch(/"revision":1/);
@@ -171,9 +172,9 @@ describe('a body', () => {
   it('that ends early gives its memory back, and is no fault of the server', async () => {
     const apis = await openApis();
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': MIB }, 'x');
-    await until(() => apis.service.memory.taken === MIB);
+    await until('the memory to be reserved', () => apis.service.memory.taken === MIB);
     peer.socket.destroy();
-    await until(() => apis.service.memory.taken === 0);
+    await until('the memory to be released', () => apis.service.memory.taken === 0);
     expect(apis.internal).toEqual([]);
     expect(apis.machine.keys).toBe(0);
   });
@@ -182,7 +183,7 @@ describe('a body', () => {
     const apis = await openApis();
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'transfer-encoding': 'chunked' });
     for (let piece = 0; piece < 3; piece++) peer.socket.write(`10000\r\n${'x'.repeat(65_536)}\r\n`);
-    await until(() => apis.service.memory.taken > 65_536);
+    await until('the memory to be reserved', () => apis.service.memory.taken > 65_536);
     peer.socket.write('0\r\n\r\n');
     expect(await peer.answer()).toMatch(/"revision":1/);
     expect(apis.machine.get(Buffer.from('a')).current?.value).toHaveLength(3 * 65_536);

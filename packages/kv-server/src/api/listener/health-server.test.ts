@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { freePort, freePorts, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import { startServer } from '../../server/kv-server.ts';
-import { freePorts } from '../../testing/free-ports.ts';
 
 let dataDirectory: string;
 
@@ -13,7 +13,7 @@ beforeEach(async () => (dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-
 afterEach(async () => await rm(dataDirectory, { recursive: true, force: true }));
 
 it('answers health checks and metrics, nothing else, and closes with the server', async () => {
-  const [port = 0] = await freePorts(1);
+  const port = await freePort();
   const server = await startServer({
     nodeId: 'n1',
     dataDirectory,
@@ -23,7 +23,7 @@ it('answers health checks and metrics, nothing else, and closes with the server'
   const ask = async (path: string): Promise<number> =>
     (await fetch(`http://127.0.0.1:${port}${path}`)).status;
   expect(await ask('/livez')).toBe(200);
-  await expect.poll(() => ask('/readyz?verbose'), { timeout: 60_000 }).toBe(200);
+  await until('the server to be ready', () => ask('/readyz?verbose'), { accept: (found) => found === 200 });
   expect(await ask('/metrics')).toBe(200);
   expect(await ask('/v1/status')).toBe(404);
   expect(await ask('/v1/kv/a')).toBe(404);

@@ -3,7 +3,8 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 import { VirtualClock } from '@seaworthy/core/testing';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
 import { LiveFeed, type LiveLine } from './live-feed.ts';
@@ -52,13 +53,14 @@ describe('live pages over WebSockets', () => {
     const viewer = new WebSocket(url);
     await once(viewer, 'message');
     viewer.pause();
-    await vi.waitUntil(
+    await until(
+      'the slow viewer to be dropped',
       () => {
         feed.note('x'.repeat(1_048_576));
         clock.advance(250);
         return feed.viewers === 0;
       },
-      { timeout: 30_000, interval: 1 },
+      { intervalMs: 1 },
     );
     viewer.terminate();
   });

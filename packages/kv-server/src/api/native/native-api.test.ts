@@ -17,6 +17,7 @@ import {
   type Reply,
   type Request,
 } from '@seaworthy/client/wire';
+import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
@@ -88,7 +89,6 @@ class Peer {
   readonly replies = new Map<number, Reply>();
   closed: { code: number; reason: string } | null = null;
   readonly socket: WebSocket;
-  #wake: () => void = () => undefined;
 
   constructor(listener: ClientListener) {
     this.socket = new WebSocket(`ws://127.0.0.1:${listener.address.port}${NATIVE_PATH}`, NATIVE_PROTOCOL);
@@ -96,22 +96,16 @@ class Peer {
       this.frames.push(data);
       if (data[0] === FRAME_REPLIES)
         for (const { id, bytes } of decodeItems(data)) this.replies.set(id, decodeReply(bytes));
-      this.#wake();
     });
     this.socket.on('close', (code, reason) => {
       this.closed = { code, reason: reason.toString() };
-      this.#wake();
     });
     this.socket.on('error', () => undefined);
     cleanUps.push(() => this.socket.terminate());
   }
 
-  async until(condition: () => boolean): Promise<void> {
-    while (!condition()) await new Promise<void>((resolve) => (this.#wake = resolve));
-  }
-
   async welcomed(): Promise<this> {
-    await this.until(() => this.frames.length > 0);
+    await until('the welcome', () => this.frames.length > 0);
     return this;
   }
 
@@ -121,7 +115,7 @@ class Peer {
   }
 
   async ended(): Promise<{ code: number; reason: string }> {
-    await this.until(() => this.closed !== null);
+    await until('the connection to close', () => this.closed !== null);
     return this.closed as { code: number; reason: string };
   }
 }
@@ -146,7 +140,7 @@ describe('the native door', () => {
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer).limits.inFlight).toBe(1_024);
     peer.send(...Array.from({ length: 5_000 }, (_, id): [number, Request] => [id, put('a', '1')]));
-    await peer.until(() => peer.replies.size === 5_000);
+    await until('5,000 replies', () => peer.replies.size === 5_000);
     expect([...peer.replies.values()].every(({ ok }) => ok)).toBe(true);
   });
 
@@ -154,7 +148,7 @@ describe('the native door', () => {
     const { listener } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.send([7, put('a', '1')], [8, put('b', '2')], [9, get('a')]);
-    await peer.until(() => peer.replies.size === 3);
+    await until('3 replies', () => peer.replies.size === 3);
     expect(peer.frames).toHaveLength(2);
     expect(peer.replies.get(7)).toMatchObject({ ok: true, answer: { revision: 1 } });
     expect(peer.replies.get(9)).toMatchObject({
@@ -167,9 +161,9 @@ describe('the native door', () => {
     const { listener } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.send([0, put('a', 'v'.repeat(4096))]);
-    await peer.until(() => peer.replies.size === 1);
+    await until('a reply', () => peer.replies.size === 1);
     peer.send(...Array.from({ length: 40 }, (_, id): [number, Request] => [id + 1, get('a')]));
-    await peer.until(() => peer.replies.size === 41);
+    await until('41 replies', () => peer.replies.size === 41);
     expect(Math.max(...peer.frames.map((frame) => frame.length))).toBeLessThanOrEqual(LIMITS.frameBytes);
     expect(peer.frames.length).toBeGreaterThan(4);
   });
@@ -188,7 +182,7 @@ describe('the native door', () => {
         { id: 5, bytes: encodeCommand(put('k', 'v')) },
       ]),
     );
-    await peer.until(() => peer.replies.size === 5);
+    await until('5 replies', () => peer.replies.size === 5);
     const codes = [1, 2, 3, 4].map((id) => {
       const reply = peer.replies.get(id);
       return reply?.ok === false ? reply.refusal.code : 'ok';
@@ -202,10 +196,10 @@ describe('the native door', () => {
     const peer = await new Peer(listener).welcomed();
     node.held = true;
     peer.send([1, put('a', '1')], [2, put('a', '2')], [3, put('a', '3')]);
-    await peer.until(() => peer.replies.size === 1);
+    await until('a reply', () => peer.replies.size === 1);
     expect(peer.replies.get(3)).toMatchObject({ ok: false, refusal: { code: 'busy' } });
     node.release();
-    await peer.until(() => peer.replies.size === 3);
+    await until('3 replies', () => peer.replies.size === 3);
     expect(peer.replies.get(2)).toMatchObject({ ok: true });
   });
 
@@ -221,7 +215,7 @@ describe('the native door', () => {
     const { listener, machine } = await serve({ ...LIMITS, valueBytes: 1_000_000, frameBytes: 4_000_000 });
     const peer = await new Peer(listener).welcomed();
     peer.send([0, { op: 'put', key: text('a'), value: new Uint8Array(1_000_000) }]);
-    await peer.until(() => peer.replies.size === 1);
+    await until('a reply', () => peer.replies.size === 1);
     peer.socket.pause();
     for (let id = 1; id <= 60; id++) peer.send([id, get('a')]);
     // Rounds of another client show that the server had the time to read what it would read.
@@ -230,7 +224,7 @@ describe('the native door', () => {
     const letServerRead = async (): Promise<void> => {
       for (const end = rounds + 20; rounds < end; rounds++) {
         other.send([rounds, put('c', 'x')]);
-        await other.until(() => other.replies.has(rounds));
+        await until(`the reply to request ${rounds}`, () => other.replies.has(rounds));
       }
     };
     await letServerRead();
@@ -238,7 +232,7 @@ describe('the native door', () => {
     await letServerRead();
     expect(machine.keys).toBe(2);
     peer.socket.resume();
-    await peer.until(() => peer.replies.size === 62);
+    await until('62 replies', () => peer.replies.size === 62);
     expect(peer.replies.get(61)).toMatchObject({ ok: true });
     expect(machine.keys).toBe(3);
   });
@@ -255,7 +249,7 @@ describe('the native door of a follower', () => {
   };
   const write = async (peer: Peer, id: number): Promise<Reply | undefined> => {
     peer.send([id, put('a', '1')]);
-    await peer.until(() => peer.replies.has(id));
+    await until(`the reply to request ${id}`, () => peer.replies.has(id));
     return peer.replies.get(id);
   };
   const SENT_AWAY = { ok: false, refusal: { code: 'not_leader', leader: 'n2' } };
@@ -315,7 +309,7 @@ describe('hostile frames', () => {
     expect(violations).toMatchObject([{ code }]);
     const next = await new Peer(listener).welcomed();
     next.send([1, put('a', '1')]);
-    await next.until(() => next.replies.size === 1);
+    await until('a reply', () => next.replies.size === 1);
   });
 
   it('a frame that is too large ends the connection with 1009', async () => {

@@ -1,30 +1,31 @@
-import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { systemClock } from '@seaworthy/core';
+import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
-import { startServer, type KvServer } from '../../server/kv-server.ts';
+import type { KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
-import { freePorts } from '../../testing/free-ports.ts';
+import { ServerCluster } from '../../testing/server-cluster.ts';
 import type { Address } from '../../util/address.ts';
 import { EXIT } from '../exit-codes.ts';
 import { recover } from './recover.ts';
 
+const OPTIONS = { snapshotEveryEntries: 20 };
+
+let cluster: ServerCluster;
 let directory: string;
-const running = new Set<KvServer>();
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'seaworthy-recover-'));
+  cluster = await ServerCluster.create();
+  ({ directory } = cluster);
 });
 
 afterEach(async () => {
   vi.restoreAllMocks();
-  await Promise.all([...running].map((server) => server.stop()));
-  running.clear();
-  await rm(directory, { recursive: true });
+  await cluster.close();
 });
 
 /** Runs the command in this process. */
@@ -45,55 +46,12 @@ async function run(...argv: readonly string[]): Promise<{ code: number; out: str
   }
 }
 
-async function eventually<Value>(poll: () => Value | undefined | Promise<Value | undefined>): Promise<Value> {
-  for (;;) {
-    const found = await poll();
-    if (found !== undefined) return found;
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
-
-class Cluster {
-  readonly members: ReadonlyMap<string, Address>;
-
-  private constructor(members: ReadonlyMap<string, Address>) {
-    this.members = members;
-  }
-
-  static async of(...names: readonly string[]): Promise<Cluster> {
-    const ports = await freePorts(names.length);
-    return new Cluster(new Map(names.map((name, at) => [name, { host: '127.0.0.1', port: ports[at] ?? 0 }])));
-  }
-
-  async boot(name: string, more: Partial<KvServerOptions> = {}): Promise<KvServer> {
-    const server = await startServer({
-      nodeId: name,
-      members: this.members,
-      listenPeers: this.members.get(name) as Address,
-      dataDirectory: join(directory, name),
-      heartbeatMs: 20,
-      electionTimeoutMs: 150,
-      snapshotEveryEntries: 20,
-      ...more,
-    });
-    running.add(server);
-    return server;
-  }
-
-  bootAll(): Promise<KvServer[]> {
-    return Promise.all([...this.members.keys()].map((name) => this.boot(name)));
-  }
-}
-
-async function halt(...servers: readonly KvServer[]): Promise<void> {
-  for (const server of servers) {
-    await server.stop();
-    running.delete(server);
-  }
+function start(name: string, options: Partial<KvServerOptions> = {}): Promise<KvServer> {
+  return cluster.start(name, { ...OPTIONS, ...options });
 }
 
 async function put(server: KvServer, key: string, value: string): Promise<void> {
-  await eventually(async () => {
+  await until(`a write of ${key}`, async () => {
     const response = await fetch(`${server.clientUrl}/v1/kv/${key}`, {
       method: 'PUT',
       body: JSON.stringify({ value }),
@@ -105,7 +63,7 @@ async function put(server: KvServer, key: string, value: string): Promise<void> 
 }
 
 async function get(server: KvServer, key: string): Promise<unknown> {
-  return await eventually(async () => {
+  return await until(`a read of ${key}`, async () => {
     const response = await fetch(`${server.clientUrl}/v1/kv/${key}`);
     const body = (await response.json()) as { value?: unknown };
     return response.status === 503 ? undefined : body.value;
@@ -117,16 +75,16 @@ describe('a recovery on a machine whose clock is behind the data', () => {
     { where: 'log', puts: 1 },
     { where: 'snapshot', puts: 30 },
   ])('warns where the $where holds the numbers of an earlier recovery', async ({ puts }) => {
-    const cluster = await Cluster.of('n1');
+    await cluster.setMembers('n1');
     const recoverOnce = () => run(join(directory, 'n1'), '--yes', '--disable-access');
-    const first = await cluster.boot('n1');
+    const first = await start('n1');
     await put(first, 'key', 'old');
-    await halt(first);
+    await cluster.stop('n1');
     expect(await recoverOnce()).toMatchObject({ code: EXIT.ok, errors: '' });
-    const second = await cluster.boot('n1');
+    const second = await start('n1');
     for (let count = 0; count < puts; count++) await put(second, 'key', 'new');
-    await eventually(() => (puts === 1 || (second.node?.status().snapshot ?? 0) > 0 ? true : undefined));
-    await halt(second);
+    await until('a snapshot', () => puts === 1 || (second.node?.status().snapshot ?? 0) > 0);
+    await cluster.stop('n1');
 
     vi.spyOn(systemClock, 'wallNow').mockReturnValue(Date.now() - 3_600_000);
     expect(await recoverOnce()).toMatchObject({
@@ -138,12 +96,11 @@ describe('a recovery on a machine whose clock is behind the data', () => {
 
 describe('a cluster that lost two of its three nodes for good', () => {
   it('goes on with what the third has, refuses the old members, and takes them in when they come back empty', async () => {
-    const old = await Cluster.of('n1', 'n2', 'n3');
-    const servers = await old.bootAll();
+    const servers = await cluster.startThree(OPTIONS);
     const [first, , third] = servers as [KvServer, KvServer, KvServer];
     for (let count = 0; count < 50; count++) await put(first, `k${count}`, `value ${count}`);
-    await eventually(() => (third.status()?.revision === 50 ? true : undefined));
-    await halt(...servers);
+    await until('the server to reach revision 50', () => third.status()?.revision === 50);
+    await cluster.stop('n1', 'n2', 'n3');
 
     const shown = await run(join(directory, 'n3'));
     expect(shown).toMatchObject({ code: EXIT.ok, errors: '' });
@@ -155,23 +112,23 @@ describe('a cluster that lost two of its three nodes for good', () => {
     const { recovered } = JSON.parse(done.out) as { recovered: { member: string; identity: string } };
     expect(recovered.member).toMatch(/^n3\.\.[0-9a-z]{8}$/);
 
-    const alone = await old.boot('n3');
+    const alone = await start('n3');
     for (let count = 0; count < 50; count++) expect(await get(alone, `k${count}`)).toBe(`value ${count}`);
     await put(alone, 'new', 'life');
 
     // Another one turns up with its old data after all. It cannot reach the new cluster, and does not disturb it.
     const refused: string[] = [];
-    const stray = await old.boot('n2', { onWarning: ({ message }) => refused.push(message) });
-    await eventually(() => (refused.length > 0 ? true : undefined));
+    const stray = await start('n2', { onWarning: ({ message }) => refused.push(message) });
+    await until('a warning of the stray server', () => refused.length > 0);
     expect(stray.status()?.leader ?? null).toBe(null);
     await put(alone, 'newer', 'life');
     expect(alone.status()).toMatchObject({ role: 'leader', leader: recovered.member });
-    await halt(stray);
+    await cluster.stop('n2');
 
     await rm(join(directory, 'n2'), { recursive: true });
-    const { port } = old.members.get('n3') as Address;
-    const joined = await old.boot('n2', { join: [`127.0.0.1:${port}`] });
-    await eventually(() => (joined.status()?.revision === alone.status()?.revision ? true : undefined));
+    const { port } = alone.peerAddress as Address;
+    const joined = await start('n2', { join: [`127.0.0.1:${port}`] });
+    await until('the new member to catch up', () => joined.status()?.revision === alone.status()?.revision);
     expect(await get(joined, 'newer')).toBe('life');
     expect(joined.status()?.revision).toBeGreaterThan(earliest);
   });
@@ -179,11 +136,11 @@ describe('a cluster that lost two of its three nodes for good', () => {
 
 describe('a cluster whose root cannot log in', () => {
   it('is open again after --disable-access, with its keys and users', async () => {
-    const cluster = await Cluster.of('n1');
-    const before = await cluster.boot('n1');
+    await cluster.setMembers('n1');
+    const before = await start('n1');
     await put(before, 'a', '1');
     const post = (path: string, body: object): Promise<number> =>
-      eventually(async () => {
+      until(`an answer to POST ${path}`, async () => {
         const headers = { 'content-type': 'application/json' };
         const options = { method: 'POST', headers, body: JSON.stringify(body) };
         const { status } = await fetch(`${before.clientUrl}/v1/${path}`, options);
@@ -194,7 +151,7 @@ describe('a cluster whose root cannot log in', () => {
     await post('tokens', { user: 'admin', note: 'lost' });
     expect(await post('access', { enabled: true })).toBe(200);
     expect(await post('access', { enabled: false })).toBe(401);
-    await halt(before);
+    await cluster.stop('n1');
 
     const data = join(directory, 'n1');
     expect((await run(data, '--disable-access')).out).toContain('--yes --disable-access');
@@ -202,7 +159,7 @@ describe('a cluster whose root cannot log in', () => {
     expect(out).toContain('Access control is off');
     // Without --password, a user that exists keeps the forgotten one.
     expect(out).toContain('seaworthy user set NAME --role root --password');
-    const after = await cluster.boot('n1');
+    const after = await start('n1');
     expect(await get(after, 'a')).toBe('1');
     const users: unknown = await (await fetch(`${after.clientUrl}/v1/users`)).json();
     expect(users).toMatchObject({ users: [{ name: 'admin' }] });
@@ -211,34 +168,32 @@ describe('a cluster whose root cannot log in', () => {
 
 describe('a recovery that was cut short between its two writes', () => {
   it('leaves a node that refuses to start, and says how to finish', async () => {
-    const old = await Cluster.of('n1', 'n2', 'n3');
-    const servers = await old.bootAll();
+    const servers = await cluster.startThree(OPTIONS);
     await put(servers[0] as KvServer, 'a', '1');
-    await eventually(() => (servers[2]?.status()?.revision === 1 ? true : undefined));
-    await halt(...servers);
+    await until('the server to reach revision 1', () => servers[2]?.status()?.revision === 1);
+    await cluster.stop('n1', 'n2', 'n3');
     const [whole, done] = [join(directory, 'n3'), join(directory, 'done')];
     await cp(whole, done, { recursive: true });
     expect((await run(done, '--yes')).code).toBe(EXIT.ok);
     await cp(join(done, 'note'), join(whole, 'note'));
 
-    await expect(old.boot('n3')).rejects.toThrow(/was interrupted.* seaworthy-server recover --yes/);
+    await expect(start('n3')).rejects.toThrow(/was interrupted.* seaworthy-server recover --yes/);
     expect((await run(whole)).out).toContain('was interrupted');
     expect((await run(whole, '--yes')).code).toBe(EXIT.ok);
-    expect(await get(await old.boot('n3'), 'a')).toBe('1');
+    expect(await get(await start('n3'), 'a')).toBe('1');
   });
 });
 
 describe('a directory as the first release left it, without a note', () => {
   it('can be recovered, too', async () => {
-    const old = await Cluster.of('n1', 'n2', 'n3');
-    const servers = await old.bootAll();
+    const servers = await cluster.startThree(OPTIONS);
     for (let count = 0; count < 30; count++) await put(servers[0] as KvServer, `k${count}`, 'kept');
-    await eventually(() => (servers[1]?.status()?.revision === 30 ? true : undefined));
-    await halt(...servers);
+    await until('the server to reach revision 30', () => servers[1]?.status()?.revision === 30);
+    await cluster.stop('n1', 'n2', 'n3');
     await rm(join(directory, 'n2', 'note'));
     expect((await run(join(directory, 'n2'))).out).toContain('started by release 0.1.0');
     expect((await run(join(directory, 'n2'), '--yes')).code).toBe(EXIT.ok);
-    const alone = await old.boot('n2');
+    const alone = await start('n2');
     for (let count = 0; count < 30; count++) expect(await get(alone, `k${count}`)).toBe('kept');
   });
 });
@@ -262,13 +217,13 @@ describe('what cannot be recovered', () => {
   });
 
   it('a directory that a server uses is refused, and so is one that never had data', async () => {
-    const cluster = await Cluster.of('n1', 'n2', 'n3');
-    const waiting = await cluster.boot('n1');
+    await cluster.setMembers('n1', 'n2', 'n3');
+    await start('n1');
     const path = join(directory, 'n1');
     const used = await run(path, '--yes');
     expect(used.code).toBe(EXIT.directory);
     expect(used.errors).toContain(`is in use by process ${process.pid}; stop that server first`);
-    await halt(waiting);
+    await cluster.stop('n1');
     const unborn = await run(path, '--yes');
     expect(unborn.code).toBe(EXIT.data);
     expect(unborn.errors).toContain('n1 never had any data');
@@ -276,9 +231,10 @@ describe('what cannot be recovered', () => {
 
   it('directories of clusters that were born apart are refused', async () => {
     for (const name of ['n1', 'n2']) {
-      const server = await (await Cluster.of(name)).boot(name);
+      await cluster.setMembers(name);
+      const server = await start(name);
       await put(server, 'a', '1');
-      await halt(server);
+      await cluster.stop(name);
     }
     const formatted = await run(join(directory, 'n1'), join(directory, 'n2'));
     expect(formatted.code).toBe(EXIT.data);

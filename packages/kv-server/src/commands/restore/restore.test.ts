@@ -1,56 +1,47 @@
-import { mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { BackupWriter } from '@seaworthy/client/backup';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { startServer, type KvServer } from '../../server/kv-server.ts';
+import type { KvServer } from '../../server/kv-server.ts';
+import { fetchWhenAvailable } from '../../testing/fetch-when-available.ts';
+import { ServerCluster } from '../../testing/server-cluster.ts';
 import { EXIT } from '../exit-codes.ts';
 import { restore } from './restore.ts';
 
+let cluster: ServerCluster;
 let directory: string;
-const running = new Set<KvServer>();
 
 beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'seaworthy-restore-'));
+  cluster = await ServerCluster.create();
+  ({ directory } = cluster);
 });
 
 afterEach(async () => {
   vi.restoreAllMocks();
-  await Promise.all([...running].map((server) => server.stop()));
-  running.clear();
-  await rm(directory, { recursive: true });
+  await cluster.close();
 });
 
 async function start(nodeId: string): Promise<KvServer> {
-  const server = await startServer({
-    nodeId,
-    dataDirectory: join(directory, nodeId),
-    heartbeatMs: 20,
-    electionTimeoutMs: 150,
-  });
-  running.add(server);
+  const server = await cluster.start(nodeId);
   await server.ready();
   return server;
 }
 
-/** Repeats what is refused as long as the cluster is not at its newest level. */
 async function call(
   server: KvServer,
   method: string,
   path: string,
   body?: unknown,
 ): Promise<Record<string, unknown>> {
-  for (;;) {
-    const response = await fetch(`${server.clientUrl}/v1/${path}`, {
-      method,
-      headers: { 'content-type': 'application/json' },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    });
-    if (response.status !== 503) return (await response.json()) as Record<string, unknown>;
-  }
+  const response = await fetchWhenAvailable(`${server.clientUrl}/v1/${path}`, {
+    method,
+    headers: { 'content-type': 'application/json' },
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+  });
+  return (await response.json()) as Record<string, unknown>;
 }
 
 async function run(...argv: readonly string[]): Promise<{ code: number; formatted: string }> {

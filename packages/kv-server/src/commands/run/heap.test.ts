@@ -1,5 +1,6 @@
 import { VirtualClock } from '@seaworthy/core/testing';
-import { expect, it, vi } from 'vitest';
+import { until } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
 
 import { collectUnderPressure, giveMemoryBack } from './heap.ts';
 
@@ -66,6 +67,8 @@ it('frees buffers that nobody holds', async () => {
   clock.advance(6_000);
   expect(rush).toEqual([]);
   // V8 frees them in the background.
-  await vi.waitUntil(() => process.memoryUsage().arrayBuffers < during - 48 * MIB, { timeout: 30_000 });
+  await until('the buffers to be collected', () => process.memoryUsage().arrayBuffers < during - 48 * MIB, {
+    intervalMs: 50,
+  });
   stop();
 });

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { systemClock } from '@seaworthy/core';
+import { freeBasePort, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../../../bundle.mjs';
-import { freeBasePort } from '../../testing/free-ports.ts';
 import type { ChildNode } from './child-node.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { formatTable, leaderAmong, type Row } from './table.ts';
@@ -41,16 +41,20 @@ afterEach(async ({ task }) => {
 });
 
 /** Looks on until the table of the nodes is as wanted. */
-async function until(isWanted: (table: string, rows: readonly Row[]) => boolean): Promise<readonly Row[]> {
-  for (;;) {
+async function untilTable(
+  what: string,
+  isWanted: (table: string, rows: readonly Row[]) => boolean,
+): Promise<readonly Row[]> {
+  const probe = async (): Promise<readonly Row[] | undefined> => {
     const rows = await cluster.poll();
     lastTable = formatTable(rows, 200).join('\n');
     if (isWanted(lastTable, rows)) return rows;
     for (const child of cluster.names.flatMap((name) => cluster.child(name) ?? []))
       if (child.hasEnded && !child.isStopping)
         throw new Error(`${child.id} ended by itself:\n${child.logTail()}`);
-    await new Promise((resolve) => systemClock.schedule(20, () => resolve(null)));
-  }
+    return undefined;
+  };
+  return await until(what, probe, { details: () => lastTable });
 }
 
 /** Everybody votes, and follows the same leader. */
@@ -68,18 +72,23 @@ const allVote = (count: number) => (_: string, rows: readonly Row[]) => {
 it('adds, stops, starts, kills, empties and removes nodes, and knows the rest the next time', async () => {
   for (const name of cluster.names) cluster.start(name);
   await expect(cluster.add()).rejects.toThrow(/requires a leader/);
-  await until(allVote(3));
+  await untilTable('3 voters that follow one leader', allVote(3));
 
   expect(await cluster.add()).toMatch(/^n4 /);
-  await until(allVote(4));
+  await untilTable('4 voters that follow one leader', allVote(4));
 
   // On a busy machine, another one may be elected before anybody has looked.
-  do await cluster.lead('n2');
-  while (leaderAmong(await until(allVote(4)))?.node !== 'n2');
+  await until('n2 to lead', async () => {
+    await cluster.lead('n2');
+    return leaderAmong(await untilTable('4 voters that follow one leader', allVote(4)))?.node === 'n2';
+  });
   await cluster.startOrStop('n2');
-  await until((table) => /n2 +stopped/.test(table) && /n[134] +leader/.test(table));
+  await untilTable(
+    'n2 to stop and another to lead',
+    (table) => /n2 +stopped/.test(table) && /n[134] +leader/.test(table),
+  );
   await cluster.startOrStop('n2');
-  await until(allVote(4));
+  await untilTable('4 voters that follow one leader', allVote(4));
 
   await cluster.kill('n3');
   await expect(cluster.kill('n3')).rejects.toThrow('n3 is not running');
@@ -87,13 +96,16 @@ it('adds, stops, starts, kills, empties and removes nodes, and knows the rest th
   await cluster.kill('n4');
   await expect(cluster.empty('n3')).rejects.toThrow(/requires 3 other/);
   await cluster.startOrStop('n4');
-  await until((table) => /n4 +(follower|leader)/.test(table) && /n\d +leader/.test(table));
+  await untilTable(
+    'n4 to be back, and a leader',
+    (table) => /n4 +(follower|leader)/.test(table) && /n\d +leader/.test(table),
+  );
   await cluster.empty('n3');
-  const rows = await until(allVote(4));
+  const rows = await untilTable('4 voters that follow one leader', allVote(4));
   expect(leaderAmong(rows)?.voters.join()).toMatch(/n3\.\.\w{8}/);
 
   expect(await cluster.remove('n1')).toMatch(/n1 was removed .*n1\.old$/);
-  await until(allVote(3));
+  await untilTable('3 voters that follow one leader', allVote(3));
   expect(await cluster.stop()).toBe(true);
   expect(cluster.names).toEqual(['n2', 'n3', 'n4']);
   expect(started).toEqual(['n1', 'n2', 'n3', 'n4', 'n2', 'n4', 'n3']);

@@ -6,6 +6,7 @@ import { openBackup, verifyBackup } from '@seaworthy/client/backup';
 import { encodeCommand } from '@seaworthy/client/wire';
 import type { Entry } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import { freePort } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { snapshotResponse } from '../../api/etcd/messages.ts';
@@ -17,7 +18,6 @@ import { Apis, first, gatewayJson } from '../../testing/extremes/apis.ts';
 import { NativeCommands } from '../../testing/extremes/native-commands.ts';
 import { etcdCall, jsonTransaction } from '../../testing/extremes/other-commands.ts';
 import { queryOfAll, rowsIn, VIEWS, type Row } from '../../testing/extremes/views.ts';
-import { freePorts } from '../../testing/free-ports.ts';
 
 /*
  * Commands with extreme and ill-formed fields go to a server through each API. Each is refused, or else the state can be applied by
@@ -116,7 +116,7 @@ async function backUp(apis: Apis, file: string): Promise<void> {
 /** Runs a server on a directory, and ends with a backup of it. */
 async function exercise(random: SeededRandom, dataDirectory: string, backup: string): Promise<void> {
   const log = recordLog();
-  const [port] = (await freePorts(1)) as [number];
+  const port = await freePort();
   const [listenClients, listenPeers, listenLines] = [
     { host: HOST, port: 0 },
     { host: HOST, port: 0 },

@@ -8,6 +8,7 @@ import {
   type IdempotencyKey,
 } from '@seaworthy/client/wire';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { until } from '@seaworthy/test-support';
 import { describe, expect, it, vi } from 'vitest';
 
 import { alwaysWritable, type WhenWritable } from '../../admission/when-writable.ts';
@@ -62,11 +63,11 @@ async function setUp(level = 5) {
       () => outcomes.push('ok'),
       (why: ErrorReply) => outcomes.push(why.code),
     );
-    while (outcomes[0] === undefined) {
-      clock.runDeferred();
-      await new Promise((resolve) => setImmediate(resolve));
-    }
-    return outcomes[0];
+    const step = (): string | undefined => {
+      if (outcomes.length === 0) clock.runDeferred();
+      return outcomes[0];
+    };
+    return await until('the call to end', step, { intervalMs: 0 });
   };
   const change = async (...changes: readonly AccessChange[]): Promise<void> => {
     for (const each of changes) expect(await outcomeOf(service.privileges.change(STRANGER, each))).toBe('ok');

@@ -13,6 +13,7 @@ import {
   NATIVE_PROTOCOL,
   type Reply,
 } from '@seaworthy/client/wire';
+import { withDeadline } from '@seaworthy/test-support';
 import { WebSocket } from 'ws';
 
 const JSON_BODY = { 'content-type': 'application/json' };
@@ -33,7 +34,7 @@ export class Apis {
 
   static async open(url: string, linesPort: number): Promise<Apis> {
     const socket = new WebSocket(url.replace('http', 'ws') + NATIVE_PATH, NATIVE_PROTOCOL);
-    await once(socket, 'message');
+    await withDeadline('the welcome of the native API', once(socket, 'message'));
     return new Apis(url, linesPort, socket);
   }
 
@@ -44,7 +45,9 @@ export class Apis {
 
   async native(bytes: Uint8Array): Promise<Reply> {
     this.#socket.send(encodeItems(FRAME_REQUESTS, [{ id: 1, bytes }]));
-    const [frame] = (await once(this.#socket, 'message')) as [Buffer];
+    const [frame] = (await withDeadline('a reply of the native API', once(this.#socket, 'message'))) as [
+      Buffer,
+    ];
     return decodeReply(decodeItems(frame)[0]?.bytes as Uint8Array);
   }
 
