@@ -1,11 +1,10 @@
 // Released names that have a successor. They keep working.
 import type { ClientApis } from './api/listener/client-listener.ts';
 import { createHttpApi, type HttpApiOptions } from './api/listener/http-api.ts';
-import type { NodeProbe } from './api/live/live-feed.ts';
-import type { NodeReport } from './api/live/node-probes.ts';
 import { NativeApi, type NativeApiOptions, type ProtocolViolation } from './api/native/native-api.ts';
+import type { NodeProbe, NodeReport } from './health/node-report.ts';
 import type { StartRefusal } from './members/errors.ts';
-import type { ReplyCallback } from './service/service-options.ts';
+import type { ReplyCallback } from './util/reply-callback.ts';
 
 /** @deprecated Use {@link ClientApis}. */
 export type ClientDoors = ClientApis;
@@ -13,7 +12,7 @@ export type ClientDoors = ClientApis;
 /** @deprecated Use {@link HttpApiOptions}. */
 export type HttpDoorOptions = HttpApiOptions;
 
-/** @deprecated Use {@link NodeReport}. */
+/** @internal @deprecated Use {@link NodeReport}. */
 export type Look = NodeReport;
 
 /** @deprecated Use {@link NativeApiOptions}. */
@@ -28,7 +27,7 @@ export type PlaceRefusal = StartRefusal;
 /** @deprecated Use {@link ReplyCallback}. */
 export type Settle = ReplyCallback;
 
-/** @deprecated Use {@link NodeProbe}. */
+/** @internal @deprecated Use {@link NodeProbe}. */
 export type Sight = NodeProbe;
 
 /** @deprecated Use {@link NativeApi}. */

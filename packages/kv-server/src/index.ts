@@ -7,8 +7,8 @@
 export type { Address } from './util/address.ts';
 export { createHttpApi, type HttpApiOptions } from './api/listener/http-api.ts';
 export { HttpError, type HttpErrorCode } from './api/http/http-error.ts';
-export type { Check, Operations } from './api/http/operations-routes.ts';
-export type { ServerStatus } from './api/http/schemas.ts';
+export type { Operations } from './api/http/operations-routes.ts';
+export type { Check, ServerStatus } from './health/status.ts';
 export type { ClientSocket, ClientSocketHandlers } from './api/native/client-socket.ts';
 export { NativeApi, type NativeApiOptions, type ProtocolViolation } from './api/native/native-api.ts';
 export {
@@ -17,25 +17,21 @@ export {
   type ClientApis,
   type ClientListenerOptions,
 } from './api/listener/client-listener.ts';
-export {
-  LiveFeed,
-  type LiveFeedOptions,
-  type LiveLine,
-  type NodeProbe,
-  type Viewer,
-} from './api/live/live-feed.ts';
+export { LiveFeed, type LiveFeedOptions, type LiveLine, type Viewer } from './api/live/live-feed.ts';
 export { LiveSockets } from './api/live/live-sockets.ts';
 export { livePage, type PageParts } from './api/live/live-page.ts';
-export type { NodeReport } from './api/live/node-probes.ts';
+export type { NodeProbe, NodeReport } from './health/node-report.ts';
 export type { SeenEvent } from './health/event-ring.ts';
 export { MembershipError, type ChangeRefusal, type StartRefusal } from './members/errors.ts';
 export { recoverBest } from './commands/recover/recover-best.ts';
 export { writeSuccessor } from './commands/restore/write-successor.ts';
 export { KvServer, startServer } from './server/kv-server.ts';
-export type { KvServerOptions, OpenStorage, Warning } from './server/server-options.ts';
+export type { KvServerOptions, OpenStorage } from './server/server-options.ts';
+export type { Warning } from './util/warning.ts';
 export type { KvNode } from './service/kv-node.ts';
 export { KvService } from './service/kv-service.ts';
-export { type Authorise, type KvServiceOptions, type ReplyCallback } from './service/service-options.ts';
+export type { Authorise, KvServiceOptions } from './service/service-options.ts';
+export type { ReplyCallback } from './util/reply-callback.ts';
 export type { RateLimits } from './admission/rate-limiter.ts';
 export type { FindUrl } from './service/refusals.ts';
 export { KvStateMachine, type StateLayout } from './machine/kv-state-machine.ts';

@@ -12,3 +12,6 @@ function versionOf(manifest: string): string {
   };
   return version;
 }
+
+/** The release of etcd that this one behaves as: clients turn features on by it. */
+export const ETCD_VERSION = '3.4.31';

@@ -171,7 +171,7 @@ const RANGE_BUGS: readonly PlantedBug[] = [
     'out-of-order-after-a-split',
     'a key that comes right behind a split is one place off',
     'B-tree splits',
-    edit('order', '        at.slot -= kept;', '        at.place -= kept - 1;'),
+    edit('order', '        at.slot -= kept;', '        at.slot -= kept - 1;'),
   ),
   bug(
     'past-is-present',

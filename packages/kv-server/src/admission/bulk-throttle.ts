@@ -1,7 +1,7 @@
-import type { Clock } from '@seaworthy/core';
 import type { CommandReader } from '@seaworthy/client/wire';
+import type { Clock } from '@seaworthy/core';
 
-import type { ReplyCallback } from '../service/service-options.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { ClientCredit } from './client-credit.ts';
 
 export const DEFAULT_QUEUE_DELAY_MS = 5;

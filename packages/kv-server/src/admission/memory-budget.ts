@@ -1,5 +1,5 @@
 import { INITIAL_HISTORY, type Settings } from '../machine/entries/settings.ts';
-import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
+import { DEFAULT_REQUEST_MEMORY_BYTES } from './request-memory.ts';
 
 const MIB = 1_048_576;
 /** Node.js, the code, connections, and garbage that waits to be collected. */

@@ -14,6 +14,11 @@ const SHARE_OF_LARGE = 3 / 4;
 /** No connection may take more than this part, unless a single request is larger. */
 const SHARE_OF_ONE = 1 / 4;
 
+export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
+
+/** Why a body is refused before it is read. */
+export const NO_MEMORY = 'the memory for request bodies is used up';
+
 /**
  * The memory that requests may take, of all clients and doors together: those that arrive and those that wait for their answers.
  * What finds none is refused before it is read, or read later.

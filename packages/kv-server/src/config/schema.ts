@@ -3,9 +3,9 @@ import { z } from 'zod';
 
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { DEFAULT_LOG_MEMORY_BYTES } from '../admission/memory-budget.ts';
+import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { DEFAULT_SCRUB_EVERY_MS } from '../server/server-options.ts';
-import { DEFAULT_REQUEST_MEMORY_BYTES } from '../service/service-options.ts';
 import { described } from './option-reader.ts';
 import {
   address,
@@ -25,7 +25,7 @@ import {
 
 const MIB = 1_048_576;
 /** What a timer can hold, in milliseconds: 24 days. */
-const MAX_DELAY_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Every option of a server, once: flags, environment, file, help and reference are all made from this. */
 export const configurationSchema = z.strictObject({
@@ -192,7 +192,7 @@ export const configurationSchema = z.strictObject({
     placeholder: 'true or false',
     defaultText: '`true` if there are other nodes',
   }),
-  'scrub-every-ms': described(wholeNumber(0, MAX_DELAY_MS), {
+  'scrub-every-ms': described(wholeNumber(0, MAX_TIMER_MS), {
     description: 'Interval between checks of all stored data for damage; 0 turns them off',
     placeholder: 'ms',
     default: DEFAULT_SCRUB_EVERY_MS,

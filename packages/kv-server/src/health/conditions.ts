@@ -5,9 +5,9 @@ import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import type { KeyValueStore } from '../machine/keys/key-value-store.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { Warning } from '../server/server-options.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { every } from '../util/every.ts';
+import type { Warning } from '../util/warning.ts';
 import type { Disk } from './disk-monitor.ts';
 
 /** Something that an operator should see to before it becomes a failure. */

@@ -1,10 +1,10 @@
-import type { Cancel, Clock, NodeId } from '@seaworthy/core';
+import type { Cancel, Clock, LogStore, NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
 import type { PeerHooks, PeerNetwork } from '../members/peers.ts';
-import type { OpenStorage, Warning } from '../server/server-options.ts';
 import type { KvNode } from '../service/kv-node.ts';
 import { every } from '../util/every.ts';
+import type { Warning } from '../util/warning.ts';
 
 /** What a node tells of its disk. */
 const disk = z.object({
@@ -29,7 +29,7 @@ const SLOW_CHECKS = 5;
 /** So long passes until others are asked again, after one took over or nobody could. */
 const PAUSE_CHECKS = { transferee: 5, nobody: 30 };
 
-export function diskOf(storage: OpenStorage): Disk {
+export function diskOf(storage: { readonly logStore: LogStore; syncMs?(): number }): Disk {
   return { isFull: storage.logStore.isSpaceLow?.() ?? false, syncMs: storage.syncMs?.() ?? 0 };
 }
 

@@ -5,7 +5,7 @@ const KEPT = 2_000;
 /** They come all the time, or are of no use to people. */
 const LEFT_OUT: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>(['progress', 'ignored']);
 
-/** Something that happened on a node; it can be written as JSON. */
+/** @internal Something that happened on a node; it can be written as JSON. */
 export interface SeenEvent {
   /** Counts from 1 since the node's process began. */
   readonly number: number;

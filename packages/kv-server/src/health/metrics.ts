@@ -1,15 +1,13 @@
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
+import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 
 import type { NodeStatus } from '@seaworthy/core';
-import { Registry, type Metric, type RegistryContentType } from 'prom-client';
+import { type Metric, Registry, type RegistryContentType } from 'prom-client';
 
-import { ETCD_VERSION } from '../api/etcd/maintenance.ts';
-import type { ClientApis } from '../api/listener/client-listener.ts';
-import type { NativeApi } from '../api/native/native-api.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { usedBytes } from '../util/used-bytes.ts';
+import { ETCD_VERSION } from '../version.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { Scrubber } from './scrubber.ts';
 
@@ -19,8 +17,8 @@ export interface MetricSources {
   readonly status: () => NodeStatus | null;
   readonly monitor: NodeMonitor;
   readonly service: KvService;
-  readonly native: NativeApi;
-  readonly apis: () => ClientApis | null;
+  readonly native: { readonly connections: number };
+  readonly apis: () => { readonly connections?: number; readonly turnedAway?: number } | null;
   readonly stateMachine: KvStateMachine;
   readonly certificates: () => readonly Pick<Certificates, 'use' | 'expiry'>[];
 }

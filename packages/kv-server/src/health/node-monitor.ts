@@ -1,9 +1,6 @@
 import type { Clock, NodeEvent, RaftNode } from '@seaworthy/core';
 
 import type { Scheduler } from '../admission/bulk-throttle.ts';
-import type { NodeLocation } from '../api/etcd/store.ts';
-import type { Check } from '../api/http/operations-routes.ts';
-import type { ServerStatus } from '../api/http/schemas.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Membership } from '../members/membership.ts';
 import type { KvNode } from '../service/kv-node.ts';
@@ -15,6 +12,7 @@ import { EventRing } from './event-ring.ts';
 import { MessageRing } from './message-ring.ts';
 import type { MonitoredLogStore } from './monitored-log-store.ts';
 import type { Scrubber } from './scrubber.ts';
+import type { Check, NodeLocation, ServerStatus } from './status.ts';
 
 /** A write that is not durable after this long means that the disk hangs. */
 const STALLED_MS = 30_000;

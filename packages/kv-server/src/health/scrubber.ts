@@ -1,6 +1,4 @@
-import type { Cancel, Clock, RaftNode } from '@seaworthy/core';
-
-import type { CompleteOptions, OpenStorage } from '../server/server-options.ts';
+import type { Cancel, Clock } from '@seaworthy/core';
 
 /** What a scrubber reads, and what it does about what it finds. */
 export interface ScrubberOptions {
@@ -74,28 +72,4 @@ export class Scrubber {
     this.#finished++;
     if (this.#damages > before) await renew();
   }
-}
-
-/** Looks after the storage of a node. A snapshot takes the place of a damaged log, and of a damaged snapshot. */
-export function startScrubber(
-  { clock, scrubEveryMs: everyMs, onWarning }: CompleteOptions,
-  node: Pick<RaftNode<unknown>, 'takeSnapshot'>,
-  storage: OpenStorage,
-  onDamage: () => void,
-): Scrubber | null {
-  const scrub = storage.scrub?.bind(storage);
-  if (scrub === undefined || everyMs === 0) return null;
-  const warn = (code: string, error: unknown): void =>
-    onWarning({ component: 'storage', code, message: String(error), error });
-  return new Scrubber({
-    clock,
-    everyMs,
-    scrub,
-    onDamage: (error) => {
-      warn('damage_found', error);
-      onDamage();
-    },
-    renew: async () => void (await node.takeSnapshot()),
-    onFailure: (error) => warn('scrub_failed', error),
-  });
 }

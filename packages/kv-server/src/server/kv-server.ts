@@ -1,24 +1,23 @@
 import {
-  nodeId,
-  RaftError,
-  startNode,
   type NodeEvent,
+  nodeId,
   type NodeId,
+  RaftError,
   type RaftNode,
+  startNode,
   type Transport,
 } from '@seaworthy/core';
 
-import type { ServerStatus } from '../api/http/schemas.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
-import { diskOf, DiskMonitor, withDiskReport, UNKNOWN_DISK, type Disk } from '../health/disk-monitor.ts';
+import { DiskMonitor, diskOf, UNKNOWN_DISK, withDiskReport, type Disk } from '../health/disk-monitor.ts';
 import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
 import { MonitoredLogStore } from '../health/monitored-log-store.ts';
 import { NodeMonitor } from '../health/node-monitor.ts';
-import { startScrubber } from '../health/scrubber.ts';
+import type { ServerStatus } from '../health/status.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { commonLevel } from '../members/common-level.ts';
 import { MembershipError } from '../members/errors.ts';
@@ -49,6 +48,7 @@ import {
   type KvServerOptions,
   type OpenStorage,
 } from './server-options.ts';
+import { startScrubber } from './start-scrubber.ts';
 
 /** What the parts of a stop may take at most, in milliseconds: less than 8 s together. */
 const TRANSFER_MS = 2000;

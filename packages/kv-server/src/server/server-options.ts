@@ -1,22 +1,23 @@
+import { DEFAULT_LIMITS, type Limits } from '@seaworthy/client/wire';
 import {
-  nodeId,
-  systemClock,
-  systemRandom,
   type Clock,
   type LogStore,
   type NodeEvent,
+  nodeId,
   type NodeId,
   type Random,
   type SnapshotStore,
+  systemClock,
+  systemRandom,
   type Transport,
 } from '@seaworthy/core';
-import { DEFAULT_LIMITS, type Limits } from '@seaworthy/client/wire';
 import type { DiskSpace } from '@seaworthy/storage-fs';
 
 import { DEFAULT_QUEUE_DELAY_MS } from '../admission/bulk-throttle.ts';
 import { Headroom } from '../admission/headroom.ts';
 import { buffersFor, stateMemoryOf } from '../admission/memory-budget.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
+import { DEFAULT_REQUEST_MEMORY_BYTES } from '../admission/request-memory.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import type { NativeApi } from '../api/native/native-api.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
@@ -24,10 +25,11 @@ import type { StateLayout } from '../machine/kv-state-machine.ts';
 import type { Note } from '../members/member-record-store.ts';
 import type { PeerHooks } from '../members/peers.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
-import { DEFAULT_REQUEST_MEMORY_BYTES, type Authorise } from '../service/service-options.ts';
+import type { Authorise } from '../service/service-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import type { Address } from '../util/address.ts';
+import type { Warning } from '../util/warning.ts';
 import type { EngineOptions } from './engine-options.ts';
 
 /** An open data directory, as `openStorage` of `@seaworthy/storage-fs` gives it. */
@@ -46,14 +48,6 @@ export interface OpenStorage {
   /** Reads everything again that is stored and yields what is wrong with it. */
   scrub?(): AsyncIterable<Error>;
   close(): Promise<void>;
-}
-
-/** Something an operator should know although the server goes on. */
-export interface Warning {
-  readonly component: 'storage' | 'peers' | 'clients' | 'server';
-  readonly code: string;
-  readonly message: string;
-  readonly error?: unknown;
 }
 
 /** Nodes that find each other at addresses which may change, such as those behind a DNS name. */

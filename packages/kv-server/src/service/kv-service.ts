@@ -1,28 +1,29 @@
-import type { NodeId, RaftError, Role } from '@seaworthy/core';
 import {
   CommandReader,
   decodeCommand,
   encodeCommand,
   encodeTransaction,
-  stampChecked,
-  WireError,
   type ErrorCode,
+  type ErrorReply,
   type Limits,
   type Operation,
-  type ErrorReply,
   type Reply,
+  stampChecked,
   type WatchRequest,
+  WireError,
 } from '@seaworthy/client/wire';
+import type { NodeId, RaftError, Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { RateLimiter } from '../admission/rate-limiter.ts';
-import { RequestMemory } from '../admission/request-memory.ts';
+import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/request-memory.ts';
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 import type { Tracer } from '../tracing/tracer.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
 import { isAdvertised } from './advertised-address.ts';
 import { AccessGuard } from './auth/access-guard.ts';
 import { Audit } from './auth/audit.ts';
@@ -39,11 +40,7 @@ import { answerRead, type Read } from './read.ts';
 import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
 import { readBody, type BodyRequest } from './request-body.ts';
 import { RequestCounters } from './request-counters.ts';
-import {
-  DEFAULT_REQUEST_MEMORY_BYTES,
-  type KvServiceOptions,
-  type ReplyCallback,
-} from './service-options.ts';
+import type { KvServiceOptions } from './service-options.ts';
 import { SortedIndexBuilder } from './sorted-index-builder.ts';
 import { guardWatch } from './watch/guard-watch.ts';
 import { StallDetector } from './watch/stall-detector.ts';

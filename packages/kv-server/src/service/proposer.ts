@@ -1,13 +1,13 @@
-import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/core';
 import type { Reply, TraceContext } from '@seaworthy/client/wire';
+import type { Clock, ProposalOutcome, RaftError, ReadOutcome } from '@seaworthy/core';
 
 import type { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { ByteSemaphore } from '../admission/byte-semaphore.ts';
 import { LoadShedder, type LoadShedderOptions, type Ticket } from '../admission/load-shedder.ts';
 import type { Sender } from '../machine/access/sender.ts';
 import type { Replies } from '../machine/kv-state-machine.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { KvNode } from './kv-node.ts';
-import type { ReplyCallback } from './service-options.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 
 /** More than what keeps disk and peers busy only makes everybody wait. */

@@ -1,11 +1,12 @@
 import type { ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Caller } from './auth/caller.ts';
 import { INTERNAL, refusal } from './refusals.ts';
 import type { RequestCounters } from './request-counters.ts';
-import type { KvServiceOptions, ReplyCallback } from './service-options.ts';
+import type { KvServiceOptions } from './service-options.ts';
 
 /** A linearizable read that waits for its confirmation. */
 export interface Read {

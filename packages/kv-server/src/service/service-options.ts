@@ -1,5 +1,5 @@
+import type { Command, ErrorReply, Limits } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
-import type { Command, Limits, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import type { Headroom } from '../admission/headroom.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
@@ -9,12 +9,8 @@ import type { Tracer } from '../tracing/tracer.ts';
 import type { AuditOptions } from './auth/audit.ts';
 import type { FindUrl } from './refusals.ts';
 
-export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
-
 /** Decides whether a request may be carried out; null means that it may. */
 export type Authorise = (command: Command) => ErrorReply | null;
-
-export type ReplyCallback = (reply: Reply) => void;
 
 export interface KvServiceOptions {
   readonly stateMachine: KvStateMachine;

@@ -1,9 +1,9 @@
-import type { ReplyCallback } from './service-options.ts';
 import { encodeTrace, stampTime, type TraceContext } from '@seaworthy/client/wire';
 
 import { encodeSender, isSender, type Sender } from '../machine/access/sender.ts';
 import { encodeBatch, LENGTH_BYTES } from '../machine/entries/batch.ts';
 import { encodeTraces } from '../machine/entries/traces.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
 
 const MAX_COMMANDS = 1_024;
 const MAX_BYTES = 128 * 1024;

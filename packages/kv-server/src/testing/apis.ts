@@ -1,10 +1,11 @@
 import { connect, type Socket } from 'node:net';
 
-import { nodeId, systemClock, term } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { nodeId, systemClock, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 
+import { WatchLimiter } from '../admission/watch-limiter.ts';
 import {
   listenForClients,
   type ClientListener,
@@ -12,7 +13,6 @@ import {
 } from '../api/listener/client-listener.ts';
 import { createHttpApi } from '../api/listener/http-api.ts';
 import { NativeApi } from '../api/native/native-api.ts';
-import { WatchLimiter } from '../api/shared/watch-feed.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { whyUnread } from '../server/open-apis.ts';

@@ -1,9 +1,10 @@
-import { systemClock } from '@seaworthy/core';
 import type { Limits } from '@seaworthy/client/wire';
+import { systemClock } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 
-import type { Check, Operations } from '../api/http/operations-routes.ts';
+import type { Operations } from '../api/http/operations-routes.ts';
 import { createHttpApi } from '../api/listener/http-api.ts';
+import type { Check } from '../health/status.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';

@@ -6,7 +6,7 @@ import { freePorts, until } from '@seaworthy/test-support';
 
 // @ts-expect-error: a plain script without types
 import { bundleServer } from '../../bundle.mjs';
-import type { ServerStatus } from '../api/http/schemas.ts';
+import type { ServerStatus } from '../health/status.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
 import { ServerProcess } from './server-process.ts';
 

@@ -1,6 +1,6 @@
-import type { ServerStatus } from '../api/http/schemas.ts';
 import type { NodeState } from '../commands/up/child-node.ts';
 import type { Row } from '../commands/up/table.ts';
+import type { ServerStatus } from '../health/status.ts';
 
 export function row(id: string, state: NodeState): Row {
   return { id, url: `http://127.0.0.1:${7399 + Number(id.slice(1))}`, state };

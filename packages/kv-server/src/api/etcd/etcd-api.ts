@@ -1,6 +1,7 @@
 import type { Clock } from '@seaworthy/core';
 
 import type { Headroom } from '../../admission/headroom.ts';
+import type { NodeLocation, ServerStatus } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
@@ -8,7 +9,6 @@ import type { KvService } from '../../service/kv-service.ts';
 import { stream, unary, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
-import type { ServerStatus } from '../http/schemas.ts';
 import { authMethods } from './auth.ts';
 import { clusterMethods, EtcdMembers } from './cluster.ts';
 import { kvMethods } from './kv.ts';
@@ -16,7 +16,7 @@ import { leaseMethods } from './lease.ts';
 import { electionMethods, lockMethods } from './lock.ts';
 import { maintenanceMethods } from './maintenance.ts';
 import * as messages from './messages.ts';
-import { EtcdStore, type NodeLocation } from './store.ts';
+import { EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 export interface EtcdOptions {

@@ -4,16 +4,17 @@ import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
 import { alwaysWritable } from '../../admission/when-writable.ts';
 import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { ETCD_VERSION } from '../../version.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
 import type { CallContext, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, type GrpcCode } from '../grpc/status.ts';
-import { throttleOf, callerIn } from '../http/dispatch.ts';
+import { callerIn, throttleOf } from '../http/dispatch.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';
+import { ApiError } from '../shared/api-error.ts';
 import { readExactJson } from '../shared/json-document.ts';
-import { ETCD_VERSION } from './maintenance.ts';
 
 /** What JSON is posted to, behind `/v3/`, and the method that answers it. */
 export const GATEWAY_PATHS: Readonly<Record<string, string>> = {
@@ -141,7 +142,7 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
       return answerInSteps(longJson(method.response, response as Record<string, unknown>), options);
     return Response.json(toJson(method.response, response as object));
   } catch (error) {
-    if (error instanceof HttpError) throw error;
+    if (error instanceof ApiError) throw error;
     return errorResponse(asGrpcError(error, options.onInternal));
   } finally {
     memory.release(heldBytes);
@@ -181,7 +182,7 @@ async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
   try {
     return bytes.length === 0 ? {} : await readExactJson(bytes, throttleOf(service));
   } catch (error) {
-    throw error instanceof HttpError ? new GrpcError('invalidArgument', error.message) : error;
+    throw error instanceof ApiError ? new GrpcError('invalidArgument', error.message) : error;
   }
 }
 

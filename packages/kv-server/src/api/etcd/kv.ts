@@ -3,10 +3,11 @@ import type { Outcome } from '@seaworthy/client/wire';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
+import { only, type Done } from '../shared/store-calls.ts';
 import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';
-import { isReversed, only, pastDeadline, type Done, type EtcdStore } from './store.ts';
+import { isReversed, pastDeadline, type EtcdStore } from './store.ts';
 import {
   checkDelete,
   checkPut,

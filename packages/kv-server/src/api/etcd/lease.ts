@@ -9,10 +9,11 @@ import {
   type Outgoing,
 } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
+import { only } from '../shared/store-calls.ts';
 import { etcdError } from './errors.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
 import * as messages from './messages.ts';
-import { leaseOf, only, pastLogin, type EtcdStore } from './store.ts';
+import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
 
 /** Shorter ones would end while a new leader is elected. */
 const MIN_SECONDS = 2;

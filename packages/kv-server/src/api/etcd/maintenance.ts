@@ -2,20 +2,19 @@ import { crc32 } from 'node:zlib';
 
 import type { Outcome } from '@seaworthy/client/wire';
 
+import type { ServerStatus } from '../../health/status.ts';
 import type { Backups } from '../../service/backups.ts';
+import { ETCD_VERSION } from '../../version.ts';
 import { stream, unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
-import type { ServerStatus } from '../http/schemas.ts';
+import { only } from '../shared/store-calls.ts';
 import type { EtcdMembers } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
 import { beginSnapshot, snapshotOf } from './snapshot.ts';
-import { only, type EtcdStore } from './store.ts';
+import type { EtcdStore } from './store.ts';
 import { nearestWhole } from './whole-number.ts';
-
-/** The release of etcd that this one behaves as: clients turn features on by it. */
-export const ETCD_VERSION = '3.4.31';
 
 export interface MaintenanceOptions {
   readonly store: EtcdStore;

@@ -4,9 +4,10 @@ import { alwaysWritable } from '../../admission/when-writable.ts';
 import { sortInPieces } from '../../machine/keys/sort-in-pieces.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
+import { only } from '../shared/store-calls.ts';
 import { etcdError } from './errors.ts';
 import { SORT, TARGETS, type KeyValue, type RangeRequest, type RangeResponse } from './messages.ts';
-import { isReversed, only, rangeOf, type EtcdStore } from './store.ts';
+import { isReversed, rangeOf, type EtcdStore } from './store.ts';
 import { nearestWhole } from './whole-number.ts';
 
 type Get = Extract<Action, { do: 'get' }>;

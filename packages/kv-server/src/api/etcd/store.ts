@@ -1,31 +1,29 @@
-import type { Clock } from '@seaworthy/core';
 import {
-  commandBytes,
-  decodeOutcomes,
-  encodeCommand,
-  encodeTransaction,
-  NO_SESSION,
-  type Action,
   type Answer,
+  commandBytes,
+  encodeCommand,
   type ErrorCode,
+  type ErrorReply,
+  type IdempotencyKey,
   type KeyItem,
   type KeyRange,
-  type Outcome,
-  type ErrorReply,
+  NO_SESSION,
   type Reply,
   type Request,
-  type IdempotencyKey,
   type Transaction,
 } from '@seaworthy/client/wire';
+import type { Clock } from '@seaworthy/core';
 
 import { Headroom } from '../../admission/headroom.ts';
 import { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
+import type { NodeLocation } from '../../health/status.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { TOO_MANY_WRITES } from '../../service/refusals.ts';
 import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
+import { query, transact, type Done } from '../shared/store-calls.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { HistoryPins } from './history-pins.ts';
 import { idOf, memberIdOf } from './ids.ts';
@@ -39,21 +37,6 @@ export interface EtcdStoreOptions {
   readonly clock: Clock;
   readonly location: () => NodeLocation;
   readonly headroom?: Headroom;
-}
-
-/** Which server answers, as every answer says. */
-export interface NodeLocation {
-  readonly node: string;
-  readonly cluster: string;
-  readonly term: number;
-}
-
-/** What a transaction came to. */
-export interface Done {
-  readonly succeeded: boolean;
-  /** As this store counts. */
-  readonly revision: number;
-  readonly outcomes: readonly Outcome[];
 }
 
 /** As long as an election takes, writes wait for the new leader. */
@@ -266,15 +249,13 @@ export class EtcdStore {
   }
 
   /** Carries out a transaction that may change something. */
-  async transact(transaction: Transaction, call: CallContext): Promise<Done> {
-    return doneOf(await this.execute({ op: 'txn', body: encodeTransaction(transaction) }, call));
+  transact(transaction: Transaction, call: CallContext): Promise<Done> {
+    return transact((operation) => this.execute(operation, call), transaction);
   }
 
   /** Carries out one that changes nothing. */
-  async query(transaction: Transaction, serializable: boolean, call: CallContext): Promise<Done> {
-    return doneOf(
-      await this.execute({ op: 'query', body: encodeTransaction(transaction), serializable }, call),
-    );
+  query(transaction: Transaction, serializable: boolean, call: CallContext): Promise<Done> {
+    return query((operation) => this.execute(operation, call), transaction, serializable);
   }
 }
 
@@ -291,14 +272,6 @@ export function pastLogin(call: CallContext): CallContext {
 /** The caller of work that has begun and must be finished, whether or not the client still waits. */
 export function pastDeadline(call: CallContext): CallContext {
   return { ...call, isCancelled: () => false };
-}
-
-function doneOf({ succeeded, revision, result }: Answer): Done {
-  return { succeeded, revision, outcomes: result === undefined ? [] : decodeOutcomes(result) };
-}
-
-export function only(...actions: readonly Action[]): Transaction {
-  return { if: [], then: actions, else: [] };
 }
 
 const EMPTY = new Uint8Array(0);

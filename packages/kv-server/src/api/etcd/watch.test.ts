@@ -12,11 +12,12 @@ import { KvService } from '../../service/kv-service.ts';
 import { refusal } from '../../service/refusals.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
 import type { CallContext, Outgoing } from '../grpc/method.ts';
+import { only } from '../shared/store-calls.ts';
 import { authMethods } from './auth.ts';
 import { etcdError } from './errors.ts';
 import { leaseMethods } from './lease.ts';
 import { watchRequest, type WatchResponse } from './messages.ts';
-import { EtcdStore, only } from './store.ts';
+import { EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const KEY = Buffer.from('k');

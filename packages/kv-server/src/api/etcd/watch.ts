@@ -5,9 +5,10 @@ import { SharedFields } from '../grpc/message-type.ts';
 import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
+import { only, type Done } from '../shared/store-calls.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
-import { isTransient, isReversed, only, pastLogin, rangeOf, type Done, type EtcdStore } from './store.ts';
+import { isReversed, isTransient, pastLogin, rangeOf, type EtcdStore } from './store.ts';
 import { WatchResponses } from './watch-responses.ts';
 
 const NO_PUTS = 0;

@@ -1,6 +1,6 @@
-import { RaftError, type ProposalOutcome } from '@seaworthy/core';
-import { VirtualClock } from '@seaworthy/core/testing';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { type ProposalOutcome, RaftError } from '@seaworthy/core';
+import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
 import { alwaysWritable } from '../../admission/when-writable.ts';
@@ -11,7 +11,8 @@ import { KvService } from '../../service/kv-service.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
 import { settleInVirtualTime } from '../../testing/settle-in-virtual-time.ts';
 import type { CallContext } from '../grpc/method.ts';
-import { EtcdStore, only } from './store.ts';
+import { only } from '../shared/store-calls.ts';
+import { EtcdStore } from './store.ts';
 
 const call: CallContext = {
   caller: { door: 'grpc', from: '' },

@@ -7,12 +7,13 @@ import type { RequestMemory } from '../../admission/request-memory.ts';
 import type { PermissionText } from '../../machine/access/changes.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Caller } from '../../service/auth/caller.ts';
+import { checked, parseJson } from '../shared/input.ts';
+import { rangeOf, refuseBoth } from '../shared/key-range.ts';
 import { fromBytes, toBytes } from '../shared/values.ts';
 import * as schemas from './access-schemas.ts';
-import { refused, callerIn } from './dispatch.ts';
+import { callerIn, refused } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
-import { rangeOf, refuseBoth } from './range-query.ts';
-import { checked, parseJson, readBody } from './read-body.ts';
+import { readBody } from './read-body.ts';
 import type { Router } from './router.ts';
 
 const MAX_BODY_BYTES = 1_048_576;

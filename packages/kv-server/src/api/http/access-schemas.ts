@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi';
 
-import { encoding } from './schemas.ts';
+import { encoding } from '../shared/schemas.ts';
 
 const name = z
   .string()

@@ -4,11 +4,11 @@ import type { Context } from 'hono';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { VERSION } from '../../version.ts';
+import { checked } from '../shared/input.ts';
 import { doneAnswer } from './access-schemas.ts';
-import { refused, callerIn } from './dispatch.ts';
+import { callerIn, refused } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
-import { checked } from './read-body.ts';
 import type { Router } from './router.ts';
 import { ok } from './schemas.ts';
 

@@ -1,32 +1,33 @@
+import type { HttpBindings } from '@hono/node-server';
 import {
+  type Answer,
   commandBytes,
   encodeCommand,
-  NO_SESSION,
-  type Answer,
   type ErrorReply,
-  type Reply,
-  type Request as Operation,
   type IdempotencyKey,
+  NO_SESSION,
+  type Request as Operation,
+  type Reply,
 } from '@seaworthy/client/wire';
-import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
 import { callerOf, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
-import { encodeCommandInSteps } from '../shared/encode-in-steps.ts';
+import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
+import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
+import { checked } from '../shared/input.ts';
 import { readDocument, type JsonDocument } from '../shared/json-document.ts';
 import type { Execute } from '../shared/store-calls.ts';
-import { keyFromPath } from '../shared/values.ts';
 import type { Throttle } from '../shared/work.ts';
 import { HttpError } from './http-error.ts';
-import { checked, mediaType, readBody, type Allocate, type Body } from './read-body.ts';
+import { keyFromPath } from './range-query.ts';
+import { mediaType, readBody, type Allocate, type Body } from './read-body.ts';
 import { sessionHeaders } from './schemas.ts';
 
 export const RAW = 'application/octet-stream';
 export const JSON_TYPE = 'application/json';
-export const LARGE_BYTES = 65_536;
 
 export function keyOf({ req }: Context): Uint8Array {
   return keyFromPath(new URL(req.url).pathname.split('/')[3] ?? '');
@@ -57,7 +58,7 @@ export async function execute(
   operation: Operation,
   idempotencyKey: IdempotencyKey,
 ): Promise<Answer> {
-  const isLarge = commandBytes(operation) > LARGE_BYTES;
+  const isLarge = commandBytes(operation) > LARGE_VALUE_BYTES;
   const encoded = isLarge
     ? await encodeCommandInSteps(operation, idempotencyKey, throttleOf(service))
     : encodeCommand(operation, idempotencyKey);
@@ -116,23 +117,13 @@ export async function requireRoot(service: KvService, context: Context, what: st
 
 /** Throws a `ErrorReply` that the service rejected with as the error that it is. */
 export function refused(thrown: unknown): never {
-  throw isRefusal(thrown) ? refusalError(thrown) : thrown;
-}
-
-/** The error that a refusal is. */
-export function refusalError({ code, message, leader, leaderUrl, since }: ErrorReply): HttpError {
-  if (code === 'unauthenticated')
-    return new HttpError(code, message, {
-      headers: { 'www-authenticate': 'Basic realm="Seaworthy", charset="UTF-8"' },
-    });
-  if (code === 'not_leader') return new HttpError(code, message, { details: { leader, leaderUrl } });
-  return new HttpError(code, message, since === undefined ? {} : { details: { since } });
+  throw isRefusal(thrown) ? apiErrorOf(thrown) : thrown;
 }
 
 /** The same, which sends the client to the leader if that is known. */
-function redirected(refusal: ErrorReply, url: string): HttpError {
+function redirected(refusal: ErrorReply, url: string): ApiError {
   const { code, message, leaderUrl } = refusal;
-  const error = refusalError(refusal);
+  const error = apiErrorOf(refusal);
   if (code !== 'not_leader' || leaderUrl === null || isDowngrade(url, leaderUrl)) return error;
   const { pathname, search } = new URL(url);
   const location = new URL(`${pathname}${search}`, leaderUrl).href;
@@ -156,7 +147,7 @@ export async function withBody(
   const keyBytes = req.path.startsWith('/v1/kv/') ? keyOf(context).length : 0;
   // A short one without a key may be a transaction that only reads, which every node can do.
   const refused =
-    keyBytes > 0 || bytes > LARGE_BYTES
+    keyBytes > 0 || bytes > LARGE_VALUE_BYTES
       ? service.refuseUnread(keyBytes, bytes, shouldForward(service, context))
       : null;
   if (refused !== null) throw redirected(refused, req.url);
@@ -165,7 +156,7 @@ export async function withBody(
   const { valueBytes, frameBytes } = service.limits;
   if (type === RAW && bytes > valueBytes && bytes <= frameBytes) {
     const message = `the value has ${bytes} bytes; the maximum is ${valueBytes}`;
-    throw refusalError(service.refused(refusal('value_too_large', message)));
+    throw apiErrorOf(service.refused(refusal('value_too_large', message)));
   }
   let body: Body | null = null;
   const read: ReadBody = async (allocate) => {

@@ -1,33 +1,6 @@
-import type { ErrorCode } from '@seaworthy/client/wire';
+import { ApiError, type ApiErrorCode } from '../shared/api-error.ts';
 
-/** Codes of this door alone, next to those of the wire. */
-export const HTTP_ERROR_CODES = [
-  /** There is nothing at this path. */
-  'not_found',
-  'method_not_allowed',
-  /** The body is neither JSON nor raw bytes. */
-  'unsupported_media_type',
-  /** The write demanded something of the key that is not so; nothing was done. */
-  'precondition_failed',
-  /** The write demanded something that cannot be kept; nothing was done. */
-  'unsupported_condition',
-  /** A check failed; the body names it. */
-  'not_ready',
-  /** There is no such member. */
-  'member_not_found',
-  /** The members that were left could not decide anything. */
-  'quorum_at_risk',
-  /** Another change of the members is not over. */
-  'change_in_progress',
-  /** Nobody answers where the node that is to be added was said to be. */
-  'node_unreachable',
-  /** That node cannot be added: it has data, belongs elsewhere, or is a member already. */
-  'not_joinable',
-  /** Another server behind the same address holds the backup; a new connection may reach it. */
-  'misdirected',
-] as const;
-
-export type HttpErrorCode = ErrorCode | (typeof HTTP_ERROR_CODES)[number];
+export type HttpErrorCode = ApiErrorCode;
 
 /** The status that goes with a code; `not_leader` redirects instead where the leader's address is known. */
 const STATUS: Readonly<Record<HttpErrorCode, number>> = {
@@ -79,50 +52,32 @@ export function statusOf(code: HttpErrorCode): number {
   return STATUS[code];
 }
 
-const RETRYABLE: ReadonlySet<HttpErrorCode> = new Set<HttpErrorCode>([
-  'not_leader',
-  'busy',
-  'shutting_down',
-  'upgrade_incomplete',
-  'not_ready',
-  'change_in_progress',
-  'misdirected',
-]);
-
-const MAX_MESSAGE = 500;
-
 /** A request that is answered with an error. */
-export class HttpError extends Error {
+export class HttpError extends ApiError {
   override readonly name = 'HttpError';
-  readonly code: HttpErrorCode;
   readonly status: number;
-  readonly retryable: boolean;
   readonly headers: Readonly<Record<string, string>>;
-  readonly details: Readonly<Record<string, unknown>>;
 
   constructor(
     code: HttpErrorCode,
     message: string,
     more: { headers?: Record<string, string>; details?: Record<string, unknown>; status?: number } = {},
   ) {
-    // Nobody reads where it came from, and to find out takes longer than the answer; thousands may be due at once.
-    const { stackTraceLimit } = Error;
-    Error.stackTraceLimit = 0;
-    // What a client sent may be in it, and be long.
-    super(message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message);
-    Error.stackTraceLimit = stackTraceLimit;
-    this.code = code;
+    super(code, message, more);
     this.status = more.status ?? STATUS[code];
-    this.retryable = RETRYABLE.has(code);
     this.headers = { ...(this.status === 503 ? { 'retry-after': '1' } : {}), ...more.headers };
-    this.details = more.details ?? {};
-  }
-
-  get body(): Readonly<Record<string, unknown>> {
-    return { error: this.message, code: this.code, retryable: this.retryable, ...this.details };
   }
 
   toResponse(): Response {
     return Response.json(this.body, { status: this.status, headers: this.headers });
   }
+}
+
+/** The same error with the status and headers of its code. */
+export function asHttpError(error: ApiError): HttpError {
+  if (error instanceof HttpError) return error;
+  const { code, message, details } = error;
+  const headers =
+    code === 'unauthenticated' ? { 'www-authenticate': 'Basic realm="Seaworthy", charset="UTF-8"' } : {};
+  return new HttpError(code, message, { details, headers });
 }

@@ -1,28 +1,37 @@
 import {
-  commandBytes,
-  stampSession,
-  writeCommand,
   type Action,
+  commandBytes,
   type Comparison,
-  type KeyState,
   type IdempotencyKey,
+  type KeyState,
+  stampSession,
   type Transaction,
+  writeCommand,
 } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 
 import type { KvService } from '../../service/kv-service.ts';
+import { LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
+import { checked } from '../shared/input.ts';
 import { readDocument } from '../shared/json-document.ts';
-import { jsonResponse } from '../shared/json-text.ts';
 import { stateMembers } from '../shared/outcome-text.ts';
-import { firstOf, only, readKey, readOf, stateIn, sumIn, transact } from '../shared/store-calls.ts';
+import {
+  firstOf,
+  only,
+  readKey,
+  readOf,
+  stateIn,
+  sumIn,
+  transact,
+  type Done,
+} from '../shared/store-calls.ts';
 import { prefers } from './accept.ts';
 import {
   execute,
   executorOf,
+  idempotencyKeyOf,
   JSON_TYPE,
   keyOf,
-  LARGE_BYTES,
-  idempotencyKeyOf,
   RAW,
   send,
   throttleOf,
@@ -31,6 +40,7 @@ import {
   writeResponse,
   type ReadBody,
 } from './dispatch.ts';
+import { jsonResponse } from './json-response.ts';
 import {
   guarded,
   preconditionFailed,
@@ -38,11 +48,9 @@ import {
   statusOfRead,
   tagOf,
   unguarded,
-  type Done,
   type Preconditions,
 } from './preconditions.ts';
-import { checked } from './read-body.ts';
-import type { Router, Handler } from './router.ts';
+import type { Handler, Router } from './router.ts';
 import * as schemas from './schemas.ts';
 import { jsonBody, ok } from './schemas.ts';
 
@@ -165,7 +173,7 @@ function getHandler(service: KvService): Handler {
       return jsonResponse(members, throttleOf(service), { headers });
     }
     return new Response(
-      current.value.length > LARGE_BYTES ? asStream(current.value) : new Uint8Array(current.value),
+      current.value.length > LARGE_VALUE_BYTES ? asStream(current.value) : new Uint8Array(current.value),
       {
         headers: {
           ...headers,

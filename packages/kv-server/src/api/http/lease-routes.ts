@@ -1,13 +1,13 @@
 import type { Context } from 'hono';
 
 import type { KvService } from '../../service/kv-service.ts';
-import { jsonResponse } from '../shared/json-text.ts';
+import { checked } from '../shared/input.ts';
 import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../shared/lease-calls.ts';
 import { AS_TEXT } from '../shared/outcome-text.ts';
 import type { Execute } from '../shared/store-calls.ts';
 import { executorOf, idempotencyKeyOf, throttleOf, withJson } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
-import { checked } from './read-body.ts';
+import { jsonResponse } from './json-response.ts';
 import type { Router } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';

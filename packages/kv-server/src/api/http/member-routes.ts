@@ -5,11 +5,12 @@ import type { RequestMemory } from '../../admission/request-memory.ts';
 import { MembershipError, type ChangeRefusal } from '../../members/errors.ts';
 import type { Change } from '../../members/peer-requests.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { requireRoot, callerIn } from './dispatch.ts';
+import { checked, parseJson } from '../shared/input.ts';
+import { callerIn, requireRoot } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import * as schemas from './member-schemas.ts';
-import { checked, parseJson, readBody } from './read-body.ts';
-import type { Router, Handler } from './router.ts';
+import { readBody } from './read-body.ts';
+import type { Handler, Router } from './router.ts';
 
 /** Carries out changes of the members, wherever the leader is. Fails with a {@link MembershipError}. */
 export type ChangeMembers = (change: Change) => Promise<unknown>;

@@ -1,10 +1,11 @@
 import { z } from '@hono/zod-openapi';
 
-import type { NodeProbe } from '../live/live-feed.ts';
+import type { NodeProbe } from '../../health/node-report.ts';
+import { statusAnswer } from '../../health/status.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
 import type { Router } from './router.ts';
-import { readinessAnswer, statusAnswer } from './schemas.ts';
+import { readinessAnswer } from './schemas.ts';
 
 const answer = z
   .object({ status: statusAnswer, conditions: readinessAnswer.shape.conditions })

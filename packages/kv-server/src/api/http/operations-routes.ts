@@ -1,17 +1,10 @@
 import { z } from '@hono/zod-openapi';
 
+import { statusAnswer, type Check, type ServerStatus } from '../../health/status.ts';
 import { prefers } from './accept.ts';
 import { HttpError } from './http-error.ts';
 import type { Router } from './router.ts';
-import { readinessAnswer, statusAnswer, type ServerStatus } from './schemas.ts';
-
-/** One of the conditions under which a server is alive or ready. */
-export interface Check {
-  readonly name: string;
-  readonly ok: boolean;
-  /** What was seen, for people. */
-  readonly detail: string;
-}
+import { readinessAnswer } from './schemas.ts';
 
 /** What a server tells about itself. */
 export interface Operations {

@@ -1,5 +1,6 @@
-import type { Comparison, Outcome, Transaction } from '@seaworthy/client/wire';
+import type { Comparison, Transaction } from '@seaworthy/client/wire';
 
+import type { Done } from '../shared/store-calls.ts';
 import { HttpError } from './http-error.ts';
 
 /** What a condition names: any state of a key, or those of these revisions. */
@@ -89,13 +90,6 @@ function noneOf(key: Uint8Array, tags: Tags): readonly Comparison[] {
   const range = { key, end: null };
   if (tags === '*') return [{ range, aspect: 'version', relation: 'equal', operand: 0 }];
   return tags.map((operand) => ({ range, aspect: 'modRevision', relation: 'notEqual', operand }));
-}
-
-/** What a transaction came to. */
-export interface Done {
-  readonly succeeded: boolean;
-  readonly revision: number;
-  readonly outcomes: readonly Outcome[];
 }
 
 /** What the inner transaction of a {@link guarded} one came to. Throws `precondition_failed` if it was not carried out. */

@@ -1,26 +1,8 @@
-import { endOf, type KeyRange } from '@seaworthy/client/wire';
+import type { KeyRange } from '@seaworthy/client/wire';
 import type { Context } from 'hono';
 
-import { refuseReversed } from '../shared/transaction-body.ts';
-import { keyFromPath } from '../shared/values.ts';
+import { rangeOf } from '../shared/key-range.ts';
 import { HttpError } from './http-error.ts';
-
-/** Which keys somebody means. All parts that are given count together. */
-export interface RangeParts {
-  readonly prefix?: Uint8Array | undefined;
-  readonly from?: Uint8Array | undefined;
-  readonly to?: Uint8Array | undefined;
-}
-
-const NOTHING = new Uint8Array(0);
-
-/** The keys from `from` on, and before `to`, that begin with `prefix`. Throws {@link HttpError} if `from` comes after `to`. */
-export function rangeOf({ prefix = NOTHING, from = NOTHING, to = NOTHING }: RangeParts): KeyRange {
-  refuseReversed({ key: from, end: to });
-  const end = endOf(prefix);
-  const isNearer = to.length > 0 && (end.length === 0 || Buffer.compare(to, end) < 0);
-  return { key: Buffer.compare(from, prefix) > 0 ? from : prefix, end: isNearer ? to : end };
-}
 
 /** The bytes that a parameter of the query stands for, where `%FF` is one of them; undefined if it is not there. */
 export function bytesInQuery({ req }: Context, name: string): Uint8Array | undefined {
@@ -63,8 +45,28 @@ function percentEncoded(bytes: Uint8Array): string {
     .replaceAll(/[^\w.~/-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
 }
 
-/** Says that only one of two ways to name keys may be used. */
-export function refuseBoth(key: unknown, ...others: readonly unknown[]): void {
-  if (key !== undefined && others.some((other) => other !== undefined))
-    throw new HttpError('invalid_request', 'give either `key`, or `prefix`, `from` and `to`');
+const PERCENT = 0x25;
+
+/** The bytes of a key as it stands in a path, where `%FF` is one byte. Throws `invalid_request`. */
+export function keyFromPath(segment: string): Uint8Array {
+  const encoded = Buffer.from(segment, 'utf8');
+  if (!encoded.includes(PERCENT)) return encoded;
+  const key = Buffer.alloc(encoded.length);
+  let length = 0;
+  for (let at = 0; at < encoded.length; at++) {
+    const byte = encoded[at] as number;
+    if (byte !== PERCENT) {
+      key[length++] = byte;
+      continue;
+    }
+    const digits = encoded.toString('latin1', at + 1, at + 3);
+    if (!/^[0-9A-Fa-f]{2}$/.test(digits))
+      throw new HttpError(
+        'invalid_request',
+        `expected two hexadecimal digits after the percent sign in the key, found "${digits}"`,
+      );
+    key[length++] = Number.parseInt(digits, 16);
+    at += 2;
+  }
+  return key.subarray(0, length);
 }

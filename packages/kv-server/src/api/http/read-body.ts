@@ -1,18 +1,15 @@
 import type { Context } from 'hono';
-import type { z } from 'zod';
 
-import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
+import { NO_MEMORY, type MemoryReservation, type RequestMemory } from '../../admission/request-memory.ts';
+import { addPiece } from '../shared/add-piece.ts';
 import { bodyOf, type NextPiece } from './body-source.ts';
 import { HttpError } from './http-error.ts';
 
 /** Of a body that does not tell its length, so much is expected at first. */
 const FIRST_BYTES = 65_536;
 const GROWTH = 4;
-const JOINED_BYTES = 1_024;
 /** A body of this length does not wait behind long ones. */
 const SHORT_BYTES = 16_384;
-/** Why a body is refused before it is read. */
-export const NO_MEMORY = 'the memory for request bodies is used up';
 
 /** Makes the bytes that a body is to fill. */
 export type Allocate = (length: number) => Uint8Array;
@@ -110,16 +107,6 @@ async function readToEnd(
   return bytes;
 }
 
-/** Adds a piece to those that arrived before. Small ones are joined: each takes a hundred bytes that no limit counts. */
-export function addPiece(pieces: Uint8Array[], piece: Uint8Array): void {
-  const last = pieces.at(-1);
-  if (last === undefined || last.length + piece.length > JOINED_BYTES) return void pieces.push(piece);
-  const joined = new Uint8Array(last.length + piece.length);
-  joined.set(last);
-  joined.set(piece, last.length);
-  pieces[pieces.length - 1] = joined;
-}
-
 function noMemory(message: string): HttpError {
   return new HttpError('busy', message, { headers: { connection: 'close' } });
 }
@@ -132,27 +119,4 @@ function tooLarge(maxBytes: number): HttpError {
 /** The media type of a body, in lower case and without parameters. */
 export function mediaType(request: Request): string {
   return (request.headers.get('content-type') ?? '').split(';')[0]?.trim().toLowerCase() ?? '';
-}
-
-export function parseJson(body: Uint8Array): unknown {
-  try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body));
-  } catch (error) {
-    throw new HttpError(
-      'invalid_request',
-      `the body is not valid JSON: ${error instanceof Error ? error.message : ''}`,
-    );
-  }
-}
-
-/** Checks outside input; what is wrong is said in one message. */
-export function checked<Schema extends z.ZodType>(
-  schema: Schema,
-  input: unknown,
-  where: string,
-): z.infer<Schema> {
-  const result = schema.safeParse(input);
-  if (result.success) return result.data;
-  const faults = result.error.issues.map(({ path, message }) => [...path, message].join(': '));
-  throw new HttpError('invalid_request', `${where}: ${faults.join('; ')}`);
 }

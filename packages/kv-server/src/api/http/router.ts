@@ -1,7 +1,8 @@
 import { OpenAPIHono, type RouteConfig } from '@hono/zod-openapi';
 import type { Context } from 'hono';
 
-import { HttpError, statusOf, type HttpErrorCode } from './http-error.ts';
+import { ApiError } from '../shared/api-error.ts';
+import { asHttpError, HttpError, statusOf, type HttpErrorCode } from './http-error.ts';
 import { errorBody } from './schemas.ts';
 
 export type Handler = (context: Context) => Response | Promise<Response>;
@@ -59,7 +60,7 @@ export class Router {
       new HttpError('not_found', `${req.path} not found; see /openapi.json`).toResponse(),
     );
     this.app.onError((error) => {
-      if (error instanceof HttpError) return error.toResponse();
+      if (error instanceof ApiError) return asHttpError(error).toResponse();
       onInternal(error);
       return new HttpError('internal', 'internal server error; see the log of the server').toResponse();
     });

@@ -1,9 +1,9 @@
-import { z, type RouteConfig } from '@hono/zod-openapi';
+import { type RouteConfig, z } from '@hono/zod-openapi';
 import { ERROR_CODES } from '@seaworthy/client/wire';
 
-import { HTTP_ERROR_CODES } from './http-error.ts';
+import { API_ERROR_CODES } from '../shared/api-error.ts';
+import { consistency, encoding } from '../shared/schemas.ts';
 
-export const encoding = z.enum(['utf8', 'base64']);
 export const revision = z.int().min(0);
 
 export const keyParameters = z.object({
@@ -11,11 +11,6 @@ export const keyParameters = z.object({
     param: { name: 'key', in: 'path' },
     description: 'The key, percent-encoded; a slash is %2F, and %FF is one byte.',
   }),
-});
-
-export const consistency = z.enum(['linearizable', 'serializable']).default('linearizable').openapi({
-  description:
-    'linearizable: sees every write completed before. serializable: local read of this node, may be stale.',
 });
 
 const number = (maximum: number) =>
@@ -114,7 +109,7 @@ export const errorBody = z
   .object({
     error: z.string().openapi({ description: 'For people.' }),
     code: z
-      .enum([...ERROR_CODES, ...HTTP_ERROR_CODES])
+      .enum([...ERROR_CODES, ...API_ERROR_CODES])
       .openapi({ description: 'Stable error code for programs.' }),
     retryable: z
       .boolean()
@@ -137,53 +132,6 @@ export const NOT_LEADER: RouteConfig['responses'] = {
     content: { 'application/json': { schema: errorBody } },
   },
 };
-
-export const statusAnswer = z
-  .object({
-    node: z.string(),
-    cluster: z.string(),
-    version: z.string(),
-    role: z.enum(['follower', 'pre-candidate', 'candidate', 'leader']),
-    term: z.int(),
-    leader: z.string().nullable(),
-    leaderUrl: z.string().nullable(),
-    snapshot: z.int(),
-    applied: z.int(),
-    commit: z.int(),
-    last: z.int(),
-    lost: z
-      .object({ term: z.int(), last: z.object({ index: z.int(), term: z.int() }).nullable() })
-      .nullable()
-      .openapi({
-        description:
-          'Set while entries lost to damage are missing: up to this term, and up to `last` if known. Meanwhile the node cannot become leader.',
-      }),
-    voters: z.array(z.string()),
-    peers: z.array(
-      z.object({
-        id: z.string(),
-        match: z.int(),
-        state: z.enum(['probe', 'replicate', 'snapshot']),
-        recentlyActive: z.boolean(),
-      }),
-    ),
-    revision,
-    keys: z.int(),
-    sessions: z.int(),
-    syncMs: z
-      .number()
-      .nullable()
-      .optional()
-      .openapi({ description: 'Time that the disk takes lately to make a write durable.' }),
-    stateHash: z
-      .string()
-      .optional()
-      .openapi({ description: 'With ?hash=true: a hash of the state at `applied`.' }),
-    clock: z.object({ wallMs: z.number(), monotonicMs: z.number() }),
-  })
-  .openapi('Status');
-
-export type ServerStatus = Readonly<z.infer<typeof statusAnswer>>;
 
 const check = z.object({ name: z.string(), ok: z.boolean(), detail: z.string() });
 

@@ -1,16 +1,17 @@
 import { isReadOnly } from '@seaworthy/client/wire';
 
 import type { KvService } from '../../service/kv-service.ts';
-import { jsonResponse } from '../shared/json-text.ts';
+import { checked } from '../shared/input.ts';
+import { refuseAll } from '../shared/key-range.ts';
 import { AS_TEXT, doneMembers, itemsText } from '../shared/outcome-text.ts';
 import { compact, countKeys, firstOf, only, query, readPage, transact } from '../shared/store-calls.ts';
-import { readTransaction, refuseAll, transactionBody, transactionShell } from '../shared/transaction-body.ts';
+import { readTransaction, transactionBody, transactionShell } from '../shared/transaction-body.ts';
 import { runInSteps } from '../shared/work.ts';
 import { executorOf, idempotencyKeyOf, throttleOf, withJson } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
+import { jsonResponse } from './json-response.ts';
 import { rangeInQuery, withQuery } from './range-query.ts';
-import { checked } from './read-body.ts';
-import type { Router, Handler } from './router.ts';
+import type { Handler, Router } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi';
 
-import { consistency, encoding, keyState, positive, revision, writeAnswer } from './schemas.ts';
+import { consistency, encoding } from '../shared/schemas.ts';
+import { keyState, positive, revision, writeAnswer } from './schemas.ts';
 
 /** Errors of everything that writes, and of what has a body. */
 export const OF_WRITES = [

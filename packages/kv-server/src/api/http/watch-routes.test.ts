@@ -1,17 +1,17 @@
 import {
   encodeCommand,
   encodeTransaction,
-  toTransaction,
   type PlainTransaction,
+  toTransaction,
 } from '@seaworthy/client/wire';
-import { systemClock, type Clock } from '@seaworthy/core';
+import { type Clock, systemClock } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 import { afterEach, expect, it } from 'vitest';
 
+import { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { closeApis, openApis, Peer, type OpenApis } from '../../testing/apis.ts';
-import { WatchLimiter } from '../shared/watch-feed.ts';
 
 afterEach(closeApis);
 

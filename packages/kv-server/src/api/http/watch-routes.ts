@@ -4,15 +4,17 @@ import type { KeyRange } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { Context } from 'hono';
 
+import type { WatchLimiter } from '../../admission/watch-limiter.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { ApiError } from '../shared/api-error.ts';
+import { checked } from '../shared/input.ts';
 import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
+import { refuseBoth } from '../shared/key-range.ts';
 import { AS_TEXT, byRevision, changesText, type Form } from '../shared/outcome-text.ts';
-import { WatchFeed, type FeedPage, type WatchLimiter } from '../shared/watch-feed.ts';
+import { admitWatch, WatchFeed, type FeedPage } from '../shared/watch-feed.ts';
 import { executorOf, throttleOf } from './dispatch.ts';
-import { HttpError } from './http-error.ts';
-import { bytesInQuery, rangeInQuery, refuseBoth } from './range-query.ts';
-import { checked } from './read-body.ts';
-import type { Router, Handler } from './router.ts';
+import { bytesInQuery, rangeInQuery } from './range-query.ts';
+import type { Handler, Router } from './router.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';
@@ -56,11 +58,11 @@ function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock):
     const request = { range: rangeOf(context), previous, only: only ?? 'all' } as const;
     const feed = new WatchFeed(executorOf(service, context), request, last === null ? since : last + 1);
     if (context.req.method === 'HEAD') return new Response(null, { headers: HEADERS });
-    const leave = watchers.enter();
+    const leave = admitWatch(watchers);
     try {
       const first = await feed.begin().catch((error: unknown) => {
         // Browsers give up for good where a stream cannot go on with status 200, and nobody hears why.
-        if (last !== null && error instanceof HttpError) return error;
+        if (last !== null && error instanceof ApiError) return error;
         throw error;
       });
       const form = { ...AS_TEXT, encoding };
@@ -80,7 +82,7 @@ function lastSeen({ req }: Context): number | null {
   const id = req.header('last-event-id');
   if (id === undefined) return null;
   if (/^\d{1,16}$/.test(id) && Number(id) < Number.MAX_SAFE_INTEGER) return Number(id);
-  throw new HttpError('invalid_request', `expected a revision in Last-Event-ID, found ${JSON.stringify(id)}`);
+  throw new ApiError('invalid_request', `expected a revision in Last-Event-ID, found ${JSON.stringify(id)}`);
 }
 
 function rangeOf(context: Context): KeyRange {
@@ -92,14 +94,14 @@ function rangeOf(context: Context): KeyRange {
 
 async function* eventsOf(
   feed: WatchFeed,
-  first: FeedPage | HttpError,
+  first: FeedPage | ApiError,
   write: (page: FeedPage) => AsyncGenerator<string, void>,
 ): AsyncGenerator<string, void> {
   let page = first;
-  while (!(page instanceof HttpError)) {
+  while (!(page instanceof ApiError)) {
     yield* write(page);
     page = await feed.read().catch((error: unknown) => {
-      if (error instanceof HttpError) return error;
+      if (error instanceof ApiError) return error;
       throw error;
     });
   }

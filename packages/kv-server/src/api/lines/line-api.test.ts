@@ -1,18 +1,18 @@
 import { connect, type Socket } from 'node:net';
 
-import { nodeId, systemClock, term, type Clock } from '@seaworthy/core';
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
+import { type Clock, nodeId, systemClock, term } from '@seaworthy/core';
 import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
 import { ConnectionLimiter } from '../../admission/connection-limiter.ts';
+import { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { KvService } from '../../service/kv-service.ts';
 import type { KvServiceOptions } from '../../service/service-options.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
-import { WatchLimiter } from '../shared/watch-feed.ts';
 import { LineApi } from './line-api.ts';
 
 const cleanUps: (() => Promise<void> | void)[] = [];

@@ -6,6 +6,7 @@ import { acceptPlainToo } from '@seaworthy/transport-ws';
 
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
 import { TickBudget } from '../../admission/tick-budget.ts';
+import type { WatchLimiter } from '../../admission/watch-limiter.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import {
   followCertificates,
@@ -14,8 +15,7 @@ import {
   type ListenerTls,
 } from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
-import { HttpError } from '../http/http-error.ts';
-import type { WatchLimiter } from '../shared/watch-feed.ts';
+import { ApiError } from '../shared/api-error.ts';
 import { LineConnection } from './line-connection.ts';
 
 /** A line takes some hundredths of a millisecond. */
@@ -107,6 +107,6 @@ export class LineApi {
     });
     if (limiter.take(connection)) return void connection.serve();
     this.turnedAway++;
-    connection.refuse(new HttpError('busy', 'the maximum number of connections is reached'));
+    connection.refuse(new ApiError('busy', 'the maximum number of connections is reached'));
   }
 }

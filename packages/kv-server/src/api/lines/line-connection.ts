@@ -1,21 +1,21 @@
 import type { Socket } from 'node:net';
 
-import { commandBytes, encodeCommand, NO_SESSION, type Answer } from '@seaworthy/client/wire';
+import { type Answer, commandBytes, encodeCommand, NO_SESSION } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { TickBudget } from '../../admission/tick-budget.ts';
+import type { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { callerAt, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { tooFast } from '../../service/refusals.ts';
-import { LARGE_BYTES, refusalError } from '../http/dispatch.ts';
-import { HttpError } from '../http/http-error.ts';
-import { encodeCommandInSteps } from '../shared/encode-in-steps.ts';
+import { ApiError, apiErrorOf } from '../shared/api-error.ts';
+import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
 import { readDocument } from '../shared/json-document.ts';
 import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
 import { byRevision, changesText, type Form, type Members } from '../shared/outcome-text.ts';
 import type { Execute } from '../shared/store-calls.ts';
-import type { FeedPage, WatchLimiter, WatchFeed } from '../shared/watch-feed.ts';
-import { operationOf, type LineClient, type Kind } from './line-operations.ts';
+import { admitWatch, type FeedPage, type WatchFeed } from '../shared/watch-feed.ts';
+import { operationOf, type Kind, type LineClient } from './line-operations.ts';
 import { LineSplitter } from './line-splitter.ts';
 
 /** Requests that are under way together. */
@@ -59,7 +59,7 @@ interface Watch {
 export class LineConnection implements LineClient {
   readonly execute: Execute = (operation) => {
     // Small ones are handed over in the order in which they were asked for.
-    if (commandBytes(operation) <= LARGE_BYTES) return this.#send(encodeCommand(operation));
+    if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation));
     return encodeCommandInSteps(operation, NO_SESSION, this.throttle).then((encoded) => this.#send(encoded));
   };
   readonly throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
@@ -80,7 +80,7 @@ export class LineConnection implements LineClient {
     const { socket, service } = options;
     this.#caller = callerAt(socket, 'lines');
     this.#splitter = new LineSplitter(service.limits.frameBytes, service.memory, () =>
-      this.#fail(new HttpError('busy', 'the line arrived too slowly while other requests waited for memory')),
+      this.#fail(new ApiError('busy', 'the line arrived too slowly while other requests waited for memory')),
     );
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
@@ -111,7 +111,7 @@ export class LineConnection implements LineClient {
       this.#isClosing = true;
       this.#endIfDone();
     } catch (error) {
-      if (error instanceof HttpError) return this.#fail(error);
+      if (error instanceof ApiError) return this.#fail(error);
       // That the client is gone is no news.
       if (!socket.destroyed) onInternal(error);
       socket.destroy();
@@ -121,7 +121,7 @@ export class LineConnection implements LineClient {
   }
 
   /** Says why there is no place for this client. */
-  refuse(error: HttpError): void {
+  refuse(error: ApiError): void {
     this.#fail(error);
   }
 
@@ -141,7 +141,7 @@ export class LineConnection implements LineClient {
     form: Form,
     withPrevious: boolean,
   ): Promise<{ readonly watch: number; readonly since: number }> {
-    const leave = this.#options.watchers.enter();
+    const leave = admitWatch(this.#options.watchers);
     const first = await feed.begin().catch((error: unknown) => {
       leave();
       throw error;
@@ -201,7 +201,7 @@ export class LineConnection implements LineClient {
   async #read(line: Uint8Array): Promise<LineRequest> {
     // A web page can have a browser send HTTP here, with lines of its own in it.
     if (line.find((byte) => !isSpace(byte)) !== OPENING_BRACE)
-      throw new HttpError('invalid_request', 'expected a JSON object in each line');
+      throw new ApiError('invalid_request', 'expected a JSON object in each line');
     let id: unknown;
     try {
       const isSmall = line.length <= SMALL_BYTES;
@@ -225,7 +225,7 @@ export class LineConnection implements LineClient {
     const waitMs = service.rates?.take(socket.remoteAddress ?? '', bytes) ?? 0;
     if (waitMs === 0) return;
     const { code, message, retryAfterMs } = service.refused(tooFast(waitMs));
-    throw new HttpError(code, message, { details: { retryAfterMs } });
+    throw new ApiError(code, message, { details: { retryAfterMs } });
   }
 
   async #answer(together: readonly LineRequest[]): Promise<void> {
@@ -252,7 +252,7 @@ export class LineConnection implements LineClient {
     return new Promise((resolve, reject) => {
       this.#options.service.handle(
         encoded,
-        (reply) => (reply.ok ? resolve(reply.answer) : reject(refusalError(reply.refusal))),
+        (reply) => (reply.ok ? resolve(reply.answer) : reject(apiErrorOf(reply.refusal))),
         true,
         this.#waiting <= LIGHT_CLIENT_REQUESTS,
         undefined,
@@ -262,9 +262,9 @@ export class LineConnection implements LineClient {
   }
 
   #explain(error: unknown): Members {
-    if (error instanceof HttpError) return error.body;
+    if (error instanceof ApiError) return error.body;
     this.#options.onInternal(error);
-    return new HttpError('internal', 'internal server error; see the log of the server').body;
+    return new ApiError('internal', 'internal server error; see the log of the server').body;
   }
 
   /** Sends lines behind all others, as fast as the client takes them. Never rejects. */
@@ -298,7 +298,7 @@ export class LineConnection implements LineClient {
     });
   }
 
-  #fail(error: HttpError): void {
+  #fail(error: ApiError): void {
     void this.#write(lineOf(error.body)).then(() => this.#end());
   }
 
@@ -330,7 +330,7 @@ function idOf(given: unknown): unknown {
   const isShort = typeof given === 'string' && given.length <= MAX_ID_CHARACTERS;
   if (given === undefined || isShort || Number.isSafeInteger(given)) return given;
   const message = `id: expected a whole number, or a string of at most ${MAX_ID_CHARACTERS} characters`;
-  throw new HttpError('invalid_request', message);
+  throw new ApiError('invalid_request', message);
 }
 
 function isSpace(byte: number): boolean {

@@ -1,13 +1,13 @@
 import { z } from '@hono/zod-openapi';
 import { isReadOnly, type KeyRange } from '@seaworthy/client/wire';
 
-import { HttpError } from '../http/http-error.ts';
-import { rangeOf, refuseBoth } from '../http/range-query.ts';
-import { checked } from '../http/read-body.ts';
-import { consistency, encoding } from '../http/schemas.ts';
+import { ApiError } from '../shared/api-error.ts';
+import { checked } from '../shared/input.ts';
 import type { JsonDocument } from '../shared/json-document.ts';
+import { rangeOf, refuseBoth } from '../shared/key-range.ts';
 import { grantLease, listLeases, renewLease, revokeLease, showLease } from '../shared/lease-calls.ts';
 import { doneMembers, itemsText, stateMembers, type Form, type Members } from '../shared/outcome-text.ts';
+import { consistency, encoding } from '../shared/schemas.ts';
 import {
   compact,
   countKeys,
@@ -42,7 +42,7 @@ export interface LineClient {
 /** An operation that people ask for in a line. */
 export interface LineOperation {
   readonly kind: Kind;
-  /** Checks what was given with it, and returns what carries it out. Throws {@link HttpError}. */
+  /** Checks what was given with it, and returns what carries it out. Throws {@link ApiError}. */
   prepare(name: string, given: unknown, document: JsonDocument): (client: LineClient) => Promise<Members>;
 }
 
@@ -201,7 +201,7 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
           (token === undefined) === (user === undefined) ||
           (user === undefined) !== (password === undefined)
         )
-          throw new HttpError('invalid_request', 'login: expected `user` and `password`, or `token`');
+          throw new ApiError('invalid_request', 'login: expected `user` and `password`, or `token`');
         const basic = Buffer.from(`${user}:${password}`).toString('base64');
         client.login(token === undefined ? `Basic ${basic}` : `Bearer ${token}`);
         // Fails at once if that is not right.
@@ -266,10 +266,10 @@ function nextPage(
   };
 }
 
-/** Throws {@link HttpError} if there is no such operation. */
+/** Throws {@link ApiError} if there is no such operation. */
 export function operationOf(name: unknown): LineOperation {
   const found = typeof name === 'string' ? LINE_OPERATIONS.get(name) : undefined;
   if (found !== undefined) return found;
   const known = [...LINE_OPERATIONS.keys()].join(', ');
-  throw new HttpError('unknown_operation', `op: expected one of ${known}`);
+  throw new ApiError('unknown_operation', `op: expected one of ${known}`);
 }

@@ -1,6 +1,6 @@
-import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
-import { HttpError } from '../http/http-error.ts';
-import { addPiece, NO_MEMORY } from '../http/read-body.ts';
+import { NO_MEMORY, type MemoryReservation, type RequestMemory } from '../../admission/request-memory.ts';
+import { addPiece } from '../shared/add-piece.ts';
+import { ApiError } from '../shared/api-error.ts';
 
 const LINE_FEED = 0x0a;
 /** What a connection holds of a line that is shorter counts for nothing. */
@@ -22,7 +22,7 @@ export class LineSplitter {
     this.#onRevoked = onRevoked;
   }
 
-  /** The lines that end in `piece`; nobody needs the last ones any more. Throws {@link HttpError} if one is too long. */
+  /** The lines that end in `piece`; nobody needs the last ones any more. Throws {@link ApiError} if one is too long. */
   push(piece: Uint8Array): readonly Uint8Array[] {
     if (this.#length === 0) this.free();
     const lines: Uint8Array[] = [];
@@ -50,11 +50,11 @@ export class LineSplitter {
   #add(piece: Uint8Array): void {
     this.#length += piece.length;
     if (this.#length > this.#maxBytes)
-      throw new HttpError('frame_too_large', `a line has at most ${this.#maxBytes} bytes`);
+      throw new ApiError('frame_too_large', `a line has at most ${this.#maxBytes} bytes`);
     addPiece(this.#pieces, piece);
     if (this.#length <= UNCOUNTED_BYTES) return;
     const hasCapacity = this.#reservation?.grow(piece.length) ?? this.#receive();
-    if (!hasCapacity) throw new HttpError('busy', NO_MEMORY);
+    if (!hasCapacity) throw new ApiError('busy', NO_MEMORY);
   }
 
   #receive(): boolean {

@@ -1,6 +1,8 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
-import { systemClock, type Clock } from '@seaworthy/core';
+import { type Clock, systemClock } from '@seaworthy/core';
 
+import { WatchLimiter } from '../../admission/watch-limiter.ts';
+import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -18,10 +20,8 @@ import { Router } from '../http/router.ts';
 import { addSessionRoutes } from '../http/session-routes.ts';
 import { addStoreRoutes } from '../http/store-routes.ts';
 import { addWatchRoutes } from '../http/watch-routes.ts';
-import type { LiveFeed, NodeProbe } from '../live/live-feed.ts';
+import type { LiveFeed } from '../live/live-feed.ts';
 import { addLiveRoutes } from '../live/live-routes.ts';
-import type { NodeReport } from '../live/node-probes.ts';
-import { WatchLimiter } from '../shared/watch-feed.ts';
 
 export interface HttpApiOptions {
   readonly service: KvService;

@@ -1,8 +1,8 @@
 import { VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
+import type { NodeReport } from '../../health/node-report.ts';
 import { LiveFeed, type LiveLine } from './live-feed.ts';
-import type { NodeReport } from './node-probes.ts';
 
 const lookOf = (boot: number, numbers: readonly number[]): NodeReport =>
   ({ boot, events: numbers.map((number) => ({ number })), messages: [] }) as unknown as NodeReport;

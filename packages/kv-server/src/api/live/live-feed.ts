@@ -2,15 +2,9 @@ import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { SeenEvent } from '../../health/event-ring.ts';
 import { isOfElection, type SeenMessage } from '../../health/message-ring.ts';
-import type { NodeReport } from './node-probes.ts';
+import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 
-/** A node of the cluster, and how to look at it. */
-export interface NodeProbe {
-  readonly node: string;
-  /** Rejects where it does not answer. */
-  readonly look: (since: number) => Promise<NodeReport>;
-}
-
+/** @internal */
 export interface LiveFeedOptions {
   readonly clock: Clock;
   /** This node, and the others as far as they are known. Default: none. */
@@ -33,7 +27,7 @@ const KEPT_VOTES = 500;
 /** A node without what happened there. */
 export type State = Omit<NodeReport, 'events' | 'messages'>;
 
-/** What viewers are sent, a line of JSON each. */
+/** @internal What viewers are sent, a line of JSON each. */
 export type LiveLine =
   | { readonly kind: 'node'; readonly node: string; readonly at: number; readonly look: State }
   /** It did not answer. */
@@ -50,12 +44,13 @@ export type LiveLine =
 export const MAX_UNREAD_BYTES = 4 * 1_048_576;
 export const MAX_VIEWERS = 100;
 
+/** @internal */
 export interface Viewer {
   send(lines: string): void;
   end(): void;
 }
 
-/** Looks at all nodes as long as somebody watches: once for all of them, however many they are. */
+/** @internal Looks at all nodes as long as somebody watches: once for all of them, however many they are. */
 export class LiveFeed {
   readonly #options: LiveFeedOptions;
   readonly #viewers = new Set<Viewer>();

@@ -1,4 +1,4 @@
-/** What the bundler made of a page. */
+/** @internal What the bundler made of a page. */
 export interface PageParts {
   readonly pageScript: string;
   readonly pageScriptHash: string;
@@ -6,7 +6,7 @@ export interface PageParts {
   readonly pageStyleHash: string;
 }
 
-/** A page in one piece. Nothing but its own script runs in it, and talks to nobody but its server. */
+/** @internal A page in one piece. Nothing but its own script runs in it, and talks to nobody but its server. */
 export function livePage(
   { pageScript, pageScriptHash, pageStyle, pageStyleHash }: PageParts,
   head = '',

@@ -1,9 +1,9 @@
 import type { Context, Hono } from 'hono';
 
+import type { NodeReport } from '../../health/node-report.ts';
 import { HttpError } from '../http/http-error.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 import { livePage } from './live-page.ts';
-import type { NodeReport } from './node-probes.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
 
 /** The live page, what it shows as it happens, and how this server describes itself. */

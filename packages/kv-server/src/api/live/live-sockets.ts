@@ -17,7 +17,7 @@ const GOING_AWAY = 1001;
 /** So long a viewer may take to say good-bye. */
 const CLOSE_MS = 500;
 
-/** The lines of `GET /v1/live` over WebSockets, which no proxy holds back until there are many. */
+/** @internal The lines of `GET /v1/live` over WebSockets, which no proxy holds back until there are many. */
 export class LiveSockets {
   readonly #feed: LiveFeed;
   readonly #clock: Clock;

@@ -1,43 +1,11 @@
 import type { NodeId, RaftNode } from '@seaworthy/core';
 
-import type { Condition } from '../../health/conditions.ts';
-import type { SeenEvent } from '../../health/event-ring.ts';
-import type { SeenMessage } from '../../health/message-ring.ts';
 import type { NodeMonitor } from '../../health/node-monitor.ts';
+import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { membersOf } from '../../members/member-reconciler.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import type { WritesDone } from '../../service/proposer.ts';
-import { HttpError } from '../http/http-error.ts';
-import type { ServerStatus } from '../http/schemas.ts';
-import type { NodeProbe } from './live-feed.ts';
-
-/** A node as it is now, and what happened there since somebody looked last. */
-export interface NodeReport {
-  /** Another one after each start. */
-  readonly boot: number;
-  readonly status: ServerStatus;
-  readonly learners: readonly string[];
-  /** The log as stretches of one term: where each begins, from the oldest entry that is left. */
-  readonly terms: readonly (readonly [first: number, term: number])[];
-  /** How much of its wait for a leader is over, from 0 to 1. */
-  readonly impatience: number;
-  /** Requests since the start. */
-  readonly requests: number;
-  /** Missing where the node is of an earlier release. */
-  readonly writes?: Readonly<WritesDone>;
-  /** Open connections of clients. */
-  readonly connections: number;
-  /** Bytes of keys and values, and how many there may be; 0: no limit. */
-  readonly liveBytes: number;
-  /** Absent in a look of an earlier release, whose quota counts `liveBytes`. */
-  readonly quotaUsedBytes?: number;
-  readonly quotaBytes: number;
-  /** What somebody should see to. */
-  readonly conditions: readonly Condition[];
-  readonly events: readonly SeenEvent[];
-  readonly messages: readonly SeenMessage[];
-}
+import { ApiError } from '../shared/api-error.ts';
 
 /** What a node knows of itself. */
 export interface NodeReportSources {
@@ -50,7 +18,7 @@ export interface NodeReportSources {
 export function reportNode({ monitor, service, machine }: NodeReportSources, since: number): NodeReport {
   const { node } = monitor;
   const status = monitor.status(false);
-  if (node === null || status === null) throw new HttpError('not_ready', `this node ${monitor.activity}`);
+  if (node === null || status === null) throw new ApiError('not_ready', `this node ${monitor.activity}`);
   const seen = node.inspect();
   let requests = 0;
   for (const count of service.requests.values()) requests += count;

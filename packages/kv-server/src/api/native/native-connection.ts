@@ -1,31 +1,31 @@
-import type { Clock } from '@seaworthy/core';
 import {
+  decodeItems,
+  decodeTrace,
   encodeReplies,
   encodeWelcome,
-  decodeItems,
+  type ErrorReply,
   forEachItem,
   FRAME_FORWARD,
   FRAME_REQUESTS,
   FRAME_TRACES,
-  TRACE_BYTES,
-  decodeTrace,
-  peekOperation,
-  replyBytes,
-  WireError,
   type Item,
   type OutgoingReply,
-  type ErrorReply,
+  peekOperation,
   type Reply,
+  replyBytes,
+  TRACE_BYTES,
   type TraceContext,
   type Welcome,
+  WireError,
 } from '@seaworthy/client/wire';
+import type { Clock } from '@seaworthy/core';
 
 import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
 import type { TickBudget } from '../../admission/tick-budget.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, tooFast } from '../../service/refusals.ts';
-import type { ReplyCallback } from '../../service/service-options.ts';
+import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';

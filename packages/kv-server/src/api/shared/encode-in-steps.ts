@@ -16,6 +16,8 @@ import type { Throttle } from './work.ts';
 
 /** Memory that was not used before takes a millisecond or more for so many bytes. */
 const PIECE_BYTES = 262_144;
+/** A longer command or value is large: it is encoded and sent in steps. */
+export const LARGE_VALUE_BYTES = 65_536;
 const NOTHING = new Uint8Array(0);
 const NO_PARTS: Transaction = { if: [], then: [], else: [] };
 const LISTS = ['if', 'then', 'else'] as const;

@@ -1,4 +1,4 @@
-import { parseJson } from '../http/read-body.ts';
+import { parseJson } from './input.ts';
 import { invalid, JsonReader, PIECE_BYTES } from './json-reader.ts';
 import { fromLongBase64, noBase64, toBytes, type Encoding } from './values.ts';
 import { runInSteps, type Throttle, type Work } from './work.ts';
@@ -32,7 +32,7 @@ export class JsonDocument {
     this.#long = long;
   }
 
-  /** The bytes that a string of {@link root} stands for; `name` is for the error. Throws {@link HttpError}. */
+  /** The bytes that a string of {@link root} stands for; `name` is for the error. Throws {@link ApiError}. */
   bytesOf(name: string, text: string, encoding: Encoding): Uint8Array {
     const long = text.startsWith(ASIDE) ? this.#long[Number(text.slice(1))] : undefined;
     if (long === undefined) return toBytes(name, text, encoding);
@@ -44,7 +44,7 @@ export class JsonDocument {
 
 /**
  * Reads JSON of any shape, a large one in turns; `body` is of no use afterwards. Strings are base64 only in an object that says so in
- * `encoding` or `keyEncoding`. Throws {@link HttpError}.
+ * `encoding` or `keyEncoding`. Throws {@link ApiError}.
  */
 export async function readDocument(body: Uint8Array, throttle: Throttle): Promise<JsonDocument> {
   if (body.length <= SMALL_BYTES) return new JsonDocument(parseJson(body));
@@ -63,7 +63,7 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
 
 /**
  * Reads JSON with the same limits, for protobuf's JSON mapping: strings stay whole, and whole numbers of 16 digits or more become
- * strings, so that ids of 64 bits are exact. `body` is of no use afterwards. Throws {@link HttpError}.
+ * strings, so that ids of 64 bits are exact. `body` is of no use afterwards. Throws {@link ApiError}.
  */
 export async function readExactJson(body: Uint8Array, throttle: Throttle): Promise<unknown> {
   const hasMark = BYTE_ORDER_MARK.every((byte, at) => body[at] === byte);

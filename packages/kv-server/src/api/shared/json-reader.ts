@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 
-import { HttpError } from '../http/http-error.ts';
+import { ApiError } from './api-error.ts';
 import type { Work } from './work.ts';
 
 /** So much is read before others have their turn. */
@@ -27,7 +27,7 @@ const HEX = Uint8Array.from({ length: 256 }, (_, byte) => {
   return digit < 0 ? NO_DIGIT : digit;
 });
 
-/** Reads JSON from UTF-8, token by token. Throws {@link HttpError} where it is none. */
+/** Reads JSON from UTF-8, token by token. Throws {@link ApiError} where it is none. */
 export class JsonReader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -121,7 +121,7 @@ export class JsonReader {
     const second = first < LOW_SURROGATE && this.#bytes[at + 6] === BACKSLASH ? this.#codeUnit(at + 6) : 0;
     if (second >= LOW_SURROGATE && second < AFTER_SURROGATES)
       return 0x10000 + ((first - HIGH_SURROGATE) << 10) + (second - LOW_SURROGATE);
-    throw new HttpError(
+    throw new ApiError(
       'invalid_request',
       'the body contains an unpaired surrogate, which UTF-8 cannot represent',
     );
@@ -138,6 +138,6 @@ export class JsonReader {
   }
 }
 
-export function invalid(why: string): HttpError {
-  return new HttpError('invalid_request', `the body is not valid JSON: ${why}`);
+export function invalid(why: string): ApiError {
+  return new ApiError('invalid_request', `the body is not valid JSON: ${why}`);
 }

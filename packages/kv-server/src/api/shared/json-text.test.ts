@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { chunksOf, jsonResponse, listText, valueMembers } from './json-text.ts';
+import { jsonResponse } from '../http/json-response.ts';
+import { chunksOf, listText, valueMembers } from './json-text.ts';
 
 const now = (): Promise<void> => Promise.resolve();
 

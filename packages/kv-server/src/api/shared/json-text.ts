@@ -7,7 +7,7 @@ import type { Throttle } from './work.ts';
 export type JsonText = Generator<string, void, undefined>;
 
 /** So much is written before others have their turn. */
-const CHUNK_CHARACTERS = 65_536;
+export const CHUNK_CHARACTERS = 65_536;
 /** Longer values are written in pieces of so many bytes: a multiple of 3, for base64. */
 const PIECE_BYTES = 49_152;
 
@@ -91,35 +91,4 @@ export async function* chunksOf(text: Iterable<string>, throttle: Throttle): Asy
     await throttle(4 * CHUNK_CHARACTERS);
   }
   if (chunk !== '') yield chunk;
-}
-
-const encoder = new TextEncoder();
-
-/** An answer of JSON, made by {@link textOf}. Of a long one, only so much is written as the client takes. */
-export function jsonResponse(
-  value: unknown,
-  throttle: Throttle,
-  { status = 200, headers = {} }: { status?: number; headers?: Readonly<Record<string, string>> } = {},
-): Response {
-  const init = { status, headers: { 'content-type': 'application/json', ...headers } };
-  const text = textOf(value);
-  let first = '';
-  while (first.length < CHUNK_CHARACTERS) {
-    const piece = text.next();
-    if (piece.done === true) return new Response(first, init);
-    first += piece.value;
-  }
-  const rest = chunksOf(text, throttle);
-  const body = new ReadableStream<Uint8Array>(
-    {
-      start: (controller) => controller.enqueue(encoder.encode(first)),
-      pull: async (controller) => {
-        const { done, value } = await rest.next();
-        if (done === true) controller.close();
-        else controller.enqueue(encoder.encode(value));
-      },
-    },
-    { highWaterMark: 0 },
-  );
-  return new Response(body, init);
 }

@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { ApiError } from './api-error.ts';
 import { keysMembers, type Form, type Members } from './outcome-text.ts';
 import { firstOf, only, query, transact, type Execute } from './store-calls.ts';
 
@@ -47,5 +47,5 @@ interface Times {
 
 function timesOf({ lease, ttlMs, leftMs }: Times): Times {
   if (ttlMs > 0) return { lease, ttlMs, leftMs };
-  throw new HttpError('lease_not_found', `lease ${lease} does not exist, or has ended`);
+  throw new ApiError('lease_not_found', `lease ${lease} does not exist, or has ended`);
 }

@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 
 import type { Action, KeyChange, KeyItem, KeyState, Outcome, Transaction } from '@seaworthy/client/wire';
 
-import type { Done } from '../http/preconditions.ts';
 import { listText, valueMembers, type JsonText } from './json-text.ts';
+import type { Done } from './store-calls.ts';
 import { fromBytes, type Encoding } from './values.ts';
 
 /** How keys and values are written; what is no UTF-8 is written in base64 whatever was asked. */

@@ -1,8 +1,8 @@
 import {
-  decodeOutcomes,
-  encodeTransaction,
   type Action,
   type Answer,
+  decodeOutcomes,
+  encodeTransaction,
   type KeyItem,
   type KeyRange,
   type KeyState,
@@ -11,15 +11,21 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { HttpError } from '../http/http-error.ts';
-import type { Done } from '../http/preconditions.ts';
+import { ApiError } from './api-error.ts';
 import { bytesOf, encodeTransactionInSteps } from './encode-in-steps.ts';
 import type { Members } from './outcome-text.ts';
 import { fromBytes } from './values.ts';
 import type { Throttle } from './work.ts';
 
-/** Carries out one operation. Fails with an `HttpError` if it was refused. */
+/** Carries out one operation. Fails with an `ApiError` if it was refused. */
 export type Execute = (operation: Request) => Promise<Answer>;
+
+/** What a transaction came to. */
+export interface Done {
+  readonly succeeded: boolean;
+  readonly revision: number;
+  readonly outcomes: readonly Outcome[];
+}
 
 /** Longer transactions are encoded in turns. */
 const LARGE_BYTES = 262_144;
@@ -76,7 +82,7 @@ export async function readKey(
         };
   const { current } = found;
   if (current !== null) return { current, revision: found.revision };
-  throw new HttpError('key_not_found', `key not found: ${JSON.stringify(fromBytes(key, 'utf8').value)}`, {
+  throw new ApiError('key_not_found', `key not found: ${JSON.stringify(fromBytes(key, 'utf8').value)}`, {
     details: { revision: found.revision },
   });
 }

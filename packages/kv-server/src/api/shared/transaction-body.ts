@@ -1,19 +1,20 @@
 import { z } from '@hono/zod-openapi';
 import {
+  type KeyRange,
   MAX_ACTIONS,
   MAX_DEPTH,
-  toTransaction,
-  type KeyRange,
   type PlainAction,
   type PlainTransaction,
+  toTransaction,
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import { HttpError } from '../http/http-error.ts';
-import { checked } from '../http/read-body.ts';
-import { encoding } from '../http/schemas.ts';
+import { ApiError } from './api-error.ts';
+import { checked } from './input.ts';
 import type { JsonDocument } from './json-document.ts';
+import { refuseAll, refuseReversed } from './key-range.ts';
 import type { Form } from './outcome-text.ts';
+import { encoding } from './schemas.ts';
 import type { Work } from './work.ts';
 
 const whole = z.int().min(0);
@@ -108,7 +109,7 @@ const parts = z.array(z.unknown()).optional();
 const shell = z.strictObject({ if: parts, then: parts, else: parts });
 export const transactionShell = shell.extend(encodings);
 
-/** Reads what a client sent as a transaction. Throws {@link HttpError}. */
+/** Reads what a client sent as a transaction. Throws {@link ApiError}. */
 export function* readTransaction(
   document: JsonDocument,
   plain: Readonly<Record<string, unknown>>,
@@ -134,7 +135,7 @@ class Checker {
 
   *transaction(plain: unknown, where: string, depth: number): Work<PlainTransaction<string>> {
     if (depth > MAX_DEPTH)
-      throw new HttpError('transaction_too_large', `transactions are nested deeper than ${MAX_DEPTH}`);
+      throw new ApiError('transaction_too_large', `transactions are nested deeper than ${MAX_DEPTH}`);
     const { if: conditions = [], then = [], else: otherwise = [] } = checked(shell, plain, where);
     const checkedConditions: z.infer<typeof condition>[] = [];
     for (const [at, each] of conditions.entries()) {
@@ -163,13 +164,13 @@ class Checker {
     if (name !== undefined) return checked(ACTIONS[name], plain, where);
     if (['if', 'then', 'else'].some((each) => Object.hasOwn(given, each)))
       return yield* this.transaction(plain, where, depth + 1);
-    throw new HttpError('invalid_request', `${where}: expected one of ${NAMES.join(', ')}, or a transaction`);
+    throw new ApiError('invalid_request', `${where}: expected one of ${NAMES.join(', ')}, or a transaction`);
   }
 
   /** Whatever comes on top of what a transaction may have would only take time. */
   *#part(): Work<void> {
     if (++this.#count > MAX_ACTIONS)
-      throw new HttpError(
+      throw new ApiError(
         'transaction_too_large',
         `a transaction has at most ${MAX_ACTIONS} conditions and actions`,
       );
@@ -184,21 +185,4 @@ function* rangesOf({ if: comparisons, then, else: otherwise }: Transaction): Gen
     if (each.do === 'delete') refuseAll(each.range);
     if ('range' in each) yield each.range;
   }
-}
-
-/** Nobody empties a store because a variable was. */
-export function refuseAll({ key, end }: KeyRange): void {
-  if (key.length === 0 && end?.length === 0)
-    throw new HttpError(
-      'invalid_request',
-      'this would delete all keys; give a prefix, from or to that is not empty (all keys come after the byte 0)',
-    );
-}
-
-export function refuseReversed({ key, end }: KeyRange): void {
-  if (end !== null && end.length > 0 && Buffer.compare(key, end) > 0)
-    throw new HttpError(
-      'invalid_request',
-      '`from` comes after `to`; use `reverse` to get the last key first',
-    );
 }

@@ -1,4 +1,4 @@
-import { HttpError } from '../http/http-error.ts';
+import { ApiError } from './api-error.ts';
 import type { Throttle } from './work.ts';
 
 /** How the bytes of a value are written in JSON. */
@@ -13,7 +13,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 export function toBytes(name: string, value: string, encoding: Encoding): Uint8Array {
   if (encoding === 'base64') return fromBase64(name, value);
   if (LONE_SURROGATE.test(value))
-    throw new HttpError(
+    throw new ApiError(
       'invalid_request',
       `${name} contains an unpaired surrogate, which UTF-8 cannot represent`,
     );
@@ -54,8 +54,8 @@ function paddingOf(text: string): number {
   return text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
 }
 
-export function noBase64(name: string): HttpError {
-  return new HttpError('invalid_request', `${name} is not valid base64`);
+export function noBase64(name: string): ApiError {
+  return new ApiError('invalid_request', `${name} is not valid base64`);
 }
 
 /** The string that stands for bytes in JSON; bytes that are no UTF-8 are written in base64 whatever was asked. */
@@ -69,30 +69,4 @@ export function fromBytes(bytes: Uint8Array, wanted: Encoding): { value: string;
   }
   const { buffer, byteOffset, length } = bytes;
   return { value: Buffer.from(buffer, byteOffset, length).toString('base64'), encoding: 'base64' };
-}
-
-const PERCENT = 0x25;
-
-/** The bytes of a key as it stands in a path, where `%FF` is one byte. Throws `invalid_request`. */
-export function keyFromPath(segment: string): Uint8Array {
-  const encoded = Buffer.from(segment, 'utf8');
-  if (!encoded.includes(PERCENT)) return encoded;
-  const key = Buffer.alloc(encoded.length);
-  let length = 0;
-  for (let at = 0; at < encoded.length; at++) {
-    const byte = encoded[at] as number;
-    if (byte !== PERCENT) {
-      key[length++] = byte;
-      continue;
-    }
-    const digits = encoded.toString('latin1', at + 1, at + 3);
-    if (!/^[0-9A-Fa-f]{2}$/.test(digits))
-      throw new HttpError(
-        'invalid_request',
-        `expected two hexadecimal digits after the percent sign in the key, found "${digits}"`,
-      );
-    key[length++] = Number.parseInt(digits, 16);
-    at += 2;
-  }
-  return key.subarray(0, length);
 }

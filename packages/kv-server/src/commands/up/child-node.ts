@@ -1,9 +1,9 @@
-import { spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 
 import type { Clock } from '@seaworthy/core';
 
-import type { ServerStatus } from '../../api/http/schemas.ts';
+import type { ServerStatus } from '../../health/status.ts';
 import { readFrom } from './log-file.ts';
 
 const REQUEST_TIMEOUT_MS = 500;

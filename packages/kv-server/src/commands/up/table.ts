@@ -1,4 +1,4 @@
-import type { ServerStatus } from '../../api/http/schemas.ts';
+import type { ServerStatus } from '../../health/status.ts';
 import { nameOf } from '../../members/member-id.ts';
 import type { NodeState } from './child-node.ts';
 

@@ -2,6 +2,7 @@ import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 
 import { encodeAccess, whyInvalid, type AccessChange } from '../../machine/access/changes.ts';
 import type { Sender } from '../../machine/access/sender.ts';
+import type { ReplyCallback } from '../../util/reply-callback.ts';
 import { refusal } from '../refusals.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { Audit, AuditedPart } from './audit.ts';
@@ -9,8 +10,6 @@ import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
 
 export const NO_ANSWER: Answer = { succeeded: true, revision: 0, current: null, session: 0 };
-
-type ReplyCallback = (reply: Reply) => void;
 
 export interface PrivilegesOptions {
   readonly guard: AccessGuard;

@@ -1,0 +1,33 @@
+import { CHUNK_CHARACTERS, chunksOf, textOf } from '../shared/json-text.ts';
+import type { Throttle } from '../shared/work.ts';
+
+const encoder = new TextEncoder();
+
+/** An answer of JSON, made by {@link textOf}. Of a long one, only so much is written as the client takes. */
+export function jsonResponse(
+  value: unknown,
+  throttle: Throttle,
+  { status = 200, headers = {} }: { status?: number; headers?: Readonly<Record<string, string>> } = {},
+): Response {
+  const init = { status, headers: { 'content-type': 'application/json', ...headers } };
+  const text = textOf(value);
+  let first = '';
+  while (first.length < CHUNK_CHARACTERS) {
+    const piece = text.next();
+    if (piece.done === true) return new Response(first, init);
+    first += piece.value;
+  }
+  const rest = chunksOf(text, throttle);
+  const body = new ReadableStream<Uint8Array>(
+    {
+      start: (controller) => controller.enqueue(encoder.encode(first)),
+      pull: async (controller) => {
+        const { done, value } = await rest.next();
+        if (done === true) controller.close();
+        else controller.enqueue(encoder.encode(value));
+      },
+    },
+    { highWaterMark: 0 },
+  );
+  return new Response(body, init);
+}

@@ -1,0 +1,11 @@
+const JOINED_BYTES = 1_024;
+
+/** Adds a piece to those that arrived before. Small ones are joined: each takes a hundred bytes that no limit counts. */
+export function addPiece(pieces: Uint8Array[], piece: Uint8Array): void {
+  const last = pieces.at(-1);
+  if (last === undefined || last.length + piece.length > JOINED_BYTES) return void pieces.push(piece);
+  const joined = new Uint8Array(last.length + piece.length);
+  joined.set(last);
+  joined.set(piece, last.length);
+  pieces[pieces.length - 1] = joined;
+}

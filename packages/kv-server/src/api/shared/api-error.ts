@@ -1,0 +1,72 @@
+import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
+
+/** Codes of the JSON APIs (HTTP and lines), next to those of the wire. */
+export const API_ERROR_CODES = [
+  /** There is nothing at this path. */
+  'not_found',
+  'method_not_allowed',
+  /** The body is neither JSON nor raw bytes. */
+  'unsupported_media_type',
+  /** The write demanded something of the key that is not so; nothing was done. */
+  'precondition_failed',
+  /** The write demanded something that cannot be kept; nothing was done. */
+  'unsupported_condition',
+  /** A check failed; the body names it. */
+  'not_ready',
+  /** There is no such member. */
+  'member_not_found',
+  /** The members that were left could not decide anything. */
+  'quorum_at_risk',
+  /** Another change of the members is not over. */
+  'change_in_progress',
+  /** Nobody answers where the node that is to be added was said to be. */
+  'node_unreachable',
+  /** That node cannot be added: it has data, belongs elsewhere, or is a member already. */
+  'not_joinable',
+  /** Another server behind the same address holds the backup; a new connection may reach it. */
+  'misdirected',
+] as const;
+
+export type ApiErrorCode = ErrorCode | (typeof API_ERROR_CODES)[number];
+
+const RETRYABLE: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
+  'not_leader',
+  'busy',
+  'shutting_down',
+  'upgrade_incomplete',
+  'not_ready',
+  'change_in_progress',
+  'misdirected',
+]);
+
+const MAX_MESSAGE = 500;
+
+/** An error that a JSON API sends to its client. The HTTP API adds a status and headers: see `HttpError`. */
+export class ApiError extends Error {
+  override readonly name: string = 'ApiError';
+  readonly code: ApiErrorCode;
+  readonly retryable: boolean;
+  readonly details: Readonly<Record<string, unknown>>;
+
+  constructor(code: ApiErrorCode, message: string, more: { details?: Record<string, unknown> } = {}) {
+    // The stack is never read, and capturing it takes longer than the reply; thousands may be due at once.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    // The message may quote what the client sent, and be long.
+    super(message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message);
+    Error.stackTraceLimit = stackTraceLimit;
+    this.code = code;
+    this.retryable = RETRYABLE.has(code);
+    this.details = more.details ?? {};
+  }
+
+  get body(): Readonly<Record<string, unknown>> {
+    return { error: this.message, code: this.code, retryable: this.retryable, ...this.details };
+  }
+}
+
+/** The error for a request that the service refused. */
+export function apiErrorOf({ code, message, leader, leaderUrl, since }: ErrorReply): ApiError {
+  if (code === 'not_leader') return new ApiError(code, message, { details: { leader, leaderUrl } });
+  return new ApiError(code, message, since === undefined ? {} : { details: { since } });
+}

@@ -1,0 +1,40 @@
+import { endOf, type KeyRange } from '@seaworthy/client/wire';
+
+import { ApiError } from './api-error.ts';
+
+/** Which keys somebody means. All parts that are given count together. */
+export interface RangeParts {
+  readonly prefix?: Uint8Array | undefined;
+  readonly from?: Uint8Array | undefined;
+  readonly to?: Uint8Array | undefined;
+}
+
+const NOTHING = new Uint8Array(0);
+
+/** The keys from `from` on, and before `to`, that begin with `prefix`. Throws {@link ApiError} if `from` comes after `to`. */
+export function rangeOf({ prefix = NOTHING, from = NOTHING, to = NOTHING }: RangeParts): KeyRange {
+  refuseReversed({ key: from, end: to });
+  const end = endOf(prefix);
+  const isNearer = to.length > 0 && (end.length === 0 || Buffer.compare(to, end) < 0);
+  return { key: Buffer.compare(from, prefix) > 0 ? from : prefix, end: isNearer ? to : end };
+}
+
+/** Says that only one of two ways to name keys may be used. */
+export function refuseBoth(key: unknown, ...others: readonly unknown[]): void {
+  if (key !== undefined && others.some((other) => other !== undefined))
+    throw new ApiError('invalid_request', 'give either `key`, or `prefix`, `from` and `to`');
+}
+
+/** Nobody empties a store because a variable was. */
+export function refuseAll({ key, end }: KeyRange): void {
+  if (key.length === 0 && end?.length === 0)
+    throw new ApiError(
+      'invalid_request',
+      'this would delete all keys; give a prefix, from or to that is not empty (all keys come after the byte 0)',
+    );
+}
+
+export function refuseReversed({ key, end }: KeyRange): void {
+  if (end !== null && end.length > 0 && Buffer.compare(key, end) > 0)
+    throw new ApiError('invalid_request', '`from` comes after `to`; use `reverse` to get the last key first');
+}

@@ -1,0 +1,28 @@
+import type { RaftNode } from '@seaworthy/core';
+
+import { Scrubber } from '../health/scrubber.ts';
+import type { CompleteOptions, OpenStorage } from './server-options.ts';
+
+/** Looks after the storage of a node. A snapshot takes the place of a damaged log, and of a damaged snapshot. */
+export function startScrubber(
+  { clock, scrubEveryMs: everyMs, onWarning }: CompleteOptions,
+  node: Pick<RaftNode<unknown>, 'takeSnapshot'>,
+  storage: OpenStorage,
+  onDamage: () => void,
+): Scrubber | null {
+  const scrub = storage.scrub?.bind(storage);
+  if (scrub === undefined || everyMs === 0) return null;
+  const warn = (code: string, error: unknown): void =>
+    onWarning({ component: 'storage', code, message: String(error), error });
+  return new Scrubber({
+    clock,
+    everyMs,
+    scrub,
+    onDamage: (error) => {
+      warn('damage_found', error);
+      onDamage();
+    },
+    renew: async () => void (await node.takeSnapshot()),
+    onFailure: (error) => warn('scrub_failed', error),
+  });
+}
