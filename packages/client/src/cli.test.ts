@@ -42,7 +42,7 @@ describe('seaworthy, as a process', () => {
     expect(await ended).toEqual({ code: 0, stdout: 'ok, revision 1\nv\n', stderr: '' });
   });
 
-  it('ends quietly when nobody reads its output any more', async () => {
+  it('ends quietly when its output pipe is closed', async () => {
     const server = new FakeServer('n1');
     await using listening = await listen(server);
     const { child, ended } = start(listening.endpoint, [], 'help\n'.repeat(2000));

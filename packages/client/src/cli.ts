@@ -2,7 +2,7 @@
 import type { CliIo } from './cli/io.ts';
 import { runCli } from './cli/program.ts';
 
-// Whoever reads the output may stop before its end, as `head` does.
+// The reading process may close the pipe early, as `head` does.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(0);

@@ -46,7 +46,7 @@ describe('a client', () => {
     expect(read?.value).toEqual(new Uint8Array([0, 255, 128]));
   });
 
-  it('puts the calls of one turn into one frame, in order', async () => {
+  it('puts the calls of one tick into one frame, in order', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -160,7 +160,7 @@ describe('a client', () => {
     expect(() => createClient({ endpoints: 'x:1', backoff: { initialMs: 9, maxMs: 1 } })).toThrow('backoff');
   });
 
-  it('tells of connections and leaders', async () => {
+  it('emits events for connections and leaders', async () => {
     const world = new World(2);
     const client = world.client();
     const events: unknown[] = [];
@@ -190,7 +190,7 @@ describe('connect', () => {
     connectSocket: world.network.connectSocket,
   });
 
-  it('gives a client whose connection stands', async () => {
+  it('returns a connected client', async () => {
     const world = new World(3);
     const client = await world.until(connect(options(world)));
     expect(world.network.open).toBe(1);
@@ -266,7 +266,7 @@ describe('closing', () => {
     expect(world.client({ signal: controller.signal }).closed).toBe(true);
   });
 
-  it('while nothing stands stops the search', async () => {
+  it('without a connection stops the search', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const client = world.client();
@@ -293,7 +293,7 @@ describe('status', () => {
     more: true,
   };
 
-  it('asks every endpoint, and marks those that do not answer', async () => {
+  it('queries every endpoint, and marks those that do not answer', async () => {
     const world = new World(3);
     const client = world.client({
       fetchJson: (url) => {

@@ -38,7 +38,10 @@ const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = 
   onLeader: () => undefined,
 };
 const NO_OPTIONS: CallOptions = {};
-/** An attempt to open a session outlives the writes that asked for it by no more than this. */
+/**
+ * The timeout of one attempt to open a session, which bounds how long it outlives the writes that
+ * wait for it.
+ */
 const MAX_OPEN_MS = 5000;
 
 /**
@@ -47,24 +50,26 @@ const MAX_OPEN_MS = 5000;
  * Calls that overlap may take effect in any order.
  */
 export class Client extends Keyspace {
-  /** Who belongs to the cluster, and the way to change it. */
+  /** Lists and changes the members of the cluster. */
   readonly members: Membership;
-  /** Users, roles and tokens: who may do what. */
+  /** Manages users, roles and tokens. */
   readonly access: AccessControl;
   readonly #settings: Settings;
   readonly #book: AddressBook;
   readonly #events: Emitter<ClientEvents>;
   readonly #channel: Channel;
   readonly #sessions: SessionManager;
-  /** For reads of one server's own store, by the endpoints that will do; made when needed. */
+  /** Channels for serializable reads, keyed by their endpoints; created on demand. */
   readonly #local = new Map<string, Channel>();
   readonly #watching: WatchChannels;
   readonly #backend: Backend;
   readonly #open: DeadlineQueue<Pending>;
-  /** Attempts to open a session. They are not the caller's calls, so they do not count as such. */
+  /**
+   * Attempts to open a session. They are kept apart so that they do not count towards `maxPending`.
+   */
   readonly #openings: DeadlineQueue<Pending>;
   readonly #end = new AbortController();
-  /** Aborted, and replaced, when the client changes over to another cluster. */
+  /** Aborted, and replaced, when the client switches to another cluster. */
   #cluster = new AbortController();
   #leader: string | null = null;
 
@@ -110,7 +115,7 @@ export class Client extends Keyspace {
     signal?.addEventListener('abort', this.#closeNow, { once: true, signal: this.#end.signal });
   }
 
-  /** The addresses this client was given, in one spelling. */
+  /** The endpoints that this client was given, normalized. */
   get endpoints(): readonly string[] {
     return this.#settings.endpoints;
   }
@@ -129,7 +134,7 @@ export class Client extends Keyspace {
     return this.#events.on(name, listener);
   }
 
-  /** Waits for a connection to the leader or, if only followers can be reached, to one of those. */
+  /** Waits for a connection to the leader or, if only followers can be reached, to a follower. */
   async ready(options: CallOptions = {}): Promise<void> {
     const timeoutMs = this.#admit(options);
     const wait = new ReadyWait({ open: this.#open, timeoutMs, signal: options.signal }, this.#channel);
@@ -137,7 +142,7 @@ export class Client extends Keyspace {
     await wait.promise;
   }
 
-  /** Reads a key; null where it does not exist. Linearizable unless told otherwise. */
+  /** Reads a key; null where it does not exist. Linearizable by default. */
   override get(key: Bytes, options: GetOptions = NO_OPTIONS): Promise<ReadValue | null> {
     return promised(() => {
       const serializable = isSerializable(options);
@@ -157,7 +162,7 @@ export class Client extends Keyspace {
     );
   }
 
-  /** Adds to the end of a key's value; a key that does not exist comes to be. */
+  /** Appends to a key's value; creates the key if it does not exist. */
   override append(key: Bytes, value: Bytes, options: CallOptions = NO_OPTIONS): Promise<WriteResult> {
     return promised(() =>
       this.#write({ op: 'append', key: keyBytes(key), value: valueBytes(value) }, options, toWriteResult),
@@ -170,8 +175,9 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Compare and set: sets a key if its value is `expected`, or, with null, if the key does not exist, or if all is so that
-   * `expected` names, such as `{ modRevision: 7 }`. A refusal is a result, not an error.
+   * Compare and set: sets a key if its value is `expected`, or, with null, if the key does not
+   * exist, or if it meets the conditions in `expected`, such as `{ modRevision: 7 }`. A refusal is
+   * a result, not an error.
    */
   override cas(
     key: Bytes,
@@ -191,7 +197,9 @@ export class Client extends Keyspace {
     });
   }
 
-  /** Forgets what keys were before `revision`. By default the store does so by itself, after a while. */
+  /**
+   * Discards the history before `revision`. By default the store also compacts itself periodically.
+   */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
     onlyOutcome(
       await this.#backend.transact(bodyOf({ then: [{ compact: revision }] }, encodingOf(NOTHING)), options),
@@ -200,17 +208,17 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Writes everything that the cluster holds at one revision to a file, from which `seaworthy-server restore` makes a new
-   * cluster. Goes on where an earlier attempt at the same file was interrupted, if that was within five minutes. Has no time
-   * limit of its own.
+   * Writes everything that the cluster holds at one revision to a file, from which
+   * `seaworthy-server restore` makes a new cluster. Resumes an attempt at the same file that was
+   * interrupted within the last five minutes. Has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
     return await takeBackup(new JsonApi(this.#settings, this.#end.signal, 'backups'), file, options);
   }
 
-  /** Asks every endpoint how it is; does not reject when servers cannot be reached. */
+  /** Fetches the status of every endpoint; does not reject when servers cannot be reached. */
   async status(endpoint?: undefined, options?: CallOptions): Promise<EndpointStatus[]>;
-  /** Asks one server how it is. Rejects with `unavailable` if it cannot be reached. */
+  /** Fetches the status of one server. Rejects with `unavailable` if it cannot be reached. */
   async status(endpoint: string, options?: CallOptions): Promise<ServerStatus>;
   async status(endpoint?: string, options: CallOptions = {}): Promise<EndpointStatus[] | ServerStatus> {
     if (endpoint !== undefined)
@@ -227,13 +235,19 @@ export class Client extends Keyspace {
     );
   }
 
-  /** Looks at all members and their machines, and says in plain words what is well, what is not, and what to do. */
+  /**
+   * Checks all members and their machines, as `seaworthy doctor` does, and returns findings with
+   * advice.
+   */
   async examine(options: CallOptions = {}): Promise<readonly Finding[]> {
     const { members } = await this.members.list(options);
     return await examine(this.#settings, members, this.#end.signal, options);
   }
 
-  /** Lets another member lead: `to`, an id or a name, or else the one that has most. Resolves once it does. */
+  /**
+   * Transfers leadership to `to`, an id or a name, or by default to the most up-to-date member.
+   * Resolves once that member leads.
+   */
   async moveLeader(to?: string, options: CallOptions = {}): Promise<LeaderResult> {
     return await this.members.moveLeader(to, options);
   }
@@ -273,7 +287,7 @@ export class Client extends Keyspace {
     return call;
   }
 
-  /** What ranges, transactions, watches and leases are made of. */
+  /** The primitives on which ranges, transactions, watches and leases are built. */
   #createBackend(): Backend {
     const { ports, timeoutMs } = this.#settings;
     const { clock, random } = ports;
@@ -302,7 +316,10 @@ export class Client extends Keyspace {
     };
   }
 
-  /** Waits for a change that hardly comes, for half the time after which a silent server is given up. */
+  /**
+   * A heartbeat: a long poll for a change that hardly ever happens. The server answers it after
+   * half the attempt timeout, so silence beyond that means failure.
+   */
   async #heartbeat(channel: Channel): Promise<void> {
     const { attemptTimeoutMs, timeoutMs } = this.#settings;
     const waitMs = Math.floor(attemptTimeoutMs / 2);
@@ -340,7 +357,7 @@ export class Client extends Keyspace {
     return call as CallFor<Result>;
   }
 
-  /** Whether one more call may be open; how long it may take. */
+  /** Throws if no further call may start; otherwise returns the call's timeout. */
   #admit({ timeoutMs = this.#settings.timeoutMs, signal }: CallOptions): number {
     if (this.closed) throw new SeaworthyError('closed', 'the client is closed');
     if (signal?.aborted === true)
@@ -374,7 +391,7 @@ export class Client extends Keyspace {
     hooks: Omit<ChannelHooks, 'onSessionExpired'>,
   ): Channel {
     const { attemptTimeoutMs, backoff, discover, ports } = this.#settings;
-    // A read that was sent to an endpoint of choice is not to be answered by another one.
+    // A read for an explicitly chosen endpoint must not be answered by another server.
     const anyMember = endpoints === this.#settings.endpoints;
     const book = this.#book;
     const leader = target === 'leader';
@@ -387,7 +404,10 @@ export class Client extends Keyspace {
     });
   }
 
-  /** Nothing that the old cluster gave out is taken along: leases, locks and watches end by the signal, and writes get a new session. */
+  /**
+   * Drops everything that the old cluster issued: leases, locks and watches end through the signal,
+   * and writes get a new session.
+   */
   #onClusterChange(endpoint: Endpoint, { node, floor = 0 }: Welcome, isSuccessor: boolean): void {
     const message = `the cluster was replaced by another one, which answers at ${endpoint}`;
     const error = new SeaworthyError('cluster_changed', message, { since: Math.max(1, floor) });
@@ -416,13 +436,16 @@ export class Client extends Keyspace {
 
 const NOTHING = new Uint8Array(0);
 
-/** Small, as each piece may be the only one that is kept. */
+/** A small slab, because one retained piece keeps the whole slab alive. */
 const results = new Slab(4_096);
 
-/** The answer in a copy of its bytes: those that came are a view of a frame, and may be kept for long. */
+/**
+ * Copies the result out of its frame, so that a long-lived result does not keep the whole frame
+ * alive.
+ */
 function detached(answer: Answer): Answer {
   const { result } = answer;
-  // What is most of its frame keeps little else alive.
+  // A result that fills most of its frame retains little else.
   if (result === undefined || 2 * result.length > result.buffer.byteLength) return answer;
   const { succeeded, revision, current, session } = answer;
   const copy = results.take(result.length);
@@ -430,10 +453,13 @@ function detached(answer: Answer): Answer {
   return { succeeded, revision, current, session, result: copy };
 }
 
-/** A call, and what it comes to. */
+/** A call with a typed result. */
 type CallFor<Result> = Call & { readonly promise: Promise<Result> };
 
-/** What a call comes to, or what was thrown instead of beginning it; one promise for each call, and no more. */
+/**
+ * Returns the call's promise, or a rejection if starting it throws. Unlike an async function, it
+ * allocates no second promise.
+ */
 function promised<Result>(begin: () => CallFor<Result>): Promise<Result> {
   try {
     return begin().promise;
@@ -446,14 +472,17 @@ async function rejected(error: unknown): Promise<never> {
   throw error;
 }
 
-/** A client that connects when its first call needs it. Throws `invalid_argument` if the options are not sound. */
+/**
+ * A client that connects when its first call needs it. Throws `invalid_argument` if the options are
+ * invalid.
+ */
 export function createClient(options: ClientOptions): Client {
   return new Client(options);
 }
 
 /**
- * A client with a connection that stands. Rejects with `unavailable` when no server answers within `timeoutMs`, and
- * with `aborted` when the signal is.
+ * Creates a client and waits for its connection. Rejects with `unavailable` if no server answers
+ * within `timeoutMs`, and with `aborted` if the signal is aborted.
  */
 export async function connect(options: ClientOptions): Promise<Client> {
   const client = createClient(options);

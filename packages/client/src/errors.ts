@@ -1,8 +1,14 @@
 import { isRetryable, type ErrorCode, type MemberErrorCode } from './wire/index.ts';
 
-/** Codes that a client gives on its own; the others are a server's, see {@link ErrorCode} and {@link MemberErrorCode}. */
+/**
+ * Codes that the client produces itself; the others are a server's, see {@link ErrorCode} and
+ * {@link MemberErrorCode}.
+ */
 export type ClientErrorCode =
-  /** The deadline passed while the call waited for an answer or for its turn. It did not take effect. */
+  /**
+   * The deadline passed while the call waited for an answer or in the client's queue. It did not
+   * take effect.
+   */
   | 'timeout'
   /** The deadline passed and no server could be found that takes the call. It did not take effect. */
   | 'unavailable'
@@ -10,26 +16,29 @@ export type ClientErrorCode =
   | 'aborted'
   /** The client was closed. */
   | 'closed'
-  /** An argument or option is not what it must be; nothing was sent. */
+  /** An argument or option is invalid; nothing was sent. */
   | 'invalid_argument'
   /** The server does not speak the protocol, or belongs to another cluster. */
   | 'protocol'
-  /** The servers that answer belong to another cluster of the same name: it was restored, recovered or begun anew. */
+  /**
+   * The servers that answer belong to another cluster of the same name: it was restored, recovered
+   * or created again.
+   */
   | 'cluster_changed'
   /** The server is of a release that cannot do this, or a port that it needs was not given; nothing was done. */
   | 'unsupported';
 
-/** A stable name for what went wrong; it never changes its meaning. */
+/** A stable error code; its meaning never changes. */
 export type SeaworthyErrorCode = ErrorCode | MemberErrorCode | ClientErrorCode;
 
 /**
- * Whether what was asked may have changed the store, or may still change it: `none` is certain that it did not and
- * will not, `unknown` is not certain of anything. Always `none` for reads.
+ * Whether a failed request may have changed the store, or may still change it. `none`: it certainly
+ * did not and will not. `unknown`: either is possible. Always `none` for reads.
  */
 export type Outcome = 'none' | 'unknown';
 
 const BRAND = Symbol.for('seaworthy.client.error');
-/** Those besides the retryable ones of the native protocol. */
+/** Retryable codes besides those of the native protocol. */
 const RETRYABLE_CODES: ReadonlySet<string> = new Set<ClientErrorCode | MemberErrorCode>([
   'timeout',
   'unavailable',
@@ -65,7 +74,7 @@ export class SeaworthyError extends Error {
   }
 }
 
-/** Whether `value` is a {@link SeaworthyError}, be it from another copy of this package. */
+/** Whether `value` is a {@link SeaworthyError}, even from another copy of this package. */
 export function isSeaworthyError(value: unknown): value is SeaworthyError {
   return value instanceof Error && BRAND in value;
 }
@@ -74,7 +83,7 @@ export function invalidArgument(message: string): SeaworthyError {
   return new SeaworthyError('invalid_argument', message);
 }
 
-/** The words of whatever was thrown. */
+/** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   if (!(thrown instanceof Error)) return String(thrown);
   // A refused connection to a name with several addresses is an AggregateError without a message.

@@ -25,7 +25,7 @@ const fates: fc.Arbitrary<Fate> = fc.oneof(
   },
 );
 
-/** Lets chance decide what becomes of every request for a key; when the fates run out, all goes well. */
+/** Applies a random fault to each request for a key; once the faults run out, requests succeed. */
 function ordain(world: World, given: readonly Fate[]): void {
   const left = [...given];
   const meet = (received: Received): void => {

@@ -1,6 +1,6 @@
 /**
- * A client of a Seaworthy cluster: finds the leader, repeats what was lost without doing it twice, and says plainly
- * when nobody can know.
+ * A client of a Seaworthy cluster: finds the leader, retries lost requests without applying them
+ * twice, and reports when a write's outcome is unknown.
  *
  * @packageDocumentation
  */

@@ -25,14 +25,17 @@ export interface ClientOptions extends Credentials {
   readonly tls?: ClientTlsOptions | undefined;
   /** How long a call may take, retries included; Infinity for no limit. Default 5000. */
   readonly timeoutMs?: number | undefined;
-  /** A server that answers nothing for so long is given up and another one is tried. Default 1000. */
+  /**
+   * A server that answers nothing for this long is given up, and another one is tried. Default
+   * 1000.
+   */
   readonly attemptTimeoutMs?: number | undefined;
   /**
    * Whether writes belong to a session, so that they are repeated without being done twice. Default true. Without,
    * a write whose answer is lost fails with `outcome_unknown` and is never repeated.
    */
   readonly session?: boolean | undefined;
-  /** Whether addresses that servers tell may be used, besides `endpoints`. Default true. */
+  /** Whether addresses that servers advertise may be used, besides `endpoints`. Default true. */
   readonly discover?: boolean | undefined;
   /** Calls that may be open at a time; further ones fail with `busy`. Default 65536. */
   readonly maxPending?: number | undefined;
@@ -51,13 +54,16 @@ export interface ClientOptions extends Credentials {
   readonly random?: ClientRandom | undefined;
   /** Default: a WebSocket of the `ws` package. */
   readonly connectSocket?: ConnectSocket | undefined;
-  /** Asks servers for their status. Default: HTTP as Node has it. */
+  /** Fetches a server's status. Default: Node's HTTP client. */
   readonly fetchJson?: FetchJson | undefined;
-  /** Asks for the members and changes them. Default: HTTP as Node has it, but none if `fetchJson` is replaced alone. */
+  /**
+   * Sends the requests for members, access control and backups. Default: Node's HTTP client, but
+   * none if only `fetchJson` is replaced.
+   */
   readonly requestJson?: RequestJson | undefined;
 }
 
-/** What goes for one call. */
+/** The options of one call. */
 export interface CallOptions {
   /** Ends the wait. A write that was sent may still take effect: see the error's `outcome`. */
   readonly signal?: AbortSignal | undefined;
@@ -78,7 +84,7 @@ export interface GetOptions extends CallOptions {
 /** Options with every default in place. */
 export interface Settings {
   readonly endpoints: readonly Endpoint[];
-  /** Of endpoints that name none. */
+  /** The scheme for endpoints that name none. */
   readonly scheme: Scheme;
   readonly timeoutMs: number;
   readonly attemptTimeoutMs: number;
@@ -124,7 +130,7 @@ export function resolveOptions(options: ClientOptions): Settings {
       random: options.random ?? systemRandom,
       connectSocket: options.connectSocket ?? webSockets(options.clock ?? systemClock, security),
       fetchJson: options.fetchJson ?? jsonFetcher(requestJson),
-      // Whoever replaced one way out of this process does not expect another one to be taken.
+      // A caller that replaced one HTTP port does not expect real requests through the other.
       requestJson: options.requestJson ?? (options.fetchJson === undefined ? requestJson : noRequestJson),
     },
   };

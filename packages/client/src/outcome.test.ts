@@ -69,7 +69,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(world.server(1).calls.length).toBeGreaterThan(3);
   });
 
-  it('is none when it waited for its turn', async () => {
+  it('is none when it waited in the queue', async () => {
     const world = new World();
     const server = world.server(1);
     server.limits = { ...server.limits, inFlight: 1 };
@@ -146,7 +146,7 @@ describe('an unclear answer', () => {
     },
   );
 
-  it('followed by a refusal for good stays unclear', async () => {
+  it('followed by a permanent refusal stays unclear', async () => {
     const world = new World();
     script(world, cut, refuse('value_too_large'));
     expect(await world.failure(world.client().put('k', 'v'))).toMatchObject({
@@ -163,7 +163,7 @@ describe('an unclear answer', () => {
   });
 });
 
-describe('a refusal for good', () => {
+describe('a permanent refusal', () => {
   it.each([
     'invalid_request',
     'unknown_operation',
@@ -340,7 +340,7 @@ describe('the floor', () => {
     ]);
   });
 
-  it('waits for the oldest that is open, and passes it once nobody waits for it', async () => {
+  it('waits for the oldest that is open, and passes it once its caller has given up', async () => {
     const world = new World();
     script(world, ignore);
     const client = world.client({ attemptTimeoutMs: 4000 });

@@ -3,9 +3,12 @@ import { JsonApi, type JsonCall } from './http/json-api.ts';
 import type { JsonFields } from './http/json-fields.ts';
 
 export interface AccessStatus {
-  /** Whether requests need a user with the right to them. */
+  /** Whether requests need an authenticated user with the matching permission. */
   readonly enabled: boolean;
-  /** Who this client is to the cluster; null if nobody knows, or asks. */
+  /**
+   * The user that the cluster authenticated this client as; null if it is unauthenticated or access
+   * control is off.
+   */
   readonly user: string | null;
 }
 
@@ -26,7 +29,10 @@ export interface UserOptions extends CallOptions {
 
 export type AccessRight = 'read' | 'write' | 'readwrite';
 
-/** What a role may do with a key, with all keys that begin with `prefix`, or with those from `from` on and before `to`. */
+/**
+ * A role's permission on one key, on all keys that begin with `prefix`, or on the keys from `from`
+ * up to but excluding `to`.
+ */
 export interface Permission {
   readonly key?: string | undefined;
   readonly prefix?: string | undefined;
@@ -47,15 +53,15 @@ export interface RoleOptions extends CallOptions {
 }
 
 export interface TokenOptions extends CallOptions {
-  /** It expires after so many milliseconds in which the cluster runs. Default: never. */
+  /** The token expires after this many milliseconds of cluster uptime. Default: never. */
   readonly ttlMs?: number | undefined;
-  /** What it is for. */
+  /** A description of the token's purpose. */
   readonly note?: string | undefined;
 }
 
 export interface NewToken {
   readonly id: string;
-  /** Told only once: the cluster does not keep it. */
+  /** The secret. It is returned only once: the cluster does not store it. */
   readonly token: string;
 }
 
@@ -67,8 +73,8 @@ export interface Token {
 }
 
 /**
- * Who may do what in a cluster. Everything but {@link status} needs the role `root` once access control is on, apart from
- * changing one's own password, for which the old one must be shown.
+ * Manages users, roles and tokens. Everything but {@link status} needs the role `root` once access
+ * control is on, apart from changing one's own password, for which the old one must be given.
  */
 export class AccessControl {
   readonly #api: JsonApi;
@@ -82,7 +88,10 @@ export class AccessControl {
     return statusIn(await this.#request({ method: 'GET', path: 'access' }, options));
   }
 
-  /** From now on, requests need a user with the right to them. Fails with `root_required` if nobody could turn it off again. */
+  /**
+   * Turns access control on. Fails with `root_required` if no user would be able to turn it off
+   * again.
+   */
   async enable(options: CallOptions = {}): Promise<AccessStatus> {
     return statusIn(
       await this.#request({ method: 'POST', path: 'access', body: { enabled: true } }, options),
@@ -124,7 +133,7 @@ export class AccessControl {
     }));
   }
 
-  /** Creates a role, or replaces all that it may do. */
+  /** Creates a role, or replaces all of its permissions. */
   async setRole(name: string, permissions: readonly Permission[], options: RoleOptions = {}): Promise<void> {
     const { when } = options;
     await this.#request({ method: 'POST', path: 'roles', body: { name, permissions, when } }, options);
@@ -144,7 +153,7 @@ export class AccessControl {
     }));
   }
 
-  /** Makes a token that stands for a user. */
+  /** Creates a token that authenticates as `user`. */
   async createToken(user: string, options: TokenOptions = {}): Promise<NewToken> {
     const { ttlMs, note } = options;
     const answer = await this.#request(

@@ -8,18 +8,24 @@ import { StickyConnection } from './http/sticky-connection.ts';
 import type { Member } from './members/member.ts';
 import { fetchRelayedStatus } from './members/relayed-status.ts';
 
-/** How much one server tells of itself. What an older release does not tell is undefined. */
+/**
+ * The doctor's observations of one member. Fields that an older release does not report are
+ * undefined.
+ */
 interface MemberReport {
   readonly member: Member;
   readonly status: Status | null;
   /** Why there is no status. */
   readonly failure: string | null;
-  /** Whether it told its status, or else the leader hears from it and no other member found it silent. */
+  /**
+   * Whether the member reported its status, or else is active for the leader and no other member
+   * found it unreachable.
+   */
   readonly isRunning: boolean;
   /** Whether its status came through the endpoints instead of its own address. */
   readonly isRelayed: boolean;
   readonly conditions: readonly Condition[];
-  /** How far its clock is ahead of that of this computer, as far as that can be known. */
+  /** How far the member's clock is ahead of this computer's; null if that could not be measured. */
   readonly clockOffsetMs: number | null;
 }
 
@@ -39,12 +45,12 @@ interface Condition {
   readonly detail: string;
 }
 
-/** One thing that was looked at. */
+/** The result of one check. */
 export interface Finding {
   /** `bad`: something fails, or the next failure may be one too many. `note`: something that could be better. */
   readonly level: 'good' | 'note' | 'bad';
   readonly about: string;
-  /** What was seen, and, where it is not good, what to do. */
+  /** The observation and, unless the level is `good`, what to do. */
   readonly text: string;
 }
 
@@ -53,7 +59,7 @@ const FAST_SYNC_MS = 10;
 const FAR_BEHIND = 10_000;
 const CLOCKS_APART_MS = 1_000;
 
-/** Looks at all members of a cluster. Fails as a list of the members does where nobody tells them. */
+/** Probes all members of a cluster and runs every check of `seaworthy doctor`. */
 export async function examine(
   settings: Settings,
   members: readonly Member[],
@@ -76,7 +82,10 @@ export async function examine(
   ];
 }
 
-/** Asks a member at its own address and, where that fails, through the endpoints: the client may be outside of its network. */
+/**
+ * Queries a member at its own address and, if that fails, through the endpoints: the client may be
+ * outside the cluster's network.
+ */
 async function probe(
   settings: Settings,
   member: Member,
@@ -116,7 +125,7 @@ async function probeDirectly(
     clockOffsetMs: null,
   };
   const url = member.clientUrl;
-  if (url === null) return { ...nothing, failure: 'nobody knows where its clients go' };
+  if (url === null) return { ...nothing, failure: 'no server knows its client address' };
   if (isDowngrade(url, endpoints)) return { ...nothing, failure: `its advertised address ${url} has no TLS` };
   const { clock } = ports;
   const connection = new StickyConnection();
@@ -125,13 +134,13 @@ async function probeDirectly(
     return (await send(ports, url, { method: 'GET', path }, options)).body;
   };
   try {
-    // The first answer waits for the connection; the second shows how long one takes.
+    // The first request pays for the connection, so the second measures the round trip.
     const health = (await get('/readyz?verbose')) as { conditions?: readonly Condition[] } | undefined;
     const began = clock.monotonicNow();
     const status = ((await get('/v1/status')) ?? {}) as Partial<Status> & { readonly error?: string };
     const tookMs = clock.monotonicNow() - began;
     if (typeof status.applied !== 'number')
-      return { ...nothing, failure: status.error ?? 'it tells no status' };
+      return { ...nothing, failure: status.error ?? 'it returns no status' };
     // Members may all advertise one address, such as that of a balancer.
     if (status.node !== member.id) return { ...nothing, failure: `${status.node} answers at ${url}` };
     return {
@@ -151,7 +160,10 @@ async function probeDirectly(
   }
 }
 
-/** The server read its clock at some moment of the request, so a slow answer tells too little. */
+/**
+ * The server read its clock at some point during the request, so a slow round trip gives no usable
+ * estimate.
+ */
 function clockOffsetOf({ clock }: Partial<Status>, tookMs: number, answeredAt: number): number | null {
   return clock === undefined || tookMs > CLOCKS_APART_MS ? null : clock.wallMs - (answeredAt - tookMs / 2);
 }
@@ -220,11 +232,11 @@ function findQuorum(reports: readonly MemberReport[]): Finding {
 function findLeader(reports: readonly MemberReport[]): Finding {
   const leaders = new Set(reports.flatMap(({ status }) => (status === null ? [] : [status.leader])));
   const [leader] = leaders;
-  if (leaders.size === 1 && leader !== null) return good('leader', `${leader}, as all say`);
+  if (leaders.size === 1 && leader !== null) return good('leader', `${leader}, on which all nodes agree`);
   if (leaders.size === 0 || (leaders.size === 1 && leader === null))
     return bad(
       'leader',
-      'nobody knows one: too few nodes reach each other. Look at the network between them',
+      'no node knows a leader: too few nodes reach each other. Check the network between them',
     );
   const details = reports.flatMap(({ member, status }) =>
     status === null ? [] : [`${member.id}: ${status.leader ?? 'none'}`],
@@ -238,11 +250,11 @@ function findLeader(reports: readonly MemberReport[]): Finding {
 function findLag(reports: readonly MemberReport[]): Finding {
   const last = Math.max(0, ...reports.map(({ status }) => status?.last ?? 0));
   const late = reports.filter(({ status }) => status !== null && last - status.applied > FAR_BEHIND);
-  if (late.length === 0) return good('replication', 'all have nearly everything');
+  if (late.length === 0) return good('replication', 'no node lags behind');
   const names = late.map(({ member, status }) => `${member.id} by ${last - (status?.applied ?? 0)} entries`);
   return bad(
     'replication',
-    `behind are ${names.join(', ')}. Look at their disks and processors, and at the network`,
+    `lagging: ${names.join(', ')}. Check their disks and processors, and the network`,
   );
 }
 
@@ -255,7 +267,7 @@ function findVersions(reports: readonly MemberReport[]): Finding {
   const [first, ...others] = new Set(versions.values());
   if (others.length === 0) return good('releases', `all run ${first ?? 'an unknown one'}`);
   const details = [...versions].map(([id, version]) => `${id} ${version}`).join(', ');
-  return note('releases', `they differ (${details}). What is new waits until all nodes are upgraded`);
+  return note('releases', `they differ (${details}). New features stay off until all nodes are upgraded`);
 }
 
 function findClocks(reports: readonly MemberReport[]): Finding {
@@ -272,7 +284,7 @@ function findClocks(reports: readonly MemberReport[]): Finding {
   });
   return note(
     'clocks',
-    `${details.join(', ')}. Data is safe, but logs and certificates go by the time: use a time service (NTP)`,
+    `${details.join(', ')}. Data is safe, but logs and certificates depend on the time: use a time service (NTP)`,
   );
 }
 
@@ -280,8 +292,7 @@ function findDisks(reports: readonly MemberReport[]): Finding {
   const disks = reports.flatMap(({ member, status }) =>
     typeof status?.syncMs === 'number' ? [{ id: member.id, ms: status.syncMs }] : [],
   );
-  if (disks.length === 0)
-    return note('disks', 'no node tells how long a write takes; they run an older release');
+  if (disks.length === 0) return note('disks', 'no node reports its disk latency; they run an older release');
   const details = disks
     .map(({ id, ms }) => `${id} ${ms < FAST_SYNC_MS ? ms.toFixed(1) : Math.round(ms)} ms`)
     .join(', ');
@@ -297,7 +308,7 @@ function findConditions(reports: readonly MemberReport[]): Finding[] {
   );
 }
 
-/** Whoever only tries things out on one computer need not hear of it. */
+/** Loopback addresses are exempt: a trial on one computer needs no warning about TLS. */
 function findUnencrypted(reports: readonly MemberReport[]): Finding[] {
   const open = reports.filter(({ member }) => isRemotePlaintext(member.clientUrl));
   if (open.length === 0) return [];

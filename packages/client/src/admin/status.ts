@@ -4,7 +4,7 @@ import type { ClientPorts } from '../system/ports.ts';
 import { withTimeout, type TimeLimit } from '../system/timeouts.ts';
 import { JsonFields } from './http/json-fields.ts';
 
-/** What one server says of itself. Log positions are indices, from 0 for none. */
+/** One server's status. Log positions are indices, with 0 for none. */
 export interface ServerStatus {
   readonly endpoint: string;
   readonly reachable: true;
@@ -17,7 +17,7 @@ export interface ServerStatus {
   readonly last: number;
 }
 
-/** A server that did not tell how it is. */
+/** A server that did not return its status. */
 export interface UnreachableServer {
   readonly endpoint: string;
   readonly reachable: false;
@@ -26,7 +26,7 @@ export interface UnreachableServer {
 
 export type EndpointStatus = ServerStatus | UnreachableServer;
 
-/** Asks one server how it is. Rejects with `unavailable`, `protocol` or `aborted`. */
+/** Fetches one server's status. Rejects with `unavailable`, `protocol` or `aborted`. */
 export async function fetchStatus(
   endpoint: Endpoint,
   { clock, fetchJson }: ClientPorts,

@@ -1,4 +1,4 @@
-/** A file that is no backup, or not a whole one, or is encrypted with another key. */
+/** @internal The file is not a backup, is damaged or incomplete, or is encrypted with another key. */
 export class BackupError extends Error {
   override readonly name = 'BackupError';
   readonly code = 'invalid_backup';

@@ -56,7 +56,7 @@ describe.each([
   it('is refused wherever a byte differs, or the end is missing', async () => {
     await write(key);
     const whole = await readFile(file);
-    // To make a key of a secret takes long, on purpose.
+    // Key derivation is slow on purpose.
     const step = key === null ? 1 : 67;
     for (let at = 0; at < whole.length; at += step) {
       const damaged = Buffer.from(whole);
@@ -70,7 +70,7 @@ describe.each([
     await expect(read(key)).rejects.toThrow(/after its end/);
   });
 
-  it('goes on where it was cut off', async () => {
+  it('resumes where it was cut off', async () => {
     await write(key);
     const whole = await readFile(file);
     for (let length = whole.length - 60; length < whole.length - 36; length += key === null ? 1 : 8) {
@@ -86,7 +86,7 @@ describe.each([
   });
 });
 
-it('asks for the right key, and for one that is worth it', async () => {
+it('requires the right key, and one that is long enough', async () => {
   await write(KEY);
   await expect(read(null)).rejects.toThrow(/encrypted/);
   await expect(read('another secret, as long')).rejects.toThrow(/key is wrong/);
@@ -115,7 +115,7 @@ it('opens a backup with the binary key file that a program has read as text', as
   expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
 });
 
-it('opens a backup that release 0.1.0 encrypted with a binary key, and does not go on with it', async () => {
+it('opens a backup that release 0.1.0 encrypted with a binary key, and does not resume it', async () => {
   const released =
     'c2Vhd29ydGh5LWJhY2t1cCAxCnsiY2x1c3RlciI6ImMiLCJjcmVhdGVkQXQiOjAsInJldmlzaW9uIjo3LCJrZXlzIjoyLCJyZWxlYXNlIjoiMC4xLjAiLCJzYWx0IjoiSDJLazFubnhmL2I2Z0RVcWtOMHo2Zz09In0KFQAAAJUBmjE09Wmsf1GJXcrr2NO7Sg2PgDAAAID78CzFY5K364V97FzXKCC3jyI/srloAZGUcoeUXiyPAxHzLioL4uq/3On/qTkxowg=';
   await writeFile(file, Buffer.from(released, 'base64'));
@@ -125,12 +125,12 @@ it('opens a backup that release 0.1.0 encrypted with a binary key, and does not 
   expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
 });
 
-it('checks what a client of etcd has saved behind the end', async () => {
+it('checks the trailing digest that an etcd client saved', async () => {
   const digestOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
   const state = Buffer.from('state');
   const filled = Buffer.concat([backupStart(ABOUT), backupFrame(state), backupEnd(digestOf(state))], 512);
   await writeFile(file, Buffer.concat([filled, digestOf(filled)]));
   expect(await read(null)).toBe('state|');
   await writeFile(file, Buffer.concat([filled, digestOf(state)]));
-  await expect(read(null)).rejects.toThrow(/behind its end/);
+  await expect(read(null)).rejects.toThrow(/trailing checksum/);
 });

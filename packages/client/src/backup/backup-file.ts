@@ -6,10 +6,12 @@ import { headerIn, headerLine, type BackupHeader } from './backup-header.ts';
 import { checkKey, cipherKeyOf, isBinary, type BackupKey } from './backup-key.ts';
 
 /*
- * A backup: a line that names the format, a line of JSON with its own checksum, then frames. A frame is its length (4 bytes, little-endian) and its bytes,
- * which are those of the server's state. The last one, whose length has the highest bit set, is the SHA-256 of all others' bytes.
- * With a key, each frame is encrypted and followed by its tag (AES-256-GCM). Its number is the nonce, as no key is used for two files,
- * and the JSON line is authenticated with it.
+ * The backup file format: a line that names the format, a JSON header line with its own checksum, then frames. A frame is
+ * a length (4 bytes, little-endian) and a chunk of the server's state. The last frame, whose length has the highest bit
+ * set, holds the SHA-256 of all chunks, so a truncated or damaged file is detected.
+ *
+ * With a key, each frame is encrypted and followed by its tag (AES-256-GCM). The frame's number is the nonce, which is
+ * safe because no derived key is used for two files. The header line is authenticated with every frame.
  */
 const MAGIC = 'seaworthy-backup 1\n';
 const LAST = 0x8000_0000;
@@ -19,21 +21,24 @@ const NONCE_BYTES = 12;
 const SALT_BYTES = 16;
 const MAX_HEADER_BYTES = 65_536;
 const MAX_FRAME_BYTES = 64 * 1_048_576;
-/** Behind its end a backup may be filled up to a multiple of the first, and have a digest of all that: clients of etcd want it so. */
+/**
+ * etcd's clients expect a backup to be padded to a multiple of 512 bytes and followed by a digest
+ * of everything before it.
+ */
 const BLOCK_BYTES = 512;
 const DIGEST_BYTES = 32;
 
-/** What a backup that is not encrypted begins with. */
+/** @internal The format line and header of an unencrypted backup. */
 export function backupStart(about: Omit<BackupHeader, 'salt'>): Buffer {
   return Buffer.concat([Buffer.from(MAGIC), headerLine({ ...about, salt: null })]);
 }
 
-/** A piece of the state in such a backup. */
+/** @internal One frame of state in an unencrypted backup. */
 export function backupFrame(state: Uint8Array): Buffer {
   return frameOf(state, 0);
 }
 
-/** The end of such a backup; `digest`: the SHA-256 of all pieces. */
+/** @internal The last frame of an unencrypted backup; `digest` is the SHA-256 of all state chunks. */
 export function backupEnd(digest: Uint8Array): Buffer {
   return frameOf(digest, LAST);
 }
@@ -83,7 +88,7 @@ class FrameCipher {
     }
   }
 
-  /** A frame was written before. */
+  /** Advances the nonce past a frame that is already in the file. */
   skip(): void {
     this.#number++;
   }
@@ -95,7 +100,7 @@ class FrameCipher {
   }
 }
 
-/** Writes a backup, and can go on with one that was interrupted. */
+/** @internal Writes a backup file, and can resume an interrupted one. */
 export class BackupWriter {
   readonly header: BackupHeader;
   readonly #file: FileHandle;
@@ -118,7 +123,7 @@ export class BackupWriter {
     this.#count = count;
   }
 
-  /** Begins a file, in the place of any that is there. */
+  /** Creates the file, replacing any existing one. */
   static async create(
     path: string,
     about: Omit<BackupHeader, 'salt'>,
@@ -134,7 +139,10 @@ export class BackupWriter {
     return new BackupWriter(file, header, frames, createHash('sha256'), 0);
   }
 
-  /** Goes on with a file; null where there is none, or nothing in it that could be gone on with. */
+  /**
+   * Reopens a partial file after its last complete frame; null if the file is missing or cannot be
+   * resumed.
+   */
   static async resume(path: string, passphrase: BackupKey | null): Promise<BackupWriter | null> {
     const file = await open(path, 'r+').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return null;
@@ -171,7 +179,7 @@ export class BackupWriter {
     await this.#write(bytes, 0);
   }
 
-  /** Writes the end, and returns when all of it would survive a power failure. */
+  /** Writes the last frame, then syncs and closes the file. */
   async finish(): Promise<void> {
     await this.#write(this.#hash.digest(), LAST);
     await this.#file.sync();
@@ -185,7 +193,7 @@ export class BackupWriter {
   async #write(bytes: Uint8Array, flag: number): Promise<void> {
     const { size } = await this.#file.stat();
     const frame = frameOf(this.#frames.close(bytes), flag);
-    // A disk that fills up takes a part without an error.
+    // On a nearly full disk, a write can be short without reporting an error.
     for (let at = 0; at < frame.length;)
       at += (await this.#file.write(frame, at, frame.length - at, size + at)).bytesWritten;
   }
@@ -226,7 +234,7 @@ class BackupReader {
     return new BackupReader(file, head.subarray(MAGIC.length, end), end, passphrase);
   }
 
-  /** Those that go on behind the first `count`. */
+  /** A cipher positioned after the first `count` frames. */
   frames(count: number): FrameCipher {
     const frames = new FrameCipher(this.#line, this.#passphrase);
     for (let number = 0; number < count; number++) frames.skip();
@@ -254,16 +262,23 @@ class BackupReader {
   }
 }
 
-/** A backup that is read from the beginning to the end. */
+/** @internal A backup opened for sequential reading. */
 export interface OpenBackup {
   readonly header: BackupHeader;
   /** True where it was encrypted with a binary key that was read as text, as release 0.1.0 did: other keys may open it too. */
   readonly hasWeakKey: boolean;
-  /** The state of the cluster. Fails with {@link BackupError} where it is damaged, or not whole: what came before is of no use then. */
+  /**
+   * The cluster's state. Fails with {@link BackupError} if the file is damaged or incomplete; the
+   * chunks read until then must be discarded.
+   */
   readonly chunks: AsyncGenerator<Uint8Array, void, undefined>;
 }
 
-/** Opens a backup. `passphrase`: null for one that is not encrypted. Fails with {@link BackupError}, or as `fs.open` does. */
+/**
+ * Opens a backup. `passphrase`: null for one that is not encrypted. Fails with {@link BackupError}, or as `fs.open` does.
+ *
+ * @internal
+ */
 export async function openBackup(path: string, passphrase: BackupKey | null): Promise<OpenBackup> {
   const file = await open(path, 'r');
   try {
@@ -291,17 +306,18 @@ async function* chunksOf(
         throw new BackupError('the backup is damaged: its checksum differs');
       const { size } = await file.stat();
       const isPadded = size === Math.ceil(reader.position / BLOCK_BYTES) * BLOCK_BYTES + DIGEST_BYTES;
-      if (size !== reader.position && !isPadded) throw new BackupError('the backup goes on after its end');
+      if (size !== reader.position && !isPadded)
+        throw new BackupError('the backup has extra data after its end');
       if (isPadded) await checkPaddedDigest(file, size);
       return;
     }
-    throw new BackupError('the backup is not whole: its end is missing');
+    throw new BackupError('the backup is incomplete: its end is missing');
   } finally {
     await file.close();
   }
 }
 
-/** Checks the digest behind a backup that a client of etcd saved. */
+/** Checks the trailing digest of a backup that an etcd client saved. */
 async function checkPaddedDigest(file: FileHandle, size: number): Promise<void> {
   const hash = createHash('sha256');
   const end = size - DIGEST_BYTES;
@@ -309,5 +325,5 @@ async function checkPaddedDigest(file: FileHandle, size: number): Promise<void> 
     hash.update(piece as Buffer);
   const { buffer } = await file.read(Buffer.alloc(DIGEST_BYTES), 0, DIGEST_BYTES, end);
   if (!hash.digest().equals(buffer))
-    throw new BackupError('the backup is damaged: the checksum behind its end differs');
+    throw new BackupError('the backup is damaged: its trailing checksum differs');
 }

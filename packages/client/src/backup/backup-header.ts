@@ -2,18 +2,21 @@ import { createHash } from 'node:crypto';
 
 import { BackupError } from './backup-error.ts';
 
-/** What a backup says of itself. */
+/** The metadata at the start of a backup file. */
 export interface BackupHeader {
   readonly cluster: string;
   /** Milliseconds since 1970. */
   readonly createdAt: number;
   readonly revision: number;
   readonly keys: number;
-  /** Of the server that wrote the state. */
+  /** The release of the server that wrote the state. */
   readonly release: string;
-  /** True where it may lack writes that were acknowledged before it began. Older releases do not tell. */
+  /**
+   * True if the backup may lack writes that were acknowledged before it began. Absent in backups of
+   * older releases.
+   */
   readonly possiblyStale?: boolean;
-  /** Where it came from, and as what: an interrupted backup goes on there. */
+  /** The server and backup id that the file came from; an interrupted backup resumes there. */
   readonly source?: { readonly endpoint: string; readonly id: string };
   /** Base64; null where the backup is not encrypted. */
   readonly salt: string | null;
@@ -48,7 +51,7 @@ export function headerLine(header: BackupHeader, hasBinaryKey = false): Buffer {
 export function headerIn(line: Buffer): ReadHeader {
   const found = CHECKSUM.exec(line.toString('latin1'));
   const fields = fieldsIn(line);
-  // Without a checksum, an unknown field is what damage has left of one.
+  // In a header without a checksum, an unknown field can only be a damaged checksum.
   const isIntact =
     found === null
       ? Object.keys(fields).every((name) => FIELDS.has(name))

@@ -9,7 +9,7 @@ export type BackupKey = string | Uint8Array;
 const KEY_COST = { N: 32_768, r: 8, p: 1, maxmem: 128 * 1_048_576 } as const;
 const MIN_KEY_LENGTH = 16;
 
-/** Whether a key is no text. Reading it as text would make many keys the same. */
+/** Whether a key is not valid UTF-8. Decoding it as text would map many keys to the same secret. */
 export function isBinary(key: BackupKey | null): key is Uint8Array {
   return key !== null && typeof key !== 'string' && !isUtf8(key);
 }

@@ -1,5 +1,8 @@
 /**
- * The files that `seaworthy backup` writes.
+ * The file format of `seaworthy backup`. Exported for Seaworthy's own packages; it may change in
+ * any release.
+ *
+ * @internal
  *
  * @packageDocumentation
  */

@@ -5,8 +5,11 @@ import { BackupError } from './backup-error.ts';
 import { fieldsIn, type BackupHeader } from './backup-header.ts';
 
 /*
- * The rules by which a server reads the state in a backup (`machine/snapshot/` of `@seaworthy/kv-server`), without building a store.
- * A test of that package damages states field by field, and demands that both accept the same ones.
+ * Streaming validation of the state in a backup, so that `backup verify` rejects what a restore would reject.
+ *
+ * It repeats the rules of `machine/snapshot/` in `@seaworthy/kv-server` on purpose. The client may not import the server.
+ * Nor can the rules move here: the server applies them while it builds a store with all values, whereas this check keeps
+ * only keys and counters. A test of the server damages states field by field and requires that both accept the same ones.
  */
 
 const NEWEST_LEVEL = 5;
@@ -26,7 +29,7 @@ const NUMBER_BYTES = 8;
 /** A `Map` holds no more than 2^24 keys. */
 const MAPS = 16;
 
-/** The newest record of a key. */
+/** The latest record seen for a key. */
 interface Newest {
   readonly version: number;
   readonly modRevision: number;
@@ -56,7 +59,10 @@ export async function checkState(header: BackupHeader, chunks: AsyncIterable<Uin
   return bytes;
 }
 
-/** The bytes that must be there to read the next record, as far as they tell. */
+/**
+ * The number of bytes needed for the next record; only its header size while the length is
+ * incomplete.
+ */
 function lengthOf(bytes: Buffer): number {
   return RECORD_HEADER_BYTES + (bytes.length < RECORD_HEADER_BYTES ? 0 : bytes.readUInt32LE());
 }
@@ -67,12 +73,12 @@ class State {
   readonly #revision: number;
   readonly #since: number;
   readonly #logTime: number;
-  /** What the header of the state announces, less what has come. */
+  /** The counts in the state's header, minus the records seen so far. */
   readonly #missing: Record<'keys' | 'changes' | 'leases' | 'sessions' | 'answers', number>;
   readonly #keys = Array.from({ length: MAPS }, () => new Map<string, Newest>());
   readonly #leases = new Set<number>();
   readonly #sessions = new Set<number>();
-  /** Of the latest session. */
+  /** The sequence numbers answered in the most recent session. */
   #answered = new Set<number>();
   #floor = 0;
 
@@ -106,7 +112,7 @@ class State {
   }
 
   add(type: number, body: Buffer, checksumBefore: number): void {
-    expectValid(!this.hasEnded, 'its state goes on after its last record');
+    expectValid(!this.hasEnded, 'its state has extra data after its last record');
     if (type === RECORD.key || type === RECORD.leasedKey || type === RECORD.change) this.#addKey(type, body);
     else if (type === RECORD.lease || type === RECORD.inheritedLease) this.#addLease(body);
     else if (type === RECORD.session) this.#addSession(body);

@@ -1,6 +1,6 @@
 import type { LoadConnection, LoadTarget } from './target.ts';
 
-/** So many connections are opened at a time; each of them may listen to the signal, which warns of more than ten. */
+/** Connections opened in parallel. Each may add an abort listener, and Node warns above ten. */
 const AT_A_TIME = 10;
 
 /** Opens `count` connections; if one cannot be opened, closes the others and rejects with its error. */

@@ -5,7 +5,7 @@ import type { ProcessMeter, Recorder } from './recorder.ts';
 import type { RoundResult } from './result.ts';
 import type { LoadConnection } from './target.ts';
 
-/** How far a load has come. */
+/** The progress of a running load. */
 export interface LoadProgress {
   readonly phase: 'fill' | 'warm-up' | 'round';
   /** From 1; 0 outside of rounds. */
@@ -17,7 +17,7 @@ export interface LoadProgress {
   readonly failures: number;
 }
 
-/** What the parts of a load have in common. */
+/** The state shared by all phases of a load. */
 export interface LoadContext {
   readonly plan: LoadPlan;
   readonly connections: readonly LoadConnection[];
@@ -33,10 +33,10 @@ export interface LoadContext {
 }
 
 const PROGRESS_MS = 1000;
-/** What is still open after a signal, or after all patience, gets so long. */
+/** The extra wait for open operations after an abort, or after `drainMs` has passed. */
 const FINAL_DRAIN_MS = 1000;
 
-/** Tells every second how far a phase has come, until the returned function is called. */
+/** Reports a phase's progress every second, until the returned function is called. */
 export function reportProgress(
   { clock, onProgress }: LoadContext,
   phase: LoadProgress['phase'],
@@ -67,7 +67,7 @@ export async function waitAtMost(
   cancel?.();
 }
 
-/** Begins nothing more, and waits for what is open; how many operations were given up. */
+/** Stops the engine and waits for open operations; returns the number that were abandoned. */
 export async function drain({ clock, drainMs, aborted }: LoadContext, engine: Engine): Promise<number> {
   engine.stop();
   await waitAtMost(clock, drainMs, engine.drained, aborted);

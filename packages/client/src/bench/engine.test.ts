@@ -43,7 +43,7 @@ async function start({ inFlight, connections = 1, pacing = closedLoop, operation
 }
 
 describe('a closed loop', () => {
-  it('begins an operation whenever one has ended, and no more at a time than it is told', async () => {
+  it('begins an operation whenever one has ended, and no more at a time than configured', async () => {
     const engine = await start({ inFlight: 3 });
     await clock.advance(35);
     expect(starts.map(([, , at]) => at)).toEqual([0, 0, 0, 10, 10, 10, 20, 20, 20, 30, 30, 30]);
@@ -58,7 +58,7 @@ describe('a closed loop', () => {
     expect(counts).toEqual([6, 6]);
   });
 
-  it('lets a place rest after an error, so that it does not hammer', async () => {
+  it('pauses a slot after an error, so that it does not hammer', async () => {
     target.fate = () => ({ afterMs: 1, error: new Error('no') });
     await start({ inFlight: 1 });
     await clock.advance(100);
@@ -66,14 +66,14 @@ describe('a closed loop', () => {
     expect(starts.map(([, , at]) => at)).toEqual([0, 11, 22, 33, 44, 55, 66, 77, 88, 99]);
   });
 
-  it('is quiet when the operations have come to their end', async () => {
+  it('is drained when the operations run out', async () => {
     const engine = await start({ inFlight: 4, operations: 10 });
     await clock.until(engine.drained);
     expect(ends).toHaveLength(10);
     expect(clock.monotonicNow()).toBe(30);
   });
 
-  it('begins nothing once it was stopped, and is quiet when what was open has ended', async () => {
+  it('begins nothing once it was stopped, and is drained when the open operations have ended', async () => {
     const engine = await start({ inFlight: 2 });
     await clock.advance(15);
     engine.stop();
@@ -81,7 +81,7 @@ describe('a closed loop', () => {
     expect([starts.length, ends.length, clock.monotonicNow()]).toEqual([4, 4, 20]);
   });
 
-  it('tells nothing more once it was abandoned', async () => {
+  it('reports nothing once it was abandoned', async () => {
     const engine = await start({ inFlight: 2 });
     await clock.advance(15);
     engine.abandon();
@@ -91,13 +91,13 @@ describe('a closed loop', () => {
 });
 
 describe('an open loop', () => {
-  it('begins operations at their times, whatever becomes of those before', async () => {
+  it('begins operations at their times, regardless of earlier ones', async () => {
     await start({ inFlight: 10, pacing: openLoop(250, 0) });
     await clock.advance(15);
     expect(starts).toEqual([0, 4, 8, 12].map((at) => [at, at, at]));
   });
 
-  it('begins what was held up as soon as a place is free, and counts from when it was to begin', async () => {
+  it('starts a delayed operation as soon as a slot is free, and measures from its intended start', async () => {
     const pacing = openLoop(1000, 0);
     target.fate = ({ at }) => ({ afterMs: at === 0 ? 5 : 1 });
     await start({ inFlight: 1, pacing });
@@ -115,7 +115,7 @@ describe('an open loop', () => {
     expect(pacing.backlog(7.5)).toBe(4);
   });
 
-  it('tells how late it is itself, as after the process stood still', async () => {
+  it('reports its own lag, as after the process was paused', async () => {
     await start({ inFlight: 10, pacing: openLoop(100, 0) });
     await clock.advance(1);
     clock.freeze(24);
@@ -128,7 +128,7 @@ describe('an open loop', () => {
     ]);
   });
 
-  it('lets connections take turns, however few are busy', async () => {
+  it('uses connections round-robin, however few are busy', async () => {
     await start({ inFlight: 4, connections: 4, pacing: openLoop(50, 0) });
     await clock.advance(95);
     expect(target.taken.map(({ connection }) => connection)).toEqual([0, 1, 2, 3, 0]);
@@ -143,7 +143,7 @@ describe('an open loop', () => {
   });
 });
 
-describe('a target that does not keep to its side', () => {
+describe('a target that breaks its contract', () => {
   const only = (start: LoadConnection['start']): Engine =>
     new Engine({
       connections: [{ start, close: () => Promise.resolve() }],
@@ -151,7 +151,7 @@ describe('a target that does not keep to its side', () => {
       operations: { next: () => OPERATION },
     });
 
-  it('is told that it ended an operation twice', () => {
+  it('causes an error when it ends an operation twice', () => {
     let end: (error: unknown) => void = () => undefined;
     let begun = 0;
     const engine = only((_, done) => {
@@ -167,7 +167,7 @@ describe('a target that does not keep to its side', () => {
     expect([begun, ends.length]).toEqual([1, 1]);
   });
 
-  it('is told that it ended an operation while it was begun', () => {
+  it('causes an error when it ends an operation synchronously', () => {
     const engine = only((_, done) => {
       done(null);
     });

@@ -3,9 +3,11 @@ import type { OperationSource } from './operations.ts';
 import type { Pacing } from './pacing.ts';
 import type { Done, LoadConnection } from './target.ts';
 
-/** Whoever keeps account of a load. Times are in milliseconds on the load's clock. */
+/** Receives the start and end of each operation. Times are in milliseconds on the load's clock. */
 export interface LoadObserver {
-  /** It was possible from `possibleAt` on: when it was meant to begin, or when a place became free after that. */
+  /**
+   * `possibleAt` is the earliest possible start: the intended time, or later if no slot was free.
+   */
   onStart(intendedAt: number, possibleAt: number, startedAt: number): void;
   onDone(intendedAt: number, endedAt: number, error: unknown): void;
 }
@@ -20,7 +22,7 @@ export interface EngineOptions {
   readonly observer: LoadObserver;
 }
 
-/** A place for one open operation. */
+/** Holds one open operation. */
 interface Slot {
   readonly connection: LoadConnection;
   readonly done: Done;
@@ -28,17 +30,23 @@ interface Slot {
   intendedAt: number;
 }
 
-/** A place whose operation failed rests for so long, so that a system that refuses everything is not hammered. */
+/**
+ * A slot pauses this long after a failure, so that a system that rejects everything is not
+ * hammered.
+ */
 const ERROR_BACKOFF_MS = 10;
 
-/** Keeps operations going. It makes no promise, closure or timer per operation, for what it costs is in the figures. */
+/**
+ * The load generator's loop. It allocates no promise, closure or timer per operation, because its
+ * own cost ends up in the results.
+ */
 export class Engine {
   readonly #options: EngineOptions;
-  /** A ring, so that places, and with them connections, take turns. */
+  /** A ring buffer, so that slots, and with them connections, are used round-robin. */
   readonly #idle: Slot[];
   #idleFrom = 0;
   #idleCount: number;
-  /** Since when there has been an idle place. */
+  /** Since when at least one slot has been idle. */
   #idleSince = -Infinity;
   #open = 0;
   #stopped = false;
@@ -71,7 +79,7 @@ export class Engine {
     this.#checkDrained();
   }
 
-  /** The observer hears nothing more of operations that are still open. */
+  /** Stops, and no longer reports open operations to the observer. */
   abandon(): void {
     this.stop();
     this.#abandoned = true;
@@ -90,7 +98,7 @@ export class Engine {
     return slot;
   }
 
-  /** Begins what is due for as long as there are idle places. */
+  /** Starts due operations while there are idle slots. */
   #startDue(now: number): void {
     const { pacing } = this.#options;
     while (this.#idleCount > 0 && !this.#stopped) {

@@ -10,10 +10,10 @@ export interface Taken {
   readonly at: number;
 }
 
-/** What becomes of an operation, and how many milliseconds later; `never`: nothing. */
+/** The result of an operation and its delay in milliseconds; `never`: it does not end. */
 export type Behaviour = { readonly afterMs: number; readonly error?: unknown } | 'never';
 
-/** A system on virtual time whose behaviour a test writes; unless told otherwise it takes 10 ms for everything. */
+/** A scripted system on virtual time; by default every operation takes 10 ms. */
 export class FakeTarget implements LoadTarget {
   readonly taken: Taken[] = [];
   fate: (taken: Taken) => Behaviour = () => ({ afterMs: 10 });
@@ -53,7 +53,7 @@ export class FakeTarget implements LoadTarget {
   }
 }
 
-/** A meter that says: always at work. */
+/** A meter that reports full utilization. */
 export function busyMeter(clock: VirtualClock): { cpuSeconds(): number; activeMs(): number } {
   return { cpuSeconds: () => clock.monotonicNow() / 1000, activeMs: () => clock.monotonicNow() };
 }

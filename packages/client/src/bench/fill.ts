@@ -6,7 +6,10 @@ import { Recorder } from './recorder.ts';
 
 const IN_FLIGHT = 512;
 
-/** Puts every key once; how many seconds it took. Rejects with the first error, for the load would miss that key. */
+/**
+ * Puts every key once and returns the seconds taken. Rejects with the first error, because the load
+ * would miss that key.
+ */
 export async function fill(context: LoadContext): Promise<number> {
   const { plan, connections, clock, meter, aborted } = context;
   const startedAt = clock.monotonicNow();

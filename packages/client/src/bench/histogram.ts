@@ -23,8 +23,9 @@ export interface HistogramJson {
 }
 
 /**
- * Counts latencies from 1 µs to 1 h in buckets that grow with the latency, as HdrHistogram does (log-linear): whatever
- * a percentile comes to is at most 1/128 above the true one, and never below it. All in milliseconds.
+ * Counts latencies from 1 µs to 1 h in buckets that grow with the latency, as HdrHistogram does
+ * (log-linear): a reported percentile is at most 1/128 above the true one, and never below it. All
+ * in milliseconds.
  */
 export class Histogram {
   readonly #counts = new Float64Array(BUCKETS);
@@ -62,7 +63,10 @@ export class Histogram {
     if (time > this.#max) this.#max = time;
   }
 
-  /** The time that `percent` of the recorded ones do not exceed, from above; 0 if nothing was recorded. */
+  /**
+   * An upper bound for the latency that `percent` of the samples do not exceed; 0 if nothing was
+   * recorded.
+   */
   percentile(percent: number): number {
     if (!(percent > 0 && percent <= 100))
       throw invalidArgument(`expected a percentile above 0 and up to 100, got ${percent}`);
@@ -91,7 +95,7 @@ export class Histogram {
     return { subBuckets: SUB_BUCKETS, minMs: this.min, maxMs: this.#max, sumMs: this.#sum, buckets };
   }
 
-  /** Takes up what {@link Histogram.toJSON} gave. Throws `invalid_argument` if it is something else. */
+  /** Parses the output of {@link Histogram.toJSON}. Throws `invalid_argument` for anything else. */
   static fromJSON(json: unknown): Histogram {
     if (!isHistogram(json)) throw invalidArgument('not a histogram written by toJSON');
     const { minMs, maxMs, sumMs, buckets } = json;

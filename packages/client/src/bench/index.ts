@@ -1,5 +1,5 @@
 /**
- * Load for a cluster, or for anything to compare it with, and what it comes to.
+ * A load generator for a Seaworthy cluster, or for any system to compare it with.
  *
  * @packageDocumentation
  */

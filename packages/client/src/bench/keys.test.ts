@@ -27,7 +27,7 @@ describe('the keys', () => {
     expect(Buffer.from(writer.write(0)).toString()).toBe('bench/0000000000');
   });
 
-  it('come in turn', () => {
+  it('come in order', () => {
     expect(frequencies('sequential', 8)).toEqual(Array.from({ length: 8 }, () => PICKS / 8));
   });
 

@@ -5,7 +5,10 @@ const PREFIX = 'bench/';
 const ZERO = 48;
 const ZIPF_EXPONENT = 0.99;
 
-/** Writes key number so-and-so, always into the same bytes: `bench/` and the number, as long as keys are to be. */
+/**
+ * Formats key numbers as `bench/` and a zero-padded number of the planned key length, reusing one
+ * buffer.
+ */
 export class KeyWriter {
   readonly #bytes: Uint8Array;
   readonly #digits: number;

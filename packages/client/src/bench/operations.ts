@@ -4,7 +4,7 @@ import type { LoadPlan } from './plan.ts';
 import { seededRandom } from './random.ts';
 import type { Operation, OperationKind } from './target.ts';
 
-/** The operations of a load, one after the other; the one before is not valid any more. */
+/** Produces a load's operations. Each call of `next` invalidates the previous operation. */
 export interface OperationSource {
   /** Null when there are no more. */
   next(): Operation | null;
@@ -17,7 +17,7 @@ const READS: ReadonlySet<OperationKind> = new Set<OperationKind>([
   'range',
   'renew',
 ]);
-/** A value that is appended to grows up to about so many bytes, then a put begins it afresh. */
+/** An appended value grows to about this size; then a put resets it. */
 const MAX_GROWN_BYTES = 65_536;
 const MAX_APPENDS = 64;
 
@@ -31,7 +31,7 @@ export function fillOperations(plan: LoadPlan): OperationSource {
   };
 }
 
-/** Operations without end, as the plan says. */
+/** An endless stream of operations with the plan's mix and key distribution. */
 export function loadOperations(plan: LoadPlan): OperationSource {
   const random = seededRandom(plan.seed);
   const pickKind = kindPicker(plan.mix, random);
@@ -77,7 +77,10 @@ function kindPicker(mix: LoadPlan['mix'], random: ClientRandom): () => Operation
   };
 }
 
-/** Says of an append to a key whether it is time to begin its value afresh: values must not grow for ever. */
+/**
+ * Returns a predicate that says when an append must become a put, so that values do not grow
+ * without bound.
+ */
 function growthLimit({ keys, valueBytes }: LoadPlan): (key: number) => boolean {
   const limit = Math.max(2, Math.min(MAX_APPENDS, Math.floor(MAX_GROWN_BYTES / valueBytes)));
   const left = new Uint8Array(keys);

@@ -1,6 +1,6 @@
 /**
- * An object of somebody else's, read field by field. What is left out takes its default; what is wrong is noted in `faults`, so that all
- * mistakes can be told at once.
+ * Reads an untrusted options object field by field. A missing field takes its default; invalid ones
+ * are collected in `errors`, so that all mistakes can be reported at once.
  */
 export class OptionReader {
   readonly errors: string[];
@@ -56,7 +56,7 @@ export class OptionReader {
     return new OptionReader(this.#values.get(name) ?? otherwise, `${this.#path}${name}.`, this.errors);
   }
 
-  /** Notes every field that nobody asked for. */
+  /** Adds an error for every field that was not read. */
   rejectUnknown(): void {
     for (const name of this.#values.keys())
       if (!this.#known.has(name)) this.addError(`${this.#path}${name}: no such option`);

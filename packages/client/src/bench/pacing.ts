@@ -16,8 +16,9 @@ export const closedLoop: Pacing = {
 };
 
 /**
- * Open loop: `rate` operations per second begin at even distances, whatever became of those before. Latencies count
- * from these moments, so that the wait behind a stall counts too (coordinated omission).
+ * Open loop: `rate` operations per second begin at even intervals, regardless of earlier ones.
+ * Latencies count from these moments, so the wait behind a stall is included; this avoids
+ * coordinated omission.
  */
 export function openLoop(rate: number, startedAt: number): Pacing {
   const distanceMs = 1000 / rate;

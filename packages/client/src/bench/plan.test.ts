@@ -36,7 +36,7 @@ describe('a load plan', () => {
     expect(parsePlan({ mix, fill: !fill }).fill).toBe(!fill);
   });
 
-  it('tells all mistakes at once', () => {
+  it('reports all mistakes at once', () => {
     const text = complaint({ keys: 0, rate: -1, distribution: 'normal', rounds: 1.5, wings: 2 });
     for (const name of ['keys', 'rate', 'distribution', 'rounds', 'wings']) expect(text).toContain(name);
   });

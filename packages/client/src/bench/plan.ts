@@ -2,7 +2,7 @@ import { invalidArgument } from '../errors.ts';
 import { OptionReader } from './option-reader.ts';
 import { OPERATION_KINDS, type OperationKind } from './target.ts';
 
-/** How many of each kind of operation there are to so many of the others. */
+/** The relative weight of each kind of operation. */
 export type Mix = Partial<Record<OperationKind, number>>;
 
 const DISTRIBUTIONS = ['uniform', 'sequential', 'zipfian'] as const;
@@ -17,13 +17,19 @@ export interface LoadPlan {
   keyBytes: number;
   /** How many keys the operations are spread over. */
   keys: number;
-  /** `sequential` takes the keys in turn; with `zipfian`, few keys get most of the operations (exponent 0.99). */
+  /**
+   * `sequential` takes the keys in order; with `zipfian`, few keys get most of the operations
+   * (exponent 0.99).
+   */
   distribution: (typeof DISTRIBUTIONS)[number];
   /** Operations that are open at a time, over all connections; with a rate: at most. */
   inFlight: number;
-  /** What is in flight is spread evenly over so many connections. */
+  /** The open operations are spread evenly over this many connections. */
   connections: number;
-  /** Operations to begin per second, whatever becomes of them; null: the next one begins when one has ended. */
+  /**
+   * Operations to start per second (open loop); null starts the next one when one has ended (closed
+   * loop).
+   */
   rate: number | null;
   /** Load that is not measured, before the first round. */
   warmupSeconds: number;
@@ -36,10 +42,13 @@ export interface LoadPlan {
   fill: boolean;
 }
 
-/** A load as data; what is left out takes its default. */
+/** A load plan in which omitted fields take their defaults. */
 export type LoadPlanInput = { [Name in keyof LoadPlan]?: LoadPlan[Name] | undefined };
 
-/** Checks a plan and puts the defaults in place. Throws `invalid_argument`, which tells all mistakes at once. */
+/**
+ * Checks a plan and puts the defaults in place. Throws `invalid_argument`, which lists all mistakes
+ * at once.
+ */
 export function parsePlan(input: unknown): LoadPlan {
   const reader = new OptionReader(input);
   const mix = parseMix(reader);

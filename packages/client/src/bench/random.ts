@@ -1,6 +1,6 @@
 import type { ClientRandom } from '../system/ports.ts';
 
-/** Chance from a seed (mulberry32): the same seed gives the same numbers. */
+/** A seeded pseudo-random generator (mulberry32). */
 export function seededRandom(seed: number): ClientRandom {
   let state = seed >>> 0;
   return {

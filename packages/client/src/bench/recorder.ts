@@ -2,7 +2,7 @@ import type { LoadObserver } from './engine.ts';
 import { Histogram } from './histogram.ts';
 import { latenciesOf, type ErrorCounts, type RoundResult } from './result.ts';
 
-/** What the load program itself costs. Both only ever grow. */
+/** Measures the load generator's own cost. Both values are monotonic. */
 export interface ProcessMeter {
   /** User and system time. */
   cpuSeconds(): number;
@@ -16,7 +16,7 @@ interface Sample {
   readonly activeMs: number;
 }
 
-/** Keeps account of what happens between two moments. Times are in milliseconds on the load's clock. */
+/** Records the operations of one phase or round. Times are in milliseconds on the load's clock. */
 export class Recorder implements LoadObserver {
   readonly latency = new Histogram();
   readonly #lag = new Histogram();
@@ -32,7 +32,7 @@ export class Recorder implements LoadObserver {
   #backlog = 0;
   #end: Sample | undefined;
 
-  /** `paced`: operations begin at a rate, and how late they are is of interest. */
+  /** `paced`: operations start at a fixed rate, so their lag is recorded. */
   constructor(now: number, meter: ProcessMeter, paced: boolean, lastSuccessAt = now) {
     this.#meter = meter;
     this.#begin = this.#sample(now);
@@ -82,8 +82,8 @@ export class Recorder implements LoadObserver {
   }
 
   /**
-   * The time is over, with `backlog` operations that were to begin by now and have not. What ends later still counts
-   * for the latencies and errors, else the slowest would be missing.
+   * Ends the round, with `backlog` operations that were due but not started. Operations that finish
+   * later still count for latencies and errors; otherwise the slowest would be missing.
    */
   end(now: number, backlog: number): void {
     this.#backlog = backlog;

@@ -15,9 +15,9 @@ export interface Latencies {
 /** How many operations failed, by the code of their error. */
 export type ErrorCounts = Readonly<Record<string, number>>;
 
-/** What was measured in a stretch of time. */
+/** The measurements of one round. */
 export interface RoundResult {
-  /** How long it was. */
+  /** The round's duration. */
   readonly seconds: number;
   /** Operations that succeeded within it. */
   readonly operations: number;
@@ -48,7 +48,7 @@ export interface Spread {
 
 export interface LoadResult {
   readonly plan: LoadPlan;
-  /** Time it took to put every key; null if that was not asked for. */
+  /** Time it took to put every key; null if that was not requested. */
   readonly fillSeconds: number | null;
   readonly rounds: readonly RoundResult[];
   /** Null if there was no round in which anything succeeded. */
@@ -58,7 +58,7 @@ export interface LoadResult {
   readonly errors: ErrorCounts;
   readonly latencyMs: Latencies | null;
   readonly histogram: HistogramJson;
-  /** The signal came before the end. */
+  /** Whether the load was aborted before its end. */
   readonly interrupted: boolean;
 }
 
@@ -74,7 +74,7 @@ export function latenciesOf(histogram: Histogram): Latencies | null {
   };
 }
 
-/** What all rounds come to. */
+/** Aggregates all rounds. */
 export function summarize(
   plan: LoadPlan,
   fillSeconds: number | null,

@@ -4,7 +4,7 @@ import { loadOperations } from './operations.ts';
 import { closedLoop, openLoop } from './pacing.ts';
 import { Recorder } from './recorder.ts';
 
-/** Warm-up and rounds: stretches of one load that goes on without a pause, each with a recorder of its own. */
+/** Runs the warm-up and the rounds as phases of one continuous load, each with its own recorder. */
 export class Rounds implements LoadObserver {
   readonly #context: LoadContext;
   readonly #done: Recorder[] = [];
@@ -48,7 +48,7 @@ export class Rounds implements LoadObserver {
     this.#recorder.onDone(intendedAt, endedAt, error);
   }
 
-  /** Tells of the round that ended last, if there is one. */
+  /** Reports the round that ended last, if there is one. */
   #report(): void {
     const recorder = this.#done.at(-1);
     if (recorder !== undefined) this.#context.onRound(recorder.result(), this.#done.length);

@@ -37,7 +37,7 @@ async function failure(promise: Promise<unknown>): Promise<unknown> {
 const first = (result: LoadResult): RoundResult => result.rounds[0] as RoundResult;
 
 describe('a load in a closed loop', () => {
-  it('comes to places divided by latency, in every round', async () => {
+  it('reaches concurrency divided by latency, in every round', async () => {
     const result = await run();
     expect(result.rounds).toHaveLength(3);
     for (const round of result.rounds) {
@@ -91,7 +91,7 @@ describe('a load in a closed loop', () => {
 });
 
 describe('a load at a rate', () => {
-  it('comes to the rate where the system can keep up', async () => {
+  it('reaches the rate where the system can keep up', async () => {
     const round = first(await run({ rate: 100 }));
     expect(round.opsPerSecond).toBeCloseTo(100, 0);
     expect(round.latencyMs?.max).toBe(10);
@@ -99,7 +99,8 @@ describe('a load at a rate', () => {
   });
 
   it('counts the wait behind a stall: coordinated omission', async () => {
-    // A place is held for 500 ms by one operation of 200; those behind it were to begin at their own times.
+    // A slot is held for 500 ms by one operation of 200; those behind it were to begin at their own
+    // times.
     target.fate = ({ at }) => ({ afterMs: at === 500 ? 500 : 1 });
     const round = first(await run({ rate: 100, inFlight: 1, warmupSeconds: 0, rounds: 1 }));
     const times = round.latencyMs;
@@ -109,7 +110,7 @@ describe('a load at a rate', () => {
     expect(round.operations).toBe(200);
   });
 
-  it('tells by how much a rate was missed that is out of reach', async () => {
+  it('reports by how much an unreachable rate was missed', async () => {
     const result = await run({ rate: 1000, inFlight: 1, warmupSeconds: 0, seconds: 1, rounds: 2 });
     expect(result.rounds.map(({ opsPerSecond }) => Math.round(opsPerSecond / 10))).toEqual([10, 10]);
     expect(result.rounds.map(({ backlog }) => Math.round(backlog / 100))).toEqual([9, 18]);
@@ -239,7 +240,7 @@ describe('a signal', () => {
     expect(clock.monotonicNow()).toBe(1300);
   });
 
-  it('reaches whoever opens a connection', async () => {
+  it('is passed to the target when it opens a connection', async () => {
     const interruption = new AbortController();
     target.onOpen = (_, signal) =>
       new Promise((_resolve, reject) => {
@@ -254,7 +255,7 @@ describe('a signal', () => {
   });
 });
 
-describe('reports on the way', () => {
+describe('progress reports', () => {
   it('come every second, and at the end of every round', async () => {
     const progress: LoadProgress[] = [];
     const rounds: [number, number][] = [];

@@ -15,7 +15,10 @@ export interface RunOptions {
   readonly clock?: ClientClock | undefined;
   /** Default: this process. */
   readonly meter?: ProcessMeter | undefined;
-  /** Ends the load; what was measured until then is the result. While connections are opened: rejects. */
+  /**
+   * Ends the load early, with the measurements so far as the result. An abort while connections are
+   * being opened rejects instead.
+   */
   readonly signal?: AbortSignal | undefined;
   /** How long operations that are open at the end may take until they count as `unanswered`. Default 10 000. */
   readonly drainMs?: number | undefined;
@@ -26,9 +29,10 @@ export interface RunOptions {
 }
 
 /**
- * Puts `target` under the load of `plan` and measures what becomes of it. Warm-up and rounds follow one another
- * without a pause. Rejects with `invalid_argument` if the plan is not sound, and with the target's error if a
- * connection cannot be opened or a key cannot be filled; later errors are counted.
+ * Puts `target` under the load of `plan` and measures throughput and latency. Warm-up and rounds
+ * follow one another without a pause. Rejects with `invalid_argument` if the plan is invalid, and
+ * with the target's error if a connection cannot be opened or a key cannot be filled; later errors
+ * are counted.
  */
 export async function runLoad(
   plan: LoadPlanInput,

@@ -90,7 +90,7 @@ describe('a cluster under load', () => {
     });
   });
 
-  it('that refuses for good is told by its code', async () => {
+  it('that refuses permanently is reported by its error code', async () => {
     world.server(1).onRequest = (received) => {
       const { op } = received.command.request;
       received.reply(op === 'put' ? refusal('value_too_large') : world.store.apply(received.bytes));

@@ -21,7 +21,7 @@ export function seaworthyTarget(options: ClientOptions): LoadTarget {
   };
 }
 
-/** The signal ends the attempt, but not a client that stands. */
+/** Connects; the signal aborts the attempt but does not close a client that has connected. */
 async function connectUnless(signal: AbortSignal | undefined, options: ClientOptions): Promise<Client> {
   const attempt = new AbortController();
   const abort = (): void => {

@@ -26,7 +26,7 @@ export function parseShape(text: string): Mix {
   return mix;
 }
 
-/** A mix in the words that {@link parseShape} reads. */
+/** Formats a mix in the syntax that {@link parseShape} reads. */
 export function describeShape(mix: Mix): string {
   const parts = Object.entries(mix);
   return parts.length === 1

@@ -1,5 +1,5 @@
 /**
- * What a load consists of:
+ * The kinds of operation in a load:
  * - `put` sets `key` to `value`;
  * - `append` adds `value` to the end of what `key` holds;
  * - `cas` sets `key` to `value` if that is what it holds already, so that each one is a write that succeeds;
@@ -30,15 +30,19 @@ export interface Operation {
   readonly value: Uint8Array;
 }
 
-/** Called once per operation, and never from within `start`: with null if it succeeded, else with what went wrong. */
+/**
+ * Called once per operation, and never from within `start`: with null if it succeeded, else with
+ * the error.
+ */
 export type Done = (error: unknown) => void;
 
 /** One connection to a system under load; takes any number of operations at a time. */
 export interface LoadConnection {
   /**
-   * Begins an operation. It takes a callback rather than giving a promise, so that the load program itself costs
-   * little. The `code` of an error, if it has one, is what the error is counted under; a refused `cas` and a read
-   * that finds nothing are errors too, for the figures would otherwise be those of another operation.
+   * Starts an operation. It takes a callback instead of returning a promise, to keep the load
+   * generator cheap. Errors are counted by their `code`, if they have one. A refused `cas` and a
+   * read that finds nothing are errors too; otherwise the results would measure a different
+   * operation.
    */
   start(operation: Operation, done: Done): void;
   /** Called when no operation is open any more, or when those that are have been given up. */
@@ -48,13 +52,13 @@ export interface LoadConnection {
 /** A system that can be put under load: a cluster, or anything to compare it with. */
 export interface LoadTarget {
   /**
-   * Opens one more connection. Rejects if the system cannot be reached, and may reject once the signal is aborted,
-   * which means nothing to a connection that stands.
+   * Opens one more connection. Rejects if the system cannot be reached, and may reject once the
+   * signal is aborted, which does not affect an established connection.
    */
   open(signal?: AbortSignal): Promise<LoadConnection>;
 }
 
-/** An answer that came, but is not the one that the load is about. */
+/** The system answered, but not with the result that the load is meant to measure. */
 export class LoadError extends Error {
   override readonly name = 'LoadError';
   readonly code: 'cas_refused' | 'no_such_key' | 'no_lease';

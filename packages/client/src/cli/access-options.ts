@@ -5,7 +5,7 @@ import type { ClientOptions } from '../options.ts';
 import { UsageError, type CliIo } from './io.ts';
 import { promptPassword } from './password.ts';
 
-/** How the command line reaches servers, and who it is to them. */
+/** The TLS settings and credentials of the command line. */
 export type AccessOptions = Pick<ClientOptions, 'tls' | 'user' | 'password' | 'token'>;
 
 export interface AccessFlags {
@@ -13,13 +13,16 @@ export interface AccessFlags {
   readonly user?: string;
 }
 
-/** A variable that is set to something. */
+/** The value of an environment variable; undefined if it is unset or empty. */
 export function textIn(env: CliIo['env'], name: string): string | undefined {
   const text = env[name];
   return text === '' ? undefined : text;
 }
 
-/** Reads what the flags and variables name, and asks for a password that is missing. */
+/**
+ * Reads certificates and credentials from flags and environment, and prompts for a missing
+ * password.
+ */
 export async function accessOf({ tlsDir, user }: AccessFlags, io: CliIo): Promise<AccessOptions> {
   const tls = tlsDir === undefined ? {} : { tls: readTls(tlsDir) };
   if (user !== undefined) {

@@ -5,29 +5,29 @@ import type { CallOptions } from '../options.ts';
 import type { CliIo, OnSignal } from './io.ts';
 import type { Printer } from './output/printer.ts';
 
-/** What the commands work with. */
+/** The services that a command gets from the command line or the REPL. */
 export interface CommandContext {
   readonly client: () => Client;
   readonly printer: () => Printer;
-  /** What stands for the value `-`. */
+  /** Reads the data for an argument given as `-`. */
   readonly readStdin: () => Promise<Uint8Array>;
-  /** Where lines come from that are to be imported. */
+  /** The input stream of `import`. */
   readonly stdin: () => Readable;
-  /** A password that is to be set, from the terminal or else standard input. */
+  /** Reads a new password from the terminal, or else from standard input. */
   readonly newPassword: (user: string) => Promise<string>;
-  /** The command ended with this code. */
+  /** Sets the exit code. */
   readonly exit: (code: number) => void;
-  /** Ends the command before its time. */
+  /** Aborted when the REPL cancels the command. */
   readonly signal: () => AbortSignal | undefined;
-  /** How long a command may take, if the user said so. */
+  /** The timeout, if the user gave one. */
   readonly timeoutMs: () => number | undefined;
   /** Where progress is shown. */
   readonly stderr: CliIo['stderr'];
-  /** As {@link CliIo.onInterrupt}, where the command is all that runs. */
+  /** As {@link CliIo.onInterrupt}; absent in the REPL. */
   readonly onInterrupt?: CliIo['onInterrupt'];
-  /** As {@link CliIo.onSignal}; in the prompt, Ctrl-C is one of them. */
+  /** As {@link CliIo.onSignal}; in the REPL, Ctrl-C counts as SIGINT. */
   readonly onSignal: OnSignal;
-  /** Whether the command has the terminal to itself, and not a prompt. */
+  /** False in the REPL, which keeps the terminal for itself. */
   readonly ownsTerminal: boolean;
 }
 

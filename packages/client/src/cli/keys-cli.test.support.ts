@@ -10,7 +10,7 @@ export interface KeysCli extends AsyncDisposable {
   readonly endpoint: string;
   readonly run: (options: Run) => Promise<RunOutput>;
   readonly cli: (...args: string[]) => Promise<RunOutput>;
-  /** What a command that must succeed printed. */
+  /** The output of a command that must succeed. */
   readonly out: (...args: string[]) => Promise<string>;
 }
 

@@ -2,7 +2,7 @@ import { Command, CommanderError } from 'commander';
 import { EXIT, type CliIo, type ExitCode } from './io.ts';
 import type { Printer } from './output/printer.ts';
 
-/** The code for an error; commander has printed its own already. */
+/** Reports an error and returns its exit code; commander has already printed its own errors. */
 export function codeOf(error: unknown, printer: Printer): ExitCode {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   return printer.error(error);

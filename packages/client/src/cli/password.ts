@@ -7,15 +7,15 @@ interface Terminal {
   setRawMode?(isRaw: boolean): unknown;
 }
 
-/** Asks for a password on the terminal, without showing it. */
+/** Prompts for a password on the terminal, without echo. */
 export async function promptPassword(io: Pick<CliIo, 'stdin' | 'stderr'>, question: string): Promise<string> {
   const { stdin, stderr } = io;
   const terminal = stdin as Terminal;
   if (terminal.isTTY !== true)
     throw new UsageError(
-      'a password is needed, and there is no terminal to ask for it: set SEAWORTHY_PASSWORD',
+      'a password is needed, and there is no terminal to prompt for it: set SEAWORTHY_PASSWORD',
     );
-  // First, so that nothing that is typed at once is shown.
+  // Before the prompt, so that characters typed right away are not echoed.
   terminal.setRawMode?.(true);
   stderr.write(question);
   let password = '';

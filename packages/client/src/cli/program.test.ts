@@ -169,7 +169,7 @@ describe('a failure', () => {
     });
   });
 
-  it('is JSON where that is asked for', async () => {
+  it('is JSON with --json', async () => {
     server.onRequest = () => undefined;
     const { code, stderr } = await cli('--json', '--timeout', '100ms', 'put', 'k', 'v');
     expect(code).toBe(1);
@@ -214,13 +214,13 @@ describe('wrong usage', () => {
     expect(server.received).toEqual([]);
   });
 
-  it('is told in JSON where that is asked for', async () => {
+  it('is reported as JSON with --json', async () => {
     const { code, stderr } = await cli('--json', 'get');
     expect(code).toBe(2);
     expect(JSON.parse(stderr)).toEqual({ error: "missing required argument 'key'", code: 'usage' });
   });
 
-  it('is not to ask for help or the version', async () => {
+  it('does not include --help or --version', async () => {
     const help = await cli('--help');
     expect(help.code).toBe(0);
     expect(help.stdout).toContain('Exit codes');
@@ -286,7 +286,7 @@ describe('the prompt, fed from a pipe', () => {
     expect(stdout).toContain('--absent');
   });
 
-  it('answers in JSON where that is asked for', async () => {
+  it('answers in JSON with --json', async () => {
     const { stdout } = await run({ args: ['--json'], stdin: 'put k v\nget k\n' });
     expect(
       stdout

@@ -28,12 +28,12 @@ interface GlobalOptions {
 export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
   let client: Client | undefined;
   let exitCode: number = EXIT.ok;
-  // Known before the options are parsed, for mistakes in them are reported in that form too.
+  // Determined before parsing, because errors in the options are reported as JSON too.
   const printer = new Printer(io, optionsIn(args).includes('--json'));
   const program = globalProgram(io, printer);
   const options = (): GlobalOptions => program.opts<GlobalOptions>();
   let access: AccessOptions = {};
-  // Before any command begins: a password may have to be asked for.
+  // Runs before every command, because it may have to prompt for a password.
   program.hook('preAction', async (_, command) => {
     if (command.name() !== 'completion') access = await accessOf(options(), io);
   });
@@ -64,7 +64,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     exit: (code) => (exitCode = code),
   });
   addCompletion(program, (text) => printer.text(text));
-  // So that a command that does not exist comes to the action, and not to its complaint about too many arguments.
+  // Lets an unknown command reach this action instead of commander's "too many arguments" error.
   program.allowExcessArguments().action(async () => {
     const [command] = program.args;
     if (command !== undefined) throw new UsageError(`unknown command '${command}'; see seaworthy --help`);
@@ -81,7 +81,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   }
 }
 
-/** What stands behind `--` is not for this program. */
+/** Arguments after `--` belong to a subprocess. */
 function optionsIn(args: readonly string[]): readonly string[] {
   const end = args.indexOf('--');
   return end < 0 ? args : args.slice(0, end);
@@ -121,12 +121,12 @@ function globalProgram(io: CliIo, printer: Printer): Command {
     )
     .option(
       '--tls-dir <dir>',
-      'directory with ca.crt and, to be known by a certificate, tls.crt and tls.key; also SEAWORTHY_TLS_DIR',
+      'directory with ca.crt and, for a client certificate, tls.crt and tls.key; also SEAWORTHY_TLS_DIR',
       textIn(io.env, 'SEAWORTHY_TLS_DIR'),
     )
     .option(
       '--user <name>',
-      'who you are, where access control is on; also SEAWORTHY_USER. The password is SEAWORTHY_PASSWORD, or asked for. Or set SEAWORTHY_TOKEN',
+      'your user name, if access control is on; also SEAWORTHY_USER. The password is SEAWORTHY_PASSWORD, or prompted for. Or set SEAWORTHY_TOKEN',
       textIn(io.env, 'SEAWORTHY_USER'),
     )
     .option('--json', 'print JSON, one object per line')

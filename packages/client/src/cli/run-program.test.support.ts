@@ -9,9 +9,9 @@ export interface Run {
   readonly tty?: boolean;
   /** Types on the terminal; by default everything at once. */
   readonly type?: (keys: PassThrough, screen: () => string) => Promise<void>;
-  /** Gets the way to press Ctrl-C once somebody listens to it. */
+  /** Receives a function that presses Ctrl-C, once the command listens for it. */
   readonly onInterruptible?: (interrupt: () => void) => void;
-  /** Gets the way to send a signal once somebody listens to them. */
+  /** Receives a function that sends a signal, once the command listens for signals. */
   readonly onSignalable?: (send: (signal: NodeJS.Signals) => void) => void;
   readonly env?: Readonly<Record<string, string>>;
 }

@@ -16,7 +16,10 @@ export function exitCodeOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }
 
-/** A terminal sends Ctrl-C and Ctrl-\ to all processes in front of it; they must not get them twice. */
+/**
+ * A terminal sends Ctrl-C and Ctrl-\ to the whole foreground process group; forwarding them would
+ * deliver them twice.
+ */
 export function reachesChildren(signal: NodeJS.Signals): boolean {
   return (signal === 'SIGINT' || signal === 'SIGQUIT') && [0, 1, 2].some((descriptor) => isatty(descriptor));
 }

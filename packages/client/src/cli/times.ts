@@ -5,7 +5,7 @@ import type { CliIo } from './io.ts';
 const EXPECTED = 'Expected a time such as 500ms, 5s or 1m.';
 const DAY_MS = 86_400_000;
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-/** No server on the other side of a network answers within less. */
+/** A unitless time below this was probably meant in seconds: no remote server answers that fast. */
 const LIKELY_SECONDS = 100;
 
 export interface TimeLimits {
@@ -25,7 +25,10 @@ function parseTime(text: string, { minMs = 0, maxMs = MAX_TIMER_MS }: TimeLimits
   return ms;
 }
 
-/** The same, for the option `name`; says so where a time without a unit was hardly meant in milliseconds. */
+/**
+ * A parser for the time option `name`; warns if a time without a unit was probably not meant in
+ * milliseconds.
+ */
 export function timeParser(
   name: string,
   stderr: CliIo['stderr'],
@@ -50,7 +53,7 @@ function millisecondsOf(text: string): number {
   return Number(match?.[1]) * (UNITS[match?.[2] ?? 'ms'] ?? 1);
 }
 
-/** Milliseconds for people. */
+/** Formats milliseconds in a readable unit. */
 export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   if (ms < 2 * DAY_MS) return `${Number((ms / 1_000).toFixed(1))} s`;

@@ -2,7 +2,7 @@ import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
 import { ClusterIdentity, type OnClusterChange } from './cluster-identity.ts';
 
-/** What a client has learned about its servers; shared by its connections. */
+/** A client's cache of node names, member addresses and recent failures; shared by its channels. */
 export class AddressBook {
   readonly cluster: ClusterIdentity;
   readonly #nodes = new Map<Endpoint, string>();
@@ -18,12 +18,12 @@ export class AddressBook {
     });
   }
 
-  /** Where the members are reached, as the server said that answered last and knew a leader. */
+  /** The members' client addresses, from the latest welcome of a server that knew a leader. */
   get memberUrls(): readonly string[] {
     return this.#memberUrls;
   }
 
-  /** Notes who answers at `endpoint`. Throws if it belongs to a cluster that the client does not work with. */
+  /** Records which node answers at `endpoint`. Throws if the node belongs to another cluster. */
   learn(endpoint: Endpoint, welcome: Welcome, now: number, maySwitch = false): void {
     this.cluster.admit(endpoint, welcome, now, maySwitch);
     const {
@@ -49,7 +49,9 @@ export class AddressBook {
     return latest;
   }
 
-  /** What others say about `endpoint` is not believed until `until`, for it has just failed us. */
+  /**
+   * Marks `endpoint` as recently failed: leader hints that point to it are ignored until `until`.
+   */
   suspect(endpoint: Endpoint, until: number): void {
     this.#suspects.set(endpoint, until);
   }

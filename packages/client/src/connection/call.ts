@@ -12,36 +12,40 @@ import type {
 import { commandBytes, stampSession, writeCommand } from '../wire/index.ts';
 import { Pending, type FailureSource, type PendingOptions } from './pending.ts';
 
-/** What is to become of a call after an answer: it has its result; it waits for another; it is sent again; its session is gone. */
+/**
+ * A call's state after a reply: `settled`; `open`, more replies follow; `again`, it must be resent;
+ * `expired`, its session is gone.
+ */
 export type Verdict = 'settled' | 'open' | 'again' | 'expired';
 
 export interface CallOptions extends PendingOptions {
   readonly request: Request;
-  /** What the promise resolves to. */
+  /** Converts the answer to the promise's result. */
   readonly toResult: (answer: Answer) => unknown;
-  /** The way it takes. */
+  /** The channel that carries the call. */
   readonly channel: FailureSource;
 }
 
-/** An answer may take so many times as long as the latest one did. */
+/** A reply is expected to take at most this multiple of the latest latency. */
 const LATENCY_MARGIN = 2;
 
-/** Shared by all clients of the process, so that it fills up. Nobody but calls has pieces of it. */
+/** Shared by all clients of the process, so that it fills up. Only calls hold pieces of it. */
 const slab = new Slab();
 
 /**
- * One request from its making to its result, over as many attempts as it takes. It alone decides what is known of its
- * effect: an attempt that was handed to a socket and got no clear answer may take effect at any later time, so only an
- * answer that belongs to the very same command can make the outcome certain again (thesis §6.3).
+ * One request across all its retries, with outcome tracking: it prevents reporting "did not happen"
+ * for a write that may still happen. An attempt that reached a socket and got no definite reply may
+ * take effect at any later time, so only a reply to the very same command makes the outcome certain
+ * again (thesis §6.3).
  */
 export class Call extends Pending {
   readonly request: Request;
   readonly bytes: Uint8Array;
-  /** Set where a trace of it is recorded. */
+  /** Set if the call is traced. */
   trace: TraceContext | undefined;
   /** Calls are sent in this order. */
   order = 0;
-  /** Attempts that ended without a clear answer, so far. */
+  /** The number of attempts that ended without a definite reply. */
   indeterminateAttempts = 0;
   #attemptOpen = false;
   #idempotencyKey: IdempotencyKey | undefined;
@@ -59,12 +63,12 @@ export class Call extends Pending {
     this.#channel = options.channel;
   }
 
-  /** The session and number that make sending this call again harmless; undefined for none. */
+  /** The session and sequence number that make a retry harmless; undefined without a session. */
   get idempotencyKey(): IdempotencyKey | undefined {
     return this.#idempotencyKey;
   }
 
-  /** Makes this call one of a session's. Never after an attempt whose effect is unknown. */
+  /** Assigns the call to a session. Not allowed after an attempt whose effect is unknown. */
   join(session: Session): IdempotencyKey {
     if (this.mayHaveHappened)
       throw new Error('a command that may have taken effect was given a second identity');
@@ -74,8 +78,9 @@ export class Call extends Pending {
   }
 
   /**
-   * Whether an attempt that begins at `now` is of no use where answers take `answerMs`: it would only make the outcome uncertain.
-   * Whoever has most of its time left may try in any case, and whoever may have taken effect is to find out.
+   * Deadline-aware load shedding: whether a write sent at `now` would probably miss its deadline,
+   * and so only make its outcome unknown. A call with over half its time left is always sent, and
+   * so is one that may have taken effect and must find out.
    */
   isTooLate(now: number, latencyMs: number): boolean {
     const leftMs = this.deadline - now;
@@ -86,8 +91,9 @@ export class Call extends Pending {
   /** The bytes for an attempt that begins now. */
   beginAttempt(): Uint8Array {
     if (this.#idempotencyKey !== undefined && this.indeterminateAttempts === 0) {
-      // As long as no copy of it is about, the command takes the latest floor along, or the answers that the server
-      // keeps would pile up behind a long queue. Afterwards, the bytes stay as they are.
+      // While no earlier copy can be in flight, the command carries the latest floor; otherwise the
+      // server's cached answers would pile up behind a long queue. After that the bytes must not
+      // change.
       stampSession(this.bytes, {
         ...this.#idempotencyKey,
         floor: this.#session?.floor ?? this.#idempotencyKey.floor,
@@ -115,8 +121,9 @@ export class Call extends Pending {
   }
 
   /**
-   * Ends the call if it may have taken effect in the cluster that the client leaves: the next one cannot tell. Unless the next one is a
-   * successor, it also ends a call that may name revisions or leases, which are those of other clients there.
+   * Fails the call if it may have taken effect in the old cluster, because the new one cannot
+   * deduplicate it. Unless the new cluster is a successor, also fails a call that may name
+   * revisions or leases, which belong to other clients there.
    */
   leaveCluster(error: SeaworthyError, isSuccessor: boolean): void {
     const { op } = this.request;
@@ -152,7 +159,10 @@ export class Call extends Pending {
     return this.changes && (this.#attemptOpen || this.indeterminateAttempts > 0);
   }
 
-  /** Opening a session changes the store too, but a session that nobody knows of changes nothing for anybody. */
+  /**
+   * Whether the call writes. Opening a session does not count: a session that no client uses has no
+   * visible effect.
+   */
   get changes(): boolean {
     const { op } = this.request;
     return op !== 'get' && op !== 'query' && op !== 'watch' && op !== 'open-session';

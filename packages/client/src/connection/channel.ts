@@ -14,13 +14,13 @@ export interface ChannelHooks {
   onConnect(endpoint: Endpoint, welcome: Welcome): void;
   onDisconnect(endpoint: Endpoint, welcome: Welcome, error: SeaworthyError): void;
   onLeader(node: string): void;
-  /** The call had no effect, for its session is not known any more. */
+  /** The call had no effect, because the server no longer knows its session. */
   onSessionExpired(call: Call): void;
 }
 
 /**
- * The way that calls take: a queue, the connection in use, and the search for one when there is none. Calls made in
- * one turn of the event loop leave in one frame.
+ * Request batching over one connection: a queue of calls, the link in use, and the search for a new
+ * link when it fails. Calls made in one tick of the event loop are sent in one frame.
  */
 export class Channel implements LinkOwner {
   readonly #options: LeaderFinderOptions;
@@ -28,7 +28,7 @@ export class Channel implements LinkOwner {
   readonly #finder: LeaderFinder;
   readonly #probe: LeaderProbe;
   readonly #readyWaits = new Set<ReadyWait>();
-  /** Links that are used no more, but still owe answers. */
+  /** Links that take no new calls but still owe replies. */
   readonly #draining = new Set<Link>();
   readonly #delays = new Map<Call, Cancel>();
   #queue: Call[] = [];
@@ -58,7 +58,7 @@ export class Channel implements LinkOwner {
     });
   }
 
-  /** Why there is no connection, where that is so and known. */
+  /** The reason for having no connection; undefined while connected, or if none is known. */
   get failure(): SeaworthyError | undefined {
     return this.#current === undefined ? (this.#options.book.cluster.mismatch ?? this.#failure) : undefined;
   }
@@ -68,13 +68,13 @@ export class Channel implements LinkOwner {
     this.#enqueue(call);
   }
 
-  /** Ends a call that stays open. */
+  /** Cancels a watch on the server. */
   endWatch(call: Call): void {
     this.#current?.endWatch(call);
     for (const link of this.#draining) link.endWatch(call);
   }
 
-  /** Settles `wait` once a connection stands. */
+  /** Settles `wait` once the channel is connected. */
   whenReady(wait: ReadyWait): void {
     if (this.#current !== undefined) {
       wait.succeed();
@@ -84,7 +84,9 @@ export class Channel implements LinkOwner {
     this.#finder.start();
   }
 
-  /** The client changes over to another cluster: drops the connections to the old one, and gives back all calls that are open. */
+  /**
+   * Drops the connections to the old cluster when the client switches, and returns all open calls.
+   */
   leaveCluster(error: SeaworthyError): readonly Call[] {
     for (const link of [...this.#draining]) link.abort(error);
     this.#current?.abort(error);
@@ -166,7 +168,10 @@ export class Channel implements LinkOwner {
     else if (this.#queue.length > 0) this.#finder.start();
   }
 
-  /** A call whose attempt was clearly refused goes back in line; after an unclear answer, and as long as an upgrade takes, it waits. */
+  /**
+   * Requeues a definitely rejected call at once; backs off after an indeterminate reply and during
+   * an upgrade.
+   */
   #retry(call: Call, refusal: ErrorReply | undefined): void {
     const isUpgrade = refusal?.code === 'upgrade_incomplete';
     if (!isUpgrade && refusal?.code !== 'outcome_unknown' && refusal?.code !== 'internal') {
@@ -186,7 +191,7 @@ export class Channel implements LinkOwner {
     this.#delays.set(call, cancel);
   }
 
-  /** What a refusal says about the server that gave it. */
+  /** Pauses, or leaves the server, if the error is about the server and not about the request. */
   #reactToRefusal(link: Link, refusal: ErrorReply): void {
     const error = new SeaworthyError(refusal.code, `${link.endpoint}: ${refusal.message}`);
     if (refusal.code === 'busy') this.#pauseSending();
@@ -217,7 +222,7 @@ export class Channel implements LinkOwner {
     this.#flushSoon();
   }
 
-  /** `link` leads to the leader, to which a follower has passed requests on so far. */
+  /** Switches from a forwarding follower to `link`, which leads to the leader. */
   #moveTo(link: Link): void {
     const follower = this.#current;
     if (follower !== undefined) {
@@ -283,7 +288,10 @@ export class Channel implements LinkOwner {
     this.#queue.splice(0, taken);
   }
 
-  /** Moves calls from the queue into `batch` for as long as they fit into one frame; returns the place reached. */
+  /**
+   * Moves calls from the queue into `batch` for as long as they fit into one frame; returns the
+   * next queue index.
+   */
   #fill(
     batch: Call[],
     from: number,

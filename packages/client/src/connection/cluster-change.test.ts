@@ -145,7 +145,7 @@ describe('a watch whose only endpoint dies', () => {
   );
 });
 
-it('keeps the connection of a watch where the server refuses the request for a sign of life', async () => {
+it('keeps the connection of a watch where the server refuses the heartbeat', async () => {
   const world = new World(1);
   const server = world.server(1);
   const refusal = { code: 'permission_denied', message: '', leader: null, leaderUrl: null } as const;

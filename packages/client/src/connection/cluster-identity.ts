@@ -2,9 +2,15 @@ import { SeaworthyError } from '../errors.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
 
-/** Another cluster must answer for so long, and the client's own not at all, before the client goes on with it. */
+/**
+ * Another cluster must answer for this long, and the client's own not at all, before the client
+ * switches to it.
+ */
 const CONFIRM_MS = 1_000;
-/** A cluster whose servers were silent for so long is given up for any other of its name. */
+/**
+ * After this long without an answer from its cluster, the client accepts any other cluster of the
+ * same name.
+ */
 const ABANDON_AFTER_MS = 30_000;
 
 /** `isSuccessor`: the other cluster was restored or recovered later, so that no revision or id of the old one means anything there. */
@@ -18,12 +24,16 @@ interface Candidate {
 }
 
 /**
- * Which cluster a client works with. Another one of the same name is either its replacement, or a mistake: a wrong endpoint, or a
- * wiped node that runs alone. The client changes over only when its own cluster has stopped answering, and the other one was
- * restored or recovered later, answers at every endpoint, or has been the only one for long.
+ * Cluster identity check. It keeps a client from writing to the wrong cluster, or from using
+ * sessions, leases and revisions of one cluster in another.
+ *
+ * Another cluster of the same name is either a replacement or a mistake: a wrong endpoint, or a
+ * wiped node that runs alone. The client switches only when its own cluster has stopped answering,
+ * and the other one was restored or recovered later, answers at every endpoint, or has been the
+ * only one for a long time.
  */
 export class ClusterIdentity {
-  /** Whether the connection for writes stands. The client does not change over as long as it does. */
+  /** Whether the write channel is connected. The client never switches while it is. */
   isConnected = false;
   readonly #endpoints: readonly Endpoint[];
   readonly #onChange: OnClusterChange;
@@ -45,7 +55,7 @@ export class ClusterIdentity {
     return this.#mismatch;
   }
 
-  /** Whether a server belongs to the client's cluster, as far as it tells. */
+  /** Whether a server belongs to the client's cluster, judging by its welcome. */
   includes({ cluster, identity, floor = 0 }: Welcome): boolean {
     if (this.#name === undefined) return true;
     if (cluster !== this.#name) return false;
@@ -54,12 +64,18 @@ export class ClusterIdentity {
     return identity === undefined || identity === this.#identity;
   }
 
-  /** Whether a server cannot tell its cluster yet, as it still reads its data or waits to join. It may end up in another one. */
+  /**
+   * Whether a server does not know its cluster yet, because it is still loading its data or waiting
+   * to join. It may end up in another cluster.
+   */
   isUndecided({ identity, leader }: Welcome): boolean {
     return identity === undefined && leader === null && (this.#identity ?? '') !== '';
   }
 
-  /** Throws unless the client may work with the server, be it, with `mayChangeOver`, after changing over to its cluster. */
+  /**
+   * Throws unless the client may use the server. With `maySwitch`, the client may first switch to
+   * the server's cluster.
+   */
   admit(endpoint: Endpoint, welcome: Welcome, now: number, maySwitch: boolean): void {
     const { cluster, identity, floor = 0, leader } = welcome;
     if (cluster !== (this.#name ??= cluster)) {
@@ -76,11 +92,12 @@ export class ClusterIdentity {
     this.#identity = identity ?? this.#identity;
     this.#floor = Math.max(this.#floor, floor);
     if (!this.isUndecided(welcome)) this.markSeen(now);
-    // What is left of a cluster that has lost its majority must not keep the client from the recovered one.
+    // The remains of a cluster that lost its majority must not keep the client from the recovered
+    // one.
     if (leader !== null) this.#confirm();
   }
 
-  /** A server of the client's cluster was there until now. */
+  /** Records that a server of the client's cluster was reachable until `now`. */
   markSeen(now: number): void {
     this.#lastSeenAt = now;
   }
@@ -90,10 +107,10 @@ export class ClusterIdentity {
     this.#mismatch = undefined;
   }
 
-  /** Says whether it did. */
+  /** Returns whether the client switched. */
   #trySwitch(endpoint: Endpoint, welcome: Welcome, now: number): boolean {
     const { identity = '', floor = 0 } = welcome;
-    // Back in the cluster that was replaced, revisions and fencing tokens would go back.
+    // Returning to a replaced cluster would make revisions and fencing tokens go backwards.
     if (this.#former.has(identity) && floor < this.#floor) return false;
     if (this.#candidate?.identity !== identity)
       this.#candidate = { identity, firstSeenAt: now, endpoints: new Set() };

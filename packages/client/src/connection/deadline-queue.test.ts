@@ -102,7 +102,7 @@ it('hands everything out at the end, and stops', async () => {
   expect(expired).toEqual([]);
 });
 
-it('ends many in several turns, so that answers may still come for the last of them', async () => {
+it('ends many over several ticks, so that answers may still come for the last of them', async () => {
   for (let more = 0; more < 2_500; more++) add('a');
   const last = add('b');
   clock.schedule(99, () => {

@@ -1,14 +1,14 @@
 import type { Cancel, ClientClock } from '../system/ports.ts';
 
-/** What ends by itself after a time. */
+/** An item with a timeout. */
 export interface Expiring {
   /** How long it may take, in milliseconds; Infinity for no limit. */
   readonly timeoutMs: number;
-  /** The time is over. */
+  /** Called at the deadline. */
   expire(): void;
 }
 
-/** The place of something that is open, between those of its line; without a line, it was taken out. */
+/** A node in a {@link TimeoutList}; `list` is undefined once the entry was removed. */
 export interface DeadlineEntry<Item> {
   readonly item: Item;
   readonly deadline: number;
@@ -17,7 +17,10 @@ export interface DeadlineEntry<Item> {
   next: DeadlineEntry<Item> | undefined;
 }
 
-/** Those with one timeout, in the order in which they were added, and so of their deadlines. */
+/**
+ * A doubly linked list of the items with one timeout, in insertion order and therefore in deadline
+ * order.
+ */
 interface TimeoutList<Item> {
   readonly timeoutMs: number;
   first: DeadlineEntry<Item> | undefined;
@@ -25,13 +28,14 @@ interface TimeoutList<Item> {
   timer: Cancel | undefined;
 }
 
-/** To fail takes a while, and answers to others may come meanwhile. */
+/** Failing calls takes time; yielding between batches lets replies to the remaining ones arrive. */
 const EXPIRED_PER_TICK = 1_000;
 
 /**
- * What is open, and ends at its deadline. Nearly all calls of a client have the same timeout, and so end in the order
- * in which they began: one timer for each timeout does for all of them. That of the usual timeout is left to run out
- * when nothing is open for the moment; {@link OpenCalls.clear} stops it.
+ * Timer lists, as in Node: one list and one timer per distinct timeout instead of a timer per call.
+ * Nearly all calls of a client have the same timeout, and so expire in the order in which they
+ * began. The timer of the default timeout keeps running while its list is empty;
+ * {@link DeadlineQueue.clear} stops it.
  */
 export class DeadlineQueue<Item extends Expiring> {
   readonly #clock: ClientClock;
@@ -48,7 +52,7 @@ export class DeadlineQueue<Item extends Expiring> {
     return this.#size;
   }
 
-  /** Its time begins now. */
+  /** Adds an item and starts its timeout. */
   add(item: Item): DeadlineEntry<Item> {
     const { timeoutMs } = item;
     const list = this.#listOf(timeoutMs);
@@ -62,7 +66,7 @@ export class DeadlineQueue<Item extends Expiring> {
     return entry;
   }
 
-  /** Does nothing if it was taken out before. */
+  /** Does nothing if the entry was already removed. */
   remove(entry: DeadlineEntry<Item>): void {
     const { list, previous, next } = entry;
     if (list === undefined) return;
@@ -70,7 +74,7 @@ export class DeadlineQueue<Item extends Expiring> {
     else previous.next = next;
     if (next === undefined) list.last = previous;
     else next.previous = previous;
-    // A place that garbage collections have moved among the old ones would else keep all that came after it.
+    // Otherwise an entry in the old generation would keep all later entries alive.
     entry.list = undefined;
     entry.previous = undefined;
     entry.next = undefined;
@@ -78,7 +82,7 @@ export class DeadlineQueue<Item extends Expiring> {
     if (list.first === undefined && list !== this.#defaultList) this.#drop(list);
   }
 
-  /** Takes all of them out. */
+  /** Removes and returns all items. */
   clear(): Item[] {
     const items: Item[] = [];
     for (const list of [this.#defaultList, ...this.#otherLists.values()]) {
@@ -109,7 +113,10 @@ export class DeadlineQueue<Item extends Expiring> {
     list.timer = this.#clock.schedule(delayMs, () => this.#expireSoon(list));
   }
 
-  /** Answers may wait unread where the process was busy, and it is better to know them than to give up. */
+  /**
+   * Defers expiry by a tick: after a busy period, replies may be waiting unread, and they beat a
+   * timeout.
+   */
   #expireSoon(list: TimeoutList<Item>): void {
     this.#clock.defer(() => this.#expire(list));
   }

@@ -1,12 +1,15 @@
-/** What a client tells about its connection to the leader. */
+/** The events of a client's connection to the leader. */
 export interface ClientEvents {
   /** A connection is in use. */
   connect: { readonly endpoint: string; readonly node: string };
-  /** It is so no more: it failed, or its server does not lead any more. */
+  /** The connection is no longer in use: it failed, or its server no longer leads. */
   disconnect: { readonly endpoint: string; readonly node: string; readonly reason: string };
-  /** Another node than before leads, as far as servers tell. */
+  /** The servers report a new leader. */
   leaderChange: { readonly leader: string; readonly previous: string | null };
-  /** The client goes on with a cluster that was restored, recovered or begun anew. Its leases, locks and watches have ended. */
+  /**
+   * The client switched to a cluster that was restored, recovered or created again. Its leases,
+   * locks and watches have ended.
+   */
   clusterChange: { readonly endpoint: string; readonly node: string };
 }
 

@@ -2,10 +2,10 @@ import { encodeWelcome, FRAME_FORWARD } from '../wire/index.ts';
 import { FakeServer, type Peer, type Received } from '../testing/fake-server.test.support.ts';
 import { refusal, type ModelStore } from '../testing/model-store.test.support.ts';
 
-/** A server that follows: it tells where the leader is, and passes on what it is asked to pass on. */
+/** A follower that names the leader, and forwards requests when the client enables that. */
 export class Follower extends FakeServer {
   leaderUrl: string | null;
-  /** How often it was asked. */
+  /** How often a client enabled forwarding. */
   asked = 0;
   readonly #askedBy = new Map<Peer, string | null>();
 

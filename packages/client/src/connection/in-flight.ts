@@ -9,8 +9,9 @@ interface Sent {
 const FIRST_SLOTS = 64;
 
 /**
- * The calls that a link has sent and that have no answer yet, by the ids it gave them. They stand in slots that ids
- * take in turn; a `Map` would leave its old tables behind, and in them what young garbage collections cannot free.
+ * A link's unanswered calls by request id, in a ring of slots indexed by the id. A `Map` would
+ * leave its old tables behind, with references that young-generation garbage collections cannot
+ * free.
  */
 export class InFlight {
   /** A power of two, and never more than half full. */
@@ -22,7 +23,7 @@ export class InFlight {
     return this.#size;
   }
 
-  /** When the one was sent that waits longest; undefined if none does. */
+  /** When the oldest unanswered call was sent; undefined if there is none. */
   get oldestSentAt(): number | undefined {
     const times = this.#sent().map(({ sentAt }) => sentAt);
     return times.length === 0 ? undefined : Math.min(...times);
@@ -60,9 +61,9 @@ export class InFlight {
     this.#size--;
   }
 
-  /** Takes all of them out, in the order in which they were sent. */
+  /** Removes all calls and returns them in the order in which they were sent. */
   clear(): Call[] {
-    // Ids grow, but begin anew after 2^32 of them; counted back from the next one, they are in order.
+    // Ids wrap around at 2^32; their distance from the newest id gives their order.
     const age = ({ id }: Sent): number => (this.#nextId - id) >>> 0;
     const calls = this.#sent()
       .sort((a, b) => age(b) - age(a))

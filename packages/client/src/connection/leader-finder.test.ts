@@ -4,7 +4,7 @@ import { World } from '../testing/world.test.support.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
 
 describe('the search for the leader', () => {
-  it('goes where a follower’s welcome points, asking on for whose address is not known yet', async () => {
+  it('follows a follower’s welcome, and tries other endpoints while the leader’s address is unknown', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = 'n3';
     await world.until(world.client().put('k', 'v'));
@@ -36,7 +36,7 @@ describe('the search for the leader', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it('uses no address that it was not given, if told so', async () => {
+  it('uses no address that it was not given, with discover off', async () => {
     const world = new World(2);
     for (const server of world.servers) server.leader = 'n2';
     world.server(1).onRequest = ({ reply }) => {
@@ -125,7 +125,7 @@ describe('the search for the leader', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('passes over addresses where nobody listens', async () => {
+  it('passes over addresses that refuse connections', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = 'n3';
     world.network.place('n1:1', undefined);
@@ -177,7 +177,7 @@ describe('the search for the leader', () => {
     expect(mismatch.received).not.toEqual([]);
   });
 
-  it('rests when nobody waits for it', async () => {
+  it('is idle when no call waits', async () => {
     const world = new World(1);
     world.network.place('n1:1', undefined);
     const client = world.client();
@@ -189,7 +189,7 @@ describe('the search for the leader', () => {
     expect(world.clock.timers).toBe(0);
   });
 
-  it('stops when nobody waits for a connection any more', async () => {
+  it('stops when no call waits for a connection any more', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     await using client = world.client();

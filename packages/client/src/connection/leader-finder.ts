@@ -10,11 +10,11 @@ export interface LeaderFinderOptions {
   readonly endpoints: readonly Endpoint[];
   /** Look for the leader; otherwise the first server that answers will do. */
   readonly leader: boolean;
-  /** Addresses that servers name may be used, besides `endpoints`. */
+  /** Whether addresses advertised by servers may be used, besides `endpoints`. */
   readonly discover: boolean;
   /**
-   * `endpoints` stand for the cluster, and not for one server of choice. Where none of them will do, the other members are asked too;
-   * and where they belong to another cluster, the client may change over to that.
+   * `endpoints` stand for the cluster, not for one chosen server. If none of them is usable, the
+   * other members are tried too; if they belong to another cluster, the client may switch to it.
    */
   readonly anyMember: boolean;
   readonly attemptTimeoutMs: number;
@@ -24,15 +24,15 @@ export interface LeaderFinderOptions {
 }
 
 export interface LeaderFinderHooks {
-  /** Whether anybody still waits for a connection. */
+  /** Whether any call still waits for a connection. */
   wanted(): boolean;
-  /** A link to work with; its owner is to be set. */
+  /** Receives a usable link and must set its owner. */
   onFound(link: Link): void;
-  /** A step did not lead to a link. */
+  /** An attempt did not produce a link. */
   onMiss(error: SeaworthyError): void;
 }
 
-/** Who leads, as far as a server knows. */
+/** The leader according to one server. */
 export interface LeaderHint {
   readonly leader: string | null;
   readonly leaderUrl: string | null;
@@ -54,16 +54,18 @@ export function namedEndpoint(
 }
 
 /**
- * Finds a server to work with. It asks one endpoint after the other and follows what they say about the leader. An
- * endpoint that is slow to answer does not hold up the search: after a while the next one is asked as well. The first
- * round is quick, further ones wait longer and longer. Where the leader cannot be reached, a follower will do that passes
- * requests on to it.
+ * Leader discovery with staggered connection attempts, so that a dead or silent server does not
+ * stall the client.
+ *
+ * Tries the endpoints in order and follows their leader hints; while one is slow to answer, the
+ * next is tried in parallel. The first round is immediate, later ones back off. If the leader is
+ * unreachable, a follower that forwards to it is used instead.
  */
 export class LeaderFinder implements LinkOwner {
   readonly #options: LeaderFinderOptions;
   readonly #hooks: LeaderFinderHooks;
   readonly #attempts = new Map<Endpoint, Link>();
-  /** Endpoints that were asked in this search, and when first. */
+  /** The endpoints tried in this search, with the time of the first attempt. */
   readonly #firstTriedAt = new Map<Endpoint, number>();
   #timer: Cancel | undefined;
   #cursor = 0;
@@ -88,19 +90,19 @@ export class LeaderFinder implements LinkOwner {
     this.#firstTriedAt.clear();
   }
 
-  /** A request was carried out: the next search begins afresh. */
+  /** Resets the backoff after a successful request. */
   succeeded(): void {
     this.#misses = 0;
     this.#hops = 0;
   }
 
-  /** The link that was found is of no use any more. */
+  /** Reports that the link in use has failed. */
   failed(endpoint: Endpoint, error: SeaworthyError): void {
     this.#suspect(endpoint);
     this.#missed(error);
   }
 
-  /** A server refused for it does not lead; looks where it points. */
+  /** Follows the leader hint of a `not_leader` error. */
   follow(hint: LeaderHint, error: SeaworthyError): void {
     const target = this.#resolve(hint);
     if (target !== undefined && this.#mayHop(target)) this.#step(target);
@@ -144,7 +146,10 @@ export class LeaderFinder implements LinkOwner {
     this.#stepLater();
   }
 
-  /** `link` leads to a follower: goes to the leader if its address is known, else finds it out. */
+  /**
+   * `link` leads to a follower: connects to the leader if its address is known, and otherwise uses
+   * the follower.
+   */
   #redirect(link: Link, { node, leaderUrl }: Welcome, leader: string): void {
     const known = this.#options.book.endpointOf(leader);
     const target = known ?? this.#unidentified() ?? namedEndpoint(leaderUrl, this.#options);
@@ -152,7 +157,7 @@ export class LeaderFinder implements LinkOwner {
       link.enableForwarding();
       this.#found(link);
     } else if (target === undefined) {
-      // Its refusal of the first request will tell the leader's address.
+      // The follower's `not_leader` reply to the first request will carry the leader's address.
       this.#found(link);
     } else if (this.#attempts.has(target) || this.#mayHop(target)) {
       this.#attempts.delete(link.endpoint);
@@ -170,7 +175,8 @@ export class LeaderFinder implements LinkOwner {
     const triedAt = this.#firstTriedAt.get(target);
     if (triedAt === undefined) return false;
     const waitedMs = ports.clock.monotonicNow() - triedAt;
-    // A leader within reach may have died just now: then another one is about to be elected, and nobody could pass anything on.
+    // A leader that was reachable may have just died: an election is then under way, and no
+    // follower could forward anything.
     const wasReachable = book.endpointOf(leader) !== undefined;
     if (wasReachable || endpoints.some((endpoint) => book.nodeAt(endpoint) === undefined))
       return waitedMs >= attemptTimeoutMs;
@@ -195,7 +201,7 @@ export class LeaderFinder implements LinkOwner {
     this.#hooks.onMiss(error);
   }
 
-  /** Asks a server after the wait that is due by now. */
+  /** Tries the next server after the backoff that is due. */
   #stepLater(): void {
     const { endpoints, backoff, ports } = this.#options;
     const round = this.#misses - endpoints.length;
@@ -221,7 +227,7 @@ export class LeaderFinder implements LinkOwner {
       return;
     }
     const endpoint = target ?? this.#rotate();
-    // Every endpoint is being asked; the end of an attempt goes on from here.
+    // Every endpoint is being tried; the search continues when an attempt ends.
     if (endpoint === undefined || this.#attempts.has(endpoint)) return;
     const { attemptTimeoutMs, ports } = this.#options;
     this.#attempts.set(endpoint, new Link(endpoint, this, ports, attemptTimeoutMs));
@@ -229,9 +235,10 @@ export class LeaderFinder implements LinkOwner {
     this.#arm(attemptTimeoutMs / 4);
   }
 
-  /** The next endpoint in turn that is not being asked; those that failed just now come last. */
+  /** The next endpoint, round-robin, that is not being tried; recently failed ones come last. */
   #rotate(): Endpoint | undefined {
-    // Members may name addresses that lead nowhere from here, so every configured endpoint has its chance first.
+    // Advertised addresses may be unreachable from here, so every configured endpoint is tried
+    // first.
     const { endpoints: configured, leader } = this.#options;
     const isExhausted = configured.every(
       (each) => this.#firstTriedAt.has(each) || (!leader && this.#isSuspect(each)),
@@ -253,7 +260,7 @@ export class LeaderFinder implements LinkOwner {
     return named.filter((endpoint) => !endpoints.includes(endpoint));
   }
 
-  /** A configured endpoint of which nobody knows whose it is. */
+  /** A configured endpoint whose node is not known yet. */
   #unidentified(): Endpoint | undefined {
     const { endpoints, book } = this.#options;
     return endpoints.find((endpoint) => book.nodeAt(endpoint) === undefined && !this.#isSuspect(endpoint));
@@ -264,7 +271,7 @@ export class LeaderFinder implements LinkOwner {
     return known ?? namedEndpoint(leaderUrl, this.#options);
   }
 
-  /** Hints are followed at once, but not into an endpoint that has just failed, nor round in circles. */
+  /** Hints are followed at once, but not to an endpoint that has just failed, and not in a loop. */
   #mayHop(target: Endpoint): boolean {
     if (this.#isSuspect(target) || this.#hops > this.#options.endpoints.length + 2) return false;
     this.#hops++;

@@ -7,26 +7,26 @@ const FIRST_WAIT_MS = 1000;
 const MAX_WAIT_MS = 60_000;
 
 /**
- * Looks now and then whether the leader can be reached after all, while a follower passes requests on to it. It looks only when
- * a request was carried out, so that a client that rests does so.
+ * Probes for a direct connection to the leader, with exponential backoff, while a follower forwards
+ * the client's requests. Only a successful request triggers a probe, so an idle client stays idle.
  */
 export class LeaderProbe implements LinkOwner {
   readonly #options: LeaderFinderOptions;
   readonly #onFound: (link: Link) => void;
-  /** Who said last who leads. */
+  /** The latest welcome that named a leader. */
   #lastHint: Welcome | undefined;
   #attempt: Link | undefined;
   #waitMs = 0;
   #nextAt = 0;
   #cursor = 0;
 
-  /** `onFound` is given a link to the leader; its owner is to be set. */
+  /** `onFound` receives a link to the leader and must set its owner. */
   constructor(options: LeaderFinderOptions, onFound: (link: Link) => void) {
     this.#options = options;
     this.#onFound = onFound;
   }
 
-  /** A follower passes requests on from now on; `welcome` is what it said. */
+  /** Starts probing; `welcome` comes from the follower that forwards from now on. */
   begin(welcome: Welcome): void {
     this.stop();
     this.#lastHint = welcome;
@@ -40,7 +40,7 @@ export class LeaderProbe implements LinkOwner {
     this.#lastHint = undefined;
   }
 
-  /** A request was carried out: looks for the leader if it is time. */
+  /** Called after a successful request; probes if one is due. */
   poll(): void {
     const { attemptTimeoutMs, ports } = this.#options;
     const now = ports.clock.monotonicNow();
@@ -80,7 +80,7 @@ export class LeaderProbe implements LinkOwner {
     this.#attempt = undefined;
   }
 
-  /** Where the leader may be. */
+  /** The endpoints at which the leader may be. */
   #candidates({ leader, leaderUrl }: Welcome): Endpoint[] {
     const { book, endpoints } = this.#options;
     const known = leader === null ? undefined : book.endpointOf(leader);

@@ -23,26 +23,29 @@ import {
 import type { Call } from './call.ts';
 import { InFlight } from './in-flight.ts';
 
-/** Whoever decides about a link. */
+/** Receives a link's events, and decides when to close it. */
 export interface LinkOwner {
   onWelcome(link: Link, welcome: Welcome): void;
   onReply(link: Link, call: Call, reply: Reply): void;
-  /** There is room again after {@link Link.room} was 0 because bytes had not left the process. */
+  /** The socket has drained after {@link Link.capacity} was 0 because of unsent bytes. */
   onWritable(link: Link): void;
-  /** Once, and last. `lost` are the calls without an answer, in the order they were sent. */
+  /** The last event, sent once. `lost` are the unanswered calls, in the order they were sent. */
   onClose(link: Link, error: SeaworthyError, lost: readonly Call[]): void;
 }
 
-/** More bytes than this are not handed to a socket that has not sent the earlier ones. */
+/** Backpressure: the link sends nothing more while its socket holds this many unsent bytes. */
 const MAX_UNSENT_BYTES = 8_388_608;
-/** A timer this late means that the process stood still; answers may wait unread. */
+/** A timer this late means that the process was paused; replies may be waiting unread. */
 const LATE_MS = 100;
 const NOTHING = new Uint8Array(0);
 
 const slab = new Slab();
 const frameMemory = (length: number): Uint8Array => slab.take(length);
 
-/** One connection to one server. */
+/**
+ * One multiplexed WebSocket connection to one server, with a failure detector for servers that stop
+ * answering.
+ */
 export class Link {
   readonly endpoint: Endpoint;
   owner: LinkOwner;
@@ -54,7 +57,7 @@ export class Link {
   #closed = false;
   #isForwarding = false;
   #unsentBytes = 0;
-  /** A write that is under way, to see how long it takes. */
+  /** A write in flight whose latency is being sampled. */
   #timed: { readonly call: Call; readonly since: number } | undefined;
   #latencyMs = 0;
   #lastProgress: number;
@@ -80,7 +83,7 @@ export class Link {
     });
   }
 
-  /** What the server said first; undefined until then. */
+  /** The server's first message; undefined until it arrives. */
   get welcome(): Welcome | undefined {
     return this.#welcome;
   }
@@ -95,23 +98,23 @@ export class Link {
     return this.#welcome.limits.inFlight - this.#inFlight.size;
   }
 
-  /** How long writes take, as far as can be told at `now`; 0 where nothing tells. */
+  /** The estimated write latency at `now`; 0 without a recent sample. */
   latencyMs(now: number): number {
     const latest = now - this.#lastProgress > this.#latencyMs ? 0 : this.#latencyMs;
     return this.#timed === undefined ? latest : Math.max(latest, now - this.#timed.since);
   }
 
-  /** Whether the server can be asked to pass on to the leader what it cannot do itself. */
+  /** Whether the server supports forwarding to the leader. */
   get canForward(): boolean {
     return this.#welcome?.leaderUrl !== undefined;
   }
 
-  /** Whether it was asked to. */
+  /** Whether forwarding was requested. */
   get isForwarding(): boolean {
     return this.#isForwarding;
   }
 
-  /** Asks the server, which does not lead, to pass requests on, until another node leads. */
+  /** Requests that this follower forward to the leader, until another node leads. */
   enableForwarding(): void {
     this.#isForwarding = true;
     this.#transmit(Uint8Array.of(FRAME_FORWARD));
@@ -134,7 +137,10 @@ export class Link {
     if (this.#timer === undefined) this.#armTimer(this.#attemptTimeoutMs);
   }
 
-  /** Ends a call that stays open, if it was sent here; it takes up its place until the server has said that it is over. */
+  /**
+   * Cancels a watch that was sent on this link. It stays in flight until the server confirms the
+   * end.
+   */
   endWatch(call: Call): void {
     const id = this.#inFlight.idOf(call);
     if (id !== undefined && !this.#closed)
@@ -143,18 +149,18 @@ export class Link {
       );
   }
 
-  /** Sends a request whose answer nobody waits for; the link ends afterwards. */
+  /** Sends a request without waiting for its reply, and closes the link. */
   sendLast(bytes: Uint8Array): void {
     if (!this.#closed) this.#transmit(encodeItems(FRAME_REQUESTS, [{ id: this.#inFlight.newId(), bytes }]));
     this.close();
   }
 
-  /** Ends the connection after what was sent. The owner hears nothing more. */
+  /** Closes the connection after flushing. The owner gets no more events. */
   close(): void {
     if (this.#end()) this.#socket.close();
   }
 
-  /** Ends the connection at once. The owner hears nothing more. */
+  /** Closes the connection at once. The owner gets no more events. */
   destroy(): void {
     if (this.#end()) this.#socket.destroy();
   }
@@ -204,10 +210,10 @@ export class Link {
     if (call === undefined) throw new WireError('invalid_request', `a reply to no open request (${id})`);
     checkReply(call.request.op, reply);
     if (!call.staysOpenAfter(reply)) this.#inFlight.delete(id);
-    // A user with few rights is refused the watch by which the client asks for a sign of life; the refusal is one too.
+    // A user with few permissions is denied the heartbeat watch; that error proves liveness too.
     if (reply.ok || call.request.op === 'watch') this.#lastProgress = this.#ports.clock.monotonicNow();
     if (this.#timed?.call === call) {
-      // A refusal is quick, and says nothing about how long it takes to do something.
+      // Errors come back quickly, so they are no sample of the write latency.
       if (reply.ok) this.#latencyMs = this.#lastProgress - this.#timed.since;
       this.#timed = undefined;
     }
@@ -225,8 +231,9 @@ export class Link {
   }
 
   /**
-   * A server that answers nothing for as long as an attempt may take is given up, even if the connection seems to
-   * stand: it may be paused, cut off from us, or a leader cut off from its followers.
+   * Gives up on a server that answers nothing within the attempt timeout, even if the connection
+   * seems open: the server may be paused, cut off from the client, or a leader cut off from its
+   * followers.
    */
   #onTimer(): void {
     const since = this.#welcome === undefined ? this.#lastProgress : this.#inFlight.oldestSentAt;
@@ -254,7 +261,7 @@ export class Link {
   }
 }
 
-/** An answer that cannot be one to `op` means that requests and replies have come apart. */
+/** An answer that cannot belong to `op` means that requests and replies are out of step. */
 function checkReply(op: Operation, reply: Reply): void {
   if (!reply.ok) return;
   const { succeeded, current, session } = reply.answer;

@@ -3,14 +3,17 @@ import { onAbort } from '../util/abort.ts';
 import type { Expiring, DeadlineQueue, DeadlineEntry } from './deadline-queue.ts';
 
 export interface PendingOptions {
-  /** Where it is kept for as long as it is open. */
+  /** The queue that holds the call until it is settled. */
   readonly open: DeadlineQueue<Pending>;
   /** From now; Infinity for none. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Something a caller waits for: settled once, by an answer, by its deadline, by its signal or by the client's end. */
+/**
+ * A promise that is settled once: by an answer, its deadline, its signal, or the closing of the
+ * client.
+ */
 export abstract class Pending implements Expiring {
   readonly promise: Promise<unknown>;
   readonly timeoutMs: number;
@@ -36,7 +39,7 @@ export abstract class Pending implements Expiring {
     return this.#settled;
   }
 
-  /** When its time is over. */
+  /** On the client's monotonic clock. */
   get deadline(): number {
     return this.#entry.deadline;
   }
@@ -48,7 +51,7 @@ export abstract class Pending implements Expiring {
   /** The caller's deadline passed. */
   abstract expire(): void;
 
-  /** Whether what was asked may have taken effect as of now. */
+  /** Whether the request may have taken effect by now. */
   protected abstract get mayHaveHappened(): boolean;
 
   /** Ends the wait for a reason that has nothing to do with servers. */
@@ -62,9 +65,9 @@ export abstract class Pending implements Expiring {
     if (this.#end()) this.#resolve(result);
   }
 
-  /** It is settled, in whatever way. */
+  /** A hook that runs once, on success and on failure. */
   protected onSettled(): void {
-    // Nothing, where nobody needs to know.
+    // Subclasses override this.
   }
 
   #listen(signal: AbortSignal): void {
@@ -83,12 +86,12 @@ export abstract class Pending implements Expiring {
   }
 }
 
-/** Tells why there is no connection, where that is so and known. */
+/** Supplies the reason for having no connection, for error messages. */
 export interface FailureSource {
   readonly failure: SeaworthyError | undefined;
 }
 
-/** Waits until a connection stands. */
+/** Waits until a channel is connected. */
 export class ReadyWait extends Pending {
   readonly #channel: FailureSource;
 

@@ -73,7 +73,7 @@ describe('calls that wait behind others', () => {
 });
 
 describe('a server that falls silent', () => {
-  it('is given up after the time for an attempt, and the next one asked', async () => {
+  it('is given up after the time for an attempt, and the next one is tried', async () => {
     const world = new World(3);
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -129,7 +129,7 @@ describe('a server that falls silent', () => {
     const client = world.client({ timeoutMs: 60_000, attemptTimeoutMs: 50 });
     const put = client.put('k', 'v');
     await world.clock.advance(2);
-    // All timers come due at once, as after SIGCONT, those of the client's patience among them.
+    // All timers come due at once, as after SIGCONT, including the client's attempt timeouts.
     world.clock.freeze(5000);
     await world.until(put);
     expect(server.connections).toBe(1);
@@ -261,7 +261,7 @@ describe('a server that does not keep to the protocol', () => {
     expect(cause.message).toContain('http://n1:1');
   });
 
-  it('and gives an answer to another question is left', async () => {
+  it('and answers a different request is left', async () => {
     const world = new World(1);
     world.server(1).onRequest = ({ reply }) => {
       reply({ ok: true, answer: { succeeded: true, revision: 1, current: null, session: 0 } });

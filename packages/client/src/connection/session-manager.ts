@@ -7,21 +7,28 @@ import type { Call } from './call.ts';
 export interface SessionManagerOptions {
   readonly ports: ClientPorts;
   readonly backoff: Backoff;
-  /** Asks for a new session, once; rejects with a {@link SeaworthyError}. */
+  /** Makes one attempt to open a session; rejects with a {@link SeaworthyError}. */
   readonly open: () => Promise<Answer>;
-  /** Takes a call that is one of the session's now. */
+  /** Sends a call that has joined the session. */
   readonly submit: (call: Call) => void;
 }
 
-/** Opens a session when the first write needs one, gives every write its place in it, and replaces it when it expired. */
+/**
+ * Client sessions, which keep a retried write from being applied twice (thesis §6.3). Opens a
+ * session for the first write, gives every write a sequence number, and replaces an expired
+ * session.
+ */
 export class SessionManager {
   readonly #options: SessionManagerOptions;
-  /** In the order they were made; without a session yet, or settled meanwhile. */
+  /** Writes that wait for a session, oldest first; some may have been settled meanwhile. */
   #waiting: Call[] = [];
   #session: Session | undefined;
   #opening = false;
   #retry: Cancel | undefined;
-  /** Sessions that were lost in a row, all but the first of them before they had carried a single write. */
+  /**
+   * Sessions that expired in a row, all but the first without completing a write; drives the
+   * backoff.
+   */
   #expiredInARow = 0;
   #closed = false;
 
@@ -52,14 +59,17 @@ export class SessionManager {
     this.submit(call);
   }
 
-  /** The session was one of another cluster, where the same id may be that of another client. Returns the calls that wait for one. */
+  /**
+   * Drops the session after a cluster switch, because its id may belong to another client there.
+   * Returns the calls that wait for a session.
+   */
   forget(): readonly Call[] {
     this.#session = undefined;
     this.#expiredInARow = 0;
     return [...this.#waiting];
   }
 
-  /** Ends the keeping; returns the command that tells the server so, if there is a session. */
+  /** Stops managing sessions; returns the `close-session` command if a session is open. */
   close(): Uint8Array | undefined {
     this.#closed = true;
     this.#retry?.();
@@ -107,7 +117,7 @@ export class SessionManager {
     for (const call of calls) if (!call.settled) this.#join(call, session);
   }
 
-  /** Writes that wait have deadlines of their own, so only a refusal for good concerns them. */
+  /** Waiting writes have their own deadlines, so only a permanent error fails them. */
   #failed(error: unknown): void {
     if (this.#closed) return;
     if (isSeaworthyError(error) && error.retryable) {

@@ -5,7 +5,7 @@ import { Follower } from './follower.test.support.ts';
 
 const LEADER = 'n2.invalid:7400';
 
-/** `n1:1` follows `n2`, which is nowhere as far as the client can see. */
+/** `n1:1` follows `n2`, which the client cannot reach. */
 function setUp() {
   const world = new World(1);
   const follower = new Follower('n1', world.store, 'n2', `http://${LEADER}`);
@@ -13,8 +13,8 @@ function setUp() {
   return { world, follower, leader: new FakeServer('n2', world.store) };
 }
 
-describe('a leader out of reach', () => {
-  it('is reached by way of a follower, after one look where it is said to be', async () => {
+describe('an unreachable leader', () => {
+  it('is reached by way of a follower, after one attempt at its advertised address', async () => {
     const { world, follower } = setUp();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -26,7 +26,7 @@ describe('a leader out of reach', () => {
     expect(client.leader).toBe('n2');
   });
 
-  it('does not hold anybody up where its address swallows everything', async () => {
+  it('does not delay calls when its address is a black hole', async () => {
     const { world } = setUp();
     world.network.silence(LEADER);
     await world.until(world.client().put('k', 'v'));
@@ -40,7 +40,7 @@ describe('a leader out of reach', () => {
     expect([world.network.dialled, follower.asked]).toEqual([['n1:1'], 1]);
   });
 
-  it('is gone to as soon as it can be reached, while answers that are due still come the old way', async () => {
+  it('is used as soon as it can be reached, while pending replies still come through the follower', async () => {
     const { world, follower, leader } = setUp();
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -63,7 +63,7 @@ describe('a leader out of reach', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('is looked for less and less often, and not at all by a client that rests', async () => {
+  it('is probed less and less often, and not at all by an idle client', async () => {
     const { world } = setUp();
     const client = world.client();
     const looks = (): number => world.network.dialled.filter((endpoint) => endpoint === LEADER).length;
@@ -90,7 +90,7 @@ describe('a leader out of reach', () => {
     expect(next.calls).toHaveLength(1);
   });
 
-  it('may be dead: one that could be reached is waited for before a follower is asked', async () => {
+  it('may be dead: one that could be reached is waited for before a follower is used', async () => {
     const world = new World(3);
     const followers = [1, 2].map((place) => {
       const follower = new Follower(`n${place}`, world.store, 'n3', 'http://n3:1');

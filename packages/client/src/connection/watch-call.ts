@@ -4,11 +4,13 @@ import { Call, type CallOptions, type Verdict } from './call.ts';
 export interface WatchCallOptions extends Omit<CallOptions, 'toResult'> {
   /** The first revision whose changes are wanted. */
   readonly since: number;
-  /** Hears of each page of changes, in their order. */
+  /** Receives each page of changes, in order. */
   readonly onPage: (answer: Answer) => void;
 }
 
-/** A watch that stays open, over as many connections as it takes: each attempt goes on behind the last page that came. */
+/**
+ * A streaming watch that survives reconnects: each attempt resumes after the last page received.
+ */
 export class WatchCall extends Call {
   readonly #onPage: (answer: Answer) => void;
   #next: number;
@@ -19,7 +21,7 @@ export class WatchCall extends Call {
     this.#onPage = onPage;
   }
 
-  /** Nobody wants to hear more. */
+  /** Ends the watch without an error. */
   stop(): void {
     this.succeedWith(undefined);
   }

@@ -1,7 +1,10 @@
 import type { Channel } from './channel.ts';
 import type { WatchCall } from './watch-call.ts';
 
-/** A server lets a connection have about a thousand open requests; those that wait for changes are to leave room. */
+/**
+ * A server allows about a thousand open requests per connection; watches must leave some for other
+ * requests.
+ */
 const WATCHES_PER_CHANNEL = 512;
 
 interface PooledChannel {
@@ -13,13 +16,13 @@ interface PooledChannel {
 export interface WatchChannelsOptions {
   readonly create: () => Channel;
   /**
-   * Asks a server for something that it answers soon, and resolves when it did, or when nobody did. A server that tells of no changes may
-   * be gone, and only an answer that is due tells.
+   * Sends a request that the server answers soon; resolves on its reply or failure. A quiet watch
+   * looks the same as a dead server, and only an overdue reply reveals the difference.
    */
   readonly heartbeat: (channel: Channel) => Promise<unknown>;
 }
 
-/** Connections for watches, so that nobody else waits behind them. */
+/** A pool of connections for watches, so that other calls do not queue behind them. */
 export class WatchChannels {
   readonly #options: WatchChannelsOptions;
   readonly #pool: PooledChannel[] = [];

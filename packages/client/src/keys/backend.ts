@@ -11,18 +11,21 @@ import {
 import { keyBytes, valueBytes, type Bytes } from './bytes.ts';
 import { checkPlan } from './validate.ts';
 
-/** A watch that is under way. */
+/** A running watch. */
 export interface WatchHandle {
   /** Resolves when it was stopped. */
   readonly promise: Promise<unknown>;
   stop(): void;
 }
 
-/** What a client does for those who ask for more than a single key. */
+/** The client's primitives on which ranges, transactions, watches, leases and locks are built. */
 export interface Backend {
   readonly transact: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
   readonly query: (body: Uint8Array, options: GetOptions) => Promise<Answer>;
-  /** Begins a watch at revision `since`, on any server. `onPage` hears of changes until the watch is stopped, or fails. */
+  /**
+   * Begins a watch at revision `since`, on any server. `onPage` receives changes until the watch is
+   * stopped, or fails.
+   */
   readonly watch: (
     body: Uint8Array,
     since: number,
@@ -34,13 +37,16 @@ export interface Backend {
   readonly random: ClientRandom;
   /** Aborted when the client is closed. */
   readonly end: AbortSignal;
-  /** A signal that is aborted, with a `cluster_changed`, when the client leaves the cluster that it works with now. */
+  /**
+   * Returns a signal that is aborted with `cluster_changed` when the client leaves its current
+   * cluster.
+   */
   readonly cluster: () => AbortSignal;
 }
 
 export type TransactionPlan = PlainTransaction<Bytes>;
 
-/** How keys within a scope become those of the store. */
+/** Encodes keys by putting `scope` before them. */
 export function encodingOf(scope: Uint8Array): Encoding<Bytes> {
   return {
     scope,

@@ -9,7 +9,7 @@ export interface DeleteRangeResult extends WriteResult {
   readonly deleted: number;
 }
 
-/** So many keys are deleted at one revision where all would be too many. */
+/** The batch size for a range that is too large for one transaction. */
 const DELETED_AT_ONCE = 5_000;
 
 /** Deletes a range, at one revision if the store can do that. */
@@ -39,7 +39,7 @@ export async function deleteRange(
     }
   } catch (error) {
     if (deleted === 0 || !isSeaworthyError(error)) throw error;
-    // That this part changed nothing is not true of the whole.
+    // The failed batch changed nothing, but earlier ones did, so the outcome must not be `none`.
     const message = `${error.message}; ${deleted} keys of the range were deleted before that`;
     throw new SeaworthyError(error.code, message, { cause: error, outcome: 'unknown' });
   }

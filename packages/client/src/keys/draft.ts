@@ -10,22 +10,22 @@ type Condition = NonNullable<TransactionPlan['if']>[number];
 type Action = NonNullable<TransactionPlan['then']>[number];
 
 /**
- * A transaction in the making: reads see the store at one revision, and what the transaction itself has written. Nothing is
- * changed before its function has returned.
+ * An optimistic transaction in progress: reads see the store at one revision, plus the
+ * transaction's own writes. Writes are buffered until the transaction's function has returned.
  */
 export class Draft {
   readonly #backend: Backend;
   readonly #encoding: Encoding<Bytes>;
   readonly #options: CallOptions;
-  /** By keys as bytes of one character each. */
+  /** Keyed by the key's bytes as a Latin-1 string. */
   readonly #read = new Map<string, { readonly key: Bytes; readonly found: KeyValue | null }>();
   readonly #written = new Map<
     string,
     { readonly key: Bytes; readonly value: Bytes | null; readonly lease: number }
   >();
-  /** Of the first read; null before it. */
+  /** The revision of the first read; null before it. */
   #revision: number | null = null;
-  /** Settles with the read that is to choose the revision, while there is one. */
+  /** The first read, which fixes the revision, while it is in flight. */
   #choosing: Promise<unknown> | null = null;
 
   /** @internal */
@@ -47,7 +47,7 @@ export class Draft {
     return found;
   }
 
-  /** Reads that begin together wait for the first of them, or each would see a revision of its own. */
+  /** Concurrent reads wait for the first one; otherwise each would see a different revision. */
   async #find(key: Bytes): Promise<KeyValue | null> {
     while (this.#choosing !== null) await this.#choosing;
     const found = this.#query(key);
@@ -57,7 +57,7 @@ export class Draft {
   }
 
   async #query(key: Bytes): Promise<KeyValue | null> {
-    // The store was empty, and 0 would ask for how it is now.
+    // The store was empty, and revision 0 in a request would mean the current state.
     if (this.#revision === 0) return null;
     const plan = { then: [{ get: key, revision: this.#revision ?? 0 }] };
     const answer = await this.#backend.query(bodyOf(plan, this.#encoding), this.#options);
@@ -75,7 +75,10 @@ export class Draft {
     this.#written.set(this.#nameOf(key), { key: copyOf(key), value: null, lease: 0 });
   }
 
-  /** @internal What makes it so, if nothing that was read has changed since. */
+  /**
+   * @internal The commit: the buffered writes, on the condition that no key that was read has
+   *   changed.
+   */
   get plan(): TransactionPlan {
     const conditions = [...this.#read.values()].map(({ key, found }): Condition => ({
       of: key,
@@ -87,7 +90,7 @@ export class Draft {
     return { if: conditions, then: actions };
   }
 
-  /** @internal All that was read was so at this revision; 0 if nothing was. */
+  /** @internal The revision of all reads; 0 if there were none. */
   get revision(): number {
     return this.#revision ?? 0;
   }
@@ -97,7 +100,7 @@ export class Draft {
   }
 }
 
-/** The caller may use its memory again before the transaction is sent. */
+/** The caller may reuse its buffer before the transaction is sent. */
 function copyOf(bytes: Bytes): Bytes {
   return typeof bytes === 'string' ? bytes : new Uint8Array(bytes);
 }

@@ -1,9 +1,12 @@
 import type { Cancel, ClientClock } from '../system/ports.ts';
 
-/** The limit is counted in so many ticks, and not read off the clock: a process that was paused has not waited for an answer. */
+/**
+ * The limit is counted in this many timer ticks instead of clock time, so that a paused process
+ * does not blame the server.
+ */
 const TICKS = 6;
 
-/** Calls back once when nothing was heard for a time. */
+/** Calls back once when it has not been reset for `limitMs`. */
 export class IdleTimer {
   #silentTicks = 0;
   #cancel: Cancel = () => undefined;

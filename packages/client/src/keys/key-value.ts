@@ -5,16 +5,19 @@ import { parseJson, type ReadValue, type Schema } from './single-results.ts';
 const decoder = new TextDecoder();
 const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 
-/** A key with its value and its place in the history of the store. */
+/** A key with its value, revisions and lease. */
 export interface KeyValue extends ReadValue {
-  /** The key read as UTF-8, without the scope that it was asked for in. */
+  /** The key decoded as UTF-8, without the prefix of its scope. */
   readonly key: string;
   readonly keyBytes: Uint8Array;
-  /** The lease that the key ends with; 0: none. */
+  /** The lease that the key is attached to; 0 for none. */
   readonly lease: number;
 }
 
-/** Its bytes are views of the page that it came in: to copy each of a thousand keys would take longer than all the rest. */
+/**
+ * A key whose bytes are views of its page: copying each of a thousand keys would dominate the cost
+ * of a read.
+ */
 export class ReadKey extends ItemInPlace implements KeyValue {
   revision: number;
 
@@ -36,7 +39,7 @@ export class ReadKey extends ItemInPlace implements KeyValue {
     return parseJson(this.text, schema);
   }
 
-  /** What `JSON.stringify` and `console.log` show; they would pass over accessors. */
+  /** For `JSON.stringify` and `console.log`, which skip accessors. */
   toJSON(): object {
     return Object.assign({ key: this.key, text: this.text }, Object.fromEntries(Object.entries(this)));
   }

@@ -27,7 +27,7 @@ export class KeysModel extends ModelStore {
   readonly leases = new Map<number, number>();
   /** History begins here. */
   since = 1;
-  /** So many keys fit into an answer. */
+  /** The number of keys per page. */
   pageKeys = Infinity;
   readonly #waiting = new Set<{ readonly received: Received; request: WatchRequest }>();
   #lastLease = 0;

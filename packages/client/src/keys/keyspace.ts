@@ -15,12 +15,12 @@ import { onlyOutcome, toTransactionResult, type TransactionResult } from './tran
 import { checkDeletion, checkLease, checkLock, checkPlan } from './validate.ts';
 import { Watch, type WatchOptions } from './watch.ts';
 
-/** What a number came to. */
+/** The number after an increment. */
 export interface IncrementResult extends WriteResult {
   readonly value: number;
 }
 
-/** Keys that begin alike: those of a whole cluster, or of a scope within it. */
+/** The operations on keys, for a whole cluster or for a prefix within it. */
 export abstract class Keyspace {
   readonly #backend: () => Backend;
   readonly #encoding: Encoding<Bytes>;
@@ -31,13 +31,13 @@ export abstract class Keyspace {
     this.#encoding = encodingOf(scope);
   }
 
-  /** Reads a key; null where it does not exist. Linearizable unless told otherwise. */
+  /** Reads a key; null where it does not exist. Linearizable by default. */
   abstract get(key: Bytes, options?: GetOptions): Promise<ReadValue | null>;
 
   /** Sets a key. */
   abstract put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutResult>;
 
-  /** Adds to the end of a key's value; a key that does not exist comes to be. */
+  /** Appends to a key's value; creates the key if it does not exist. */
   abstract append(key: Bytes, value: Bytes, options?: CallOptions): Promise<WriteResult>;
 
   /** Deletes a key; it need not exist. */
@@ -81,8 +81,9 @@ export abstract class Keyspace {
   }
 
   /**
-   * Reads and writes keys as if nobody else did. The function may run several times: whenever others have changed what it read. Or, with
-   * a plan in its place: does all of `then` if every condition holds, else all of `else`.
+   * Runs an optimistic, serializable transaction. The function runs again whenever another client
+   * has changed a key that it read. With a plan instead of a function: does all of `then` if every
+   * condition holds, else all of `else`.
    */
   transaction(plan: TransactionPlan, options?: CallOptions): Promise<TransactionResult>;
   transaction<Result>(
@@ -99,7 +100,7 @@ export abstract class Keyspace {
     checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
     const body = encodeTransaction(transaction);
-    // What changes nothing need not go through the log.
+    // A read-only transaction need not go through the log.
     const answer = await (isReadOnly(transaction)
       ? backend.query(body, options)
       : backend.transact(body, options));
@@ -124,13 +125,16 @@ export abstract class Keyspace {
     return await Lock.acquire(this.#backend(), this.#encoding, name, options);
   }
 
-  /** Whoever holds a lock, and what it said of itself; null where nobody does. */
+  /** The key and value of a lock's holder; null if the lock is free. */
   async holderOf(name: string, options: CallOptions = {}): Promise<KeyValue | null> {
     checkLock(name);
     return await holderOf(this.#backend(), this.#encoding, name, options);
   }
 
-  /** The keys that begin with `prefix`, which is left out wherever they are named. */
+  /**
+   * A view of the keys that begin with `prefix`; keys passed to it and returned by it omit the
+   * prefix.
+   */
   scope(prefix: Bytes): Keyspace {
     return new Scope(this, this.#backend, this.#encoding, prefix);
   }

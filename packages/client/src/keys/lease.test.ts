@@ -37,7 +37,7 @@ describe('a lease', () => {
     expect(lostAt).toBe(9_000);
   });
 
-  it('is lost when its client is closed, as nobody renews it then', async () => {
+  it('is lost when its client is closed, as renewals stop then', async () => {
     const end = new AbortController();
     const backend = { ...scripted(() => ({ revision: 1, outcome: leaseOf(7, 9_000) })), end: end.signal };
     const lease = await Lease.begin(backend, PLAIN, { ttlMs: 9_000 });

@@ -7,22 +7,23 @@ import type { Bytes } from './bytes.ts';
 import { onlyOutcome } from './transaction-results.ts';
 
 export interface LeaseOptions extends CallOptions {
-  /** The lease ends when nobody was heard of for so long, in milliseconds. Default 10 s. */
+  /** The lease expires if it is not renewed for this many milliseconds. Default 10 s. */
   readonly ttlMs?: number | undefined;
 }
 
 export interface ReleaseOptions extends CallOptions {
-  /** Hears why the cluster could not be told. The lease then ends when its time is over. */
+  /** Receives the error if the lease could not be revoked. The lease then expires after its TTL. */
   readonly onError?: ((error: SeaworthyError) => void) | undefined;
 }
 
-/** A lease is renewed so many times while it would last. */
+/** Renewals per TTL. */
 const RENEWALS = 3;
 const DEFAULT_TTL_MS = 10_000;
 
 /**
- * Keys that are put with a lease end with it. It is renewed for as long as this process lives, until it is released; `signal` is
- * aborted when it may have ended otherwise.
+ * A lease with automatic keep-alive. Keys that are put with it are deleted when it ends. It is
+ * renewed until it is released or the process exits; `signal` is aborted when it may have ended in
+ * any other way.
  */
 export class Lease implements AsyncDisposable {
   readonly id: number;
@@ -33,7 +34,7 @@ export class Lease implements AsyncDisposable {
   readonly #released = new AbortController();
   /** Aborted when the cluster that granted the lease was replaced: the id may be that of another lease now. */
   readonly #replaced: AbortSignal;
-  /** When the lease ends as far as this process knows: its time began no earlier than the renewal was sent. */
+  /** A conservative local expiry time: the TTL began no earlier than the last renewal was sent. */
   #endsAt: number;
 
   private constructor(
@@ -66,8 +67,9 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Ends the lease, and with it its keys. Safe to call twice. It does not reject where the cluster cannot be told, as that would hide
-   * the error for which a `finally` was reached: the lease is renewed no more, and ends by its time. `onError` hears of that.
+   * Revokes the lease and deletes its keys. Safe to call twice. It does not reject if the cluster
+   * is unreachable, because in a `finally` that would hide the original error: renewals stop, the
+   * lease expires, and `onError` is called.
    */
   async release({ onError, ...options }: ReleaseOptions = {}): Promise<void> {
     if (this.#released.signal.aborted) return;
@@ -108,7 +110,9 @@ export class Lease implements AsyncDisposable {
     }
   }
 
-  /** Tries for as long as there is time. Says whether the lease still is, or may be. */
+  /**
+   * Retries until the lease's local expiry. Returns whether the lease is, or may be, still alive.
+   */
   async #renew(leftMs: number): Promise<boolean> {
     const { clock } = this.#backend;
     const sentAt = clock.monotonicNow();

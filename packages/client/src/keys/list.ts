@@ -14,13 +14,13 @@ export interface RangeOptions {
 }
 
 export interface ListOptions extends RangeOptions, GetOptions {
-  /** So many keys at most. */
+  /** The maximum number of keys. */
   readonly limit?: number | undefined;
   /** The last key first. */
   readonly reverse?: boolean | undefined;
   /** Without values. */
   readonly keysOnly?: boolean | undefined;
-  /** As it was at that revision of the store. Default: now. */
+  /** Reads the keys as they were at this revision. Default: the current one. */
   readonly revision?: number | undefined;
 }
 
@@ -44,7 +44,7 @@ export async function* list(
     const most = left === Infinity ? 0 : left;
     const page = { do: 'get', range, limit: most, revision, reverse, want } as const;
     const answer = await backend.query(encodeTransaction({ if: [], then: [page], else: [] }), options);
-    // Changes may have come between, so the pages after the first read the past.
+    // Later pages read at the first page's revision, because the keys may have changed meanwhile.
     if (revision === 0) revision = answer.revision;
     const { items, next } = onlyOutcome(answer, 'get', encoding.scope.length, revision);
     for (const item of items) yield item;
@@ -73,7 +73,7 @@ export async function count(
   return sum;
 }
 
-/** What is left of a range behind a page; null at its end. */
+/** The rest of a range after a page; null at its end. */
 export function rangeAfter(
   { key, end }: KeyRange,
   next: Uint8Array | null,

@@ -14,8 +14,9 @@ export interface Holder {
 }
 
 /**
- * Whether a key holds a lock or waits for it, by what follows the lock's name in it. That is the id of its lease: this client writes
- * 14 hexadecimal digits, etcd's Go library and Lock service write no leading zeros, and the elections of npm's `etcd3` write decimal.
+ * Whether a key holds a lock or waits for it, judging by its suffix after the lock's name. The
+ * suffix is the id of its lease: this client writes 14 hexadecimal digits, etcd's Go library and
+ * Lock service write no leading zeros, and the elections of npm's `etcd3` write decimal.
  */
 export function isInQueue(suffix: string, lease: number): boolean {
   if (lease === 0) return false;
@@ -23,7 +24,10 @@ export function isInQueue(suffix: string, lease: number): boolean {
   return /^[0-9a-f]{14}$/.test(suffix) || suffix === lease.toString(16) || suffix === String(lease);
 }
 
-/** Resolves with why the key is, or may be, the holder's no more; with null if `signal` is aborted or the client closed before. */
+/**
+ * Resolves with an error when the holder has, or may have, lost its key; with null if `signal` is
+ * aborted or the client is closed first.
+ */
 export async function untilLost(
   backend: Backend,
   encoding: Encoding<Bytes>,
@@ -38,7 +42,7 @@ export async function untilLost(
     return isOver() ? null : new SeaworthyError('lease_not_found', message);
   } catch (error) {
     if (!isSeaworthyError(error)) throw error;
-    // The lease tells of a cluster that was replaced.
+    // The lease itself reports a replaced cluster.
     return isOver() || replaced.aborted ? null : error;
   }
 }

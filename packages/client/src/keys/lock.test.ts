@@ -33,7 +33,7 @@ describe('a lock', () => {
     expect(await kv.holderOf('jobs/first')).toBeNull();
   });
 
-  it('is had in turn', async () => {
+  it('is granted in order', async () => {
     const first = await kv.lock('jobs');
     const second = kv.lock('jobs');
     await first.release();

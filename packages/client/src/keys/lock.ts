@@ -11,19 +11,20 @@ import { isInQueue, untilLost } from './lock-key.ts';
 import { Watch } from './watch.ts';
 
 export interface LockOptions extends LeaseOptions {
-  /** What others see of the holder. Default: nothing. */
+  /** The value of the holder's key, visible to other clients. Default: empty. */
   readonly value?: Bytes | undefined;
 }
 
 /**
- * A lock that this process holds. Others can hold it once its lease has ended, and this process may not know that yet, as it may have
- * been paused. So pass {@link Lock.token}, which is higher for every later holder, to whatever the lock protects; or put
- * {@link Lock.held} among the conditions of every write to the store.
+ * A lease-based lock with a fencing token. Another client can acquire it once the lease has ended,
+ * and a paused holder may not have noticed yet. So pass {@link Lock.token}, which is higher for
+ * every later holder, to the resource that the lock protects; or put {@link Lock.held} among the
+ * conditions of every write to the store.
  */
 export class Lock implements AsyncDisposable {
-  /** Where the holder stands in the store. */
+  /** The holder's key in the store. */
   readonly key: string;
-  /** Higher than that of every earlier holder. */
+  /** The fencing token: higher than that of every earlier holder. */
   readonly token: number;
   readonly #lease: Lease;
   readonly #lost = new AbortController();
@@ -36,7 +37,7 @@ export class Lock implements AsyncDisposable {
     onAbort(lease.signal, () => this.#lost.abort(lease.signal.reason));
   }
 
-  /** @internal Waits in line, which is fair, until all before have gone. */
+  /** @internal Joins the lock's FIFO queue and waits until all earlier entries are gone. */
   static async acquire(
     backend: Backend,
     encoding: Encoding<Bytes>,
@@ -82,7 +83,10 @@ export class Lock implements AsyncDisposable {
     return this.#lost.signal;
   }
 
-  /** Lets the next one have it. Safe to call twice, and does not reject where the cluster cannot be told: see {@link Lease.release}. */
+  /**
+   * Releases the lock. Safe to call twice, and does not reject if the cluster is unreachable: see
+   * {@link Lease.release}.
+   */
   async release(options: ReleaseOptions = {}): Promise<void> {
     this.#released.abort();
     await this.#lease.release(options);
@@ -92,19 +96,26 @@ export class Lock implements AsyncDisposable {
     await this.release();
   }
 
-  /** Another client may delete the key, or take it from the lease, which then lives on while the next in line holds the lock. */
+  /**
+   * Detects that another client deleted the key or detached it from the lease: the lease would live
+   * on while the next waiter holds the lock.
+   */
   async #watchKey(backend: Backend, encoding: Encoding<Bytes>): Promise<void> {
     const { signal, unlink } = linkSignals(this.#released.signal, this.#lease.signal);
     const holder = { key: this.key, token: this.token, lease: this.#lease.id };
     const why = await untilLost(backend, encoding, holder, signal).finally(unlink);
     if (why === null) return;
     this.#lost.abort(why);
-    // A holder that may only have lost sight of its key is still at work, so the key stays until the lock is released.
+    // If only the watch failed, the holder is still working, so its key must stay until the lock is
+    // released.
     if (why.code === 'lease_not_found') await this.#lease.release();
   }
 }
 
-/** All who hold a lock or wait for it. Other keys may begin alike, as those of a lock of which it is a folder. */
+/**
+ * The keys of a lock's holder and waiters. Skips other keys with the same prefix, such as those of
+ * a lock named `name/x`.
+ */
 async function* queueOf(
   backend: Backend,
   encoding: Encoding<Bytes>,
@@ -120,7 +131,10 @@ async function* queueOf(
     if (isInQueue(each.key.slice(prefix.length), each.lease)) yield each;
 }
 
-/** Whoever put its key first holds the lock. Each waits for the one before, so that an end wakes only the next. */
+/**
+ * The oldest key holds the lock, as in etcd. Each waiter watches only its predecessor, which avoids
+ * a thundering herd.
+ */
 async function waitForPredecessors(
   backend: Backend,
   encoding: Encoding<Bytes>,
@@ -136,7 +150,7 @@ async function waitForPredecessors(
       isThere ||= each.createRevision === own;
       if (each.createRevision < own && each.createRevision > (before?.createRevision ?? 0)) before = each;
     }
-    // Its lease may have ended while it waited, and others may be ahead of it now.
+    // This waiter's lease may have expired, and other waiters may be ahead of it now.
     if (!isThere)
       throw new SeaworthyError(
         'lease_not_found',
@@ -161,12 +175,12 @@ async function untilChanged(
   try {
     for await (const _ of watch) return;
   } catch (error) {
-    // The store has forgotten what came next, so whoever waits looks again.
+    // The history was compacted, so the waiter reads the queue again.
     if (!isSeaworthyError(error) || error.code !== 'compacted') throw error;
   }
 }
 
-/** The one that holds a lock, or was elected, and what it said of itself; null where there is none. */
+/** The key and value of a lock's holder or an election's winner; null if there is none. */
 export async function holderOf(
   backend: Backend,
   encoding: Encoding<Bytes>,

@@ -9,8 +9,8 @@ const FIRST_PAUSE_MS = 2;
 const MAX_PAUSE_MS = 100;
 
 /**
- * Lets `run` read and write, and carries out what it wrote if nothing that it read has changed meanwhile; otherwise it runs again. So it
- * may run several times, and must have no other effects.
+ * Optimistic concurrency control: commits the writes of `run` if no key that it read has changed,
+ * and otherwise runs it again. `run` must therefore have no other side effects.
  */
 export async function transactOptimistically<Result>(
   backend: Backend,
@@ -24,10 +24,13 @@ export async function transactOptimistically<Result>(
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(MAX_PAUSE_MS, pauseMs * 2)) {
     const leftMs = deadline - clock.monotonicNow();
     if (leftMs <= 0)
-      throw new SeaworthyError('timeout', `others kept changing what was read, for ${timeoutMs} ms`);
+      throw new SeaworthyError(
+        'timeout',
+        `the transaction kept conflicting with other writes for ${timeoutMs} ms`,
+      );
     const result = await attempt(backend, encoding, run, { signal, timeoutMs: leftMs });
     if (result !== CONFLICT) return result;
-    // Those who are in each other's way are not to meet again at once.
+    // Jitter keeps conflicting transactions from colliding again at once.
     await sleepUnlessAborted(clock, (pauseMs * random.uint32()) / 2 ** 32, signal, end);
   }
 }
@@ -48,7 +51,7 @@ async function attempt<Result>(
     const { succeeded } = await backend.transact(bodyOf(plan, encoding), options);
     return succeeded ? result : CONFLICT;
   } catch (error) {
-    // The first thing that it read is so long ago that the store has forgotten it.
+    // The revision of the first read has been compacted; a new attempt starts at a current one.
     if (isSeaworthyError(error) && error.code === 'compacted') return CONFLICT;
     throw error;
   }

@@ -1,19 +1,19 @@
 import type { Answer } from '../wire/index.ts';
 
-/** Beyond so many bytes, no more pages are taken. */
+/** The queue is full at this many bytes. */
 const MAX_BYTES = 4_194_304;
 
-/** Pages of changes that came and were not read yet. */
+/** A bounded queue of watch pages that the reader has not consumed yet. */
 export class PageQueue {
   #pages: Answer[] = [];
   #bytes = 0;
-  /** Why there will be no more; undefined as long as there may be. */
+  /** Set once no more pages will come. */
   #end: { readonly error: Error | undefined } | undefined;
   #wake: () => void = () => undefined;
 
-  /** Says whether there is room for another one. */
+  /** Adds a page; returns false if the queue is now full. */
   add(page: Answer): boolean {
-    // The bytes are a view of a frame, which others may be in.
+    // Copied, because the bytes are a view of a frame that holds other replies too.
     const result = page.result?.slice() ?? new Uint8Array(0);
     this.#pages.push({ ...page, result });
     this.#bytes += result.length;
@@ -21,7 +21,7 @@ export class PageQueue {
     return this.#bytes < MAX_BYTES;
   }
 
-  /** There will be no more pages; `error` says why, if that is a failure. */
+  /** Ends the queue; with `error`, the reader gets that error after the remaining pages. */
   end(error?: Error): void {
     this.#end ??= { error };
     this.#wake();

@@ -15,7 +15,7 @@ export type Script = (action: Action) => { readonly revision: number; readonly o
 
 export const PLAIN = encodingOf(new Uint8Array(0));
 
-/** A caller whose store does what a script says. Watches wait for ever, unless told otherwise. */
+/** A backend whose store follows a script. By default, watches never deliver anything. */
 export function scripted(
   script: Script,
   watch: Backend['watch'] = () => ({ promise: new Promise(() => undefined), stop: () => undefined }),

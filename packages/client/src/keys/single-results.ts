@@ -1,27 +1,27 @@
 import type { Answer, KeyState } from '../wire/index.ts';
 
-/** A key's value and its place in the history of the store. */
+/** A key's value and its revisions. */
 export interface StoredValue {
   readonly value: Uint8Array;
   /** The value read as UTF-8; bytes that are not valid UTF-8 become U+FFFD. */
   readonly text: string;
   /** The store's revision when this was read. */
   readonly revision: number;
-  /** The store's revision when the key came to be. */
+  /** The store's revision when the key was created. */
   readonly createRevision: number;
   /** The store's revision at the last change of the key. */
   readonly modRevision: number;
-  /** Changes since the key came to be, from 1. */
+  /** The number of changes since the key was created, from 1. */
   readonly version: number;
 }
 
-/** What a read finds. */
+/** The result of a read. */
 export interface ReadValue extends StoredValue {
-  /** The value as JSON. With a schema, such as one of zod, what that makes of it. */
+  /** Parses the value as JSON. With a schema, such as one of zod, returns the schema's result. */
   json<Value = unknown>(schema?: Schema<Value>): Value;
 }
 
-/** What checks, and gives a type to, something that was parsed. */
+/** Validates and types a parsed value. */
 export interface Schema<Value> {
   parse(value: unknown): Value;
 }
@@ -55,7 +55,7 @@ export interface CasResult {
 
 const decoder = new TextDecoder();
 
-/** A class, for an accessor of every single object would cost more than all the rest of a read. */
+/** A class, because defining an accessor on each object would dominate the cost of a read. */
 class FoundValue implements ReadValue {
   readonly value: Uint8Array;
   readonly revision: number;
@@ -64,7 +64,7 @@ class FoundValue implements ReadValue {
   readonly version: number;
 
   constructor({ value, createRevision, modRevision, version }: KeyState, revision: number) {
-    // A copy, for the bytes are a view of a frame that may hold thousands of answers.
+    // A copy, because the bytes are a view of a frame that may hold thousands of answers.
     this.value = value.slice();
     this.revision = revision;
     this.createRevision = createRevision;

@@ -7,25 +7,27 @@ import type { CasResult, WriteResult } from './single-results.ts';
 import type { TransactionPart } from './transaction-results.ts';
 
 export interface PutOptions extends CallOptions {
-  /** The key ends with this lease; see `lease`. Default: it stays. */
+  /**
+   * Attaches the key to this lease, so that it is deleted when the lease ends. Default: no lease.
+   */
   readonly lease?: number | undefined;
-  /** Whether the result is to tell what the key was before. */
+  /** Whether the result includes the key's previous state. */
   readonly previous?: boolean | undefined;
 }
 
 export interface PutResult extends WriteResult {
-  /** What the key was before, if that was asked for; null where it did not exist. */
+  /** The key's previous state, if requested; null if the key did not exist. */
   readonly previous?: KeyValue | null;
 }
 
-/** What must be so of a key before it is set. */
+/** The conditions that a key must meet for a compare-and-set. */
 export type Expected = Omit<Condition<Bytes>, 'of' | 'is'>;
 
 export function isExpectation(expected: Bytes | Expected | null): expected is Expected {
   return typeof expected === 'object' && expected !== null && !(expected instanceof Uint8Array);
 }
 
-/** A put that is more than that. */
+/** A put with a lease or a previous value, which needs a transaction. */
 export async function putWith(
   keys: Keyspace,
   key: Bytes,
@@ -40,7 +42,7 @@ export async function putWith(
   return { revision, previous: (results[0] as Extract<TransactionPart, { did: 'put' | 'append' }>).previous };
 }
 
-/** Sets a key if it is as expected, and tells how it is otherwise. */
+/** Sets a key if it meets the conditions, and otherwise returns its current state. */
 export async function casIf(
   keys: Keyspace,
   key: Bytes,

@@ -3,7 +3,7 @@ import type { Answer, Outcome } from '../wire/index.ts';
 import { decodeOutcomesWith } from '../wire/outcome.ts';
 import { ReadKey, type KeyValue } from './key-value.ts';
 
-/** What one part of a transaction came to. */
+/** The result of one action of a transaction. */
 export type TransactionPart =
   | {
       readonly did: 'get';
@@ -22,7 +22,7 @@ export interface TransactionResult {
   readonly succeeded: boolean;
   /** The store's revision: of the changes, or, if there were none, at that time. */
   readonly revision: number;
-  /** What each part came to, in their order. */
+  /** The result of each action, in order. */
   readonly results: readonly TransactionPart[];
 }
 
@@ -32,11 +32,14 @@ export function toTransactionResult(answer: Answer, scopeBytes: number): Transac
 }
 
 function outcomesOf({ result }: Answer, scopeBytes: number, revision: number): readonly Outcome<KeyValue>[] {
-  if (result === undefined) throw new SeaworthyError('protocol', 'the server did not say what it did');
+  if (result === undefined) throw new SeaworthyError('protocol', 'the server sent no transaction results');
   return decodeOutcomesWith(result, (reader) => new ReadKey(reader, scopeBytes, revision));
 }
 
-/** What a transaction of one part came to. Its keys were read at `revision`, and `scopeBytes` of each are left out. */
+/**
+ * The result of a transaction with one action. Its keys were read at `revision`, and the first
+ * `scopeBytes` of each are left out.
+ */
 export function onlyOutcome<Did extends Outcome['did']>(
   answer: Answer,
   did: Did,
@@ -44,8 +47,7 @@ export function onlyOutcome<Did extends Outcome['did']>(
   revision: number = answer.revision,
 ): Extract<Outcome<KeyValue>, { did: Did }> {
   const [outcome] = outcomesOf(answer, scopeBytes, revision);
-  if (outcome?.did !== did)
-    throw new SeaworthyError('protocol', `the server did not say what ${did} came to`);
+  if (outcome?.did !== did) throw new SeaworthyError('protocol', `the server sent no result for ${did}`);
   return outcome as Extract<Outcome<KeyValue>, { did: Did }>;
 }
 

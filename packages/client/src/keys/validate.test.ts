@@ -5,7 +5,7 @@ import { toRange } from '../wire/index.ts';
 import { PLAIN } from './scripted-backend.test.support.ts';
 import { checkPlan } from './validate.ts';
 
-/** What plain JavaScript may pass. */
+/** Passes a value that only plain JavaScript could. */
 const untyped = (value: unknown): never => value as never;
 const doing = (action: unknown) => (kv: Client) => kv.transaction(untyped({ then: [action] }));
 

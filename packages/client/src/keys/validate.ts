@@ -37,7 +37,7 @@ const whole = expecting(
 const keys: Check = (value) => {
   if (!isBytes(value)) checkRange(value);
 };
-/** Of a call, and looked at where it begins. */
+/** A call option, which is validated when the call starts. */
 const option: Check = () => undefined;
 
 const BOUNDS = { prefix: bytes, from: bytes, to: bytes };
@@ -111,7 +111,7 @@ function errorFor(violation: Violation, path: Path): SeaworthyError {
   }
 }
 
-/** Says whether any keys are named. */
+/** Returns whether the range names any key or bound. */
 function checkRange(value: unknown, what = 'a range', fields = RANGE): boolean {
   const { key, prefix, from, to } = checkFields(value, what, fields, [], errorFor);
   const ways = [key, prefix, from ?? to].filter((each) => each !== undefined).length;

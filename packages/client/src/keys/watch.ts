@@ -23,26 +23,26 @@ export interface WatchOptions extends RangeOptions {
   /** A single key, in the place of a range. */
   readonly key?: Bytes | undefined;
   /**
-   * The first revision whose changes are wanted; the watch waits for one that the store has not reached. Default: what comes after the
-   * watch has begun.
+   * The first revision whose changes are wanted; the watch waits for one that the store has not
+   * reached. Default: the first revision after the watch has begun.
    */
   readonly since?: number | undefined;
-  /** Whether events tell what a key was before. */
+  /** Whether events include the key's previous state. */
   readonly previous?: boolean | undefined;
   readonly only?: 'puts' | 'deletes' | undefined;
   /**
-   * The watch fails with `unavailable` when no server has served it for so long, in milliseconds; a quiet store is no such silence.
-   * Default 30 s; `Infinity` waits for ever.
+   * The watch fails with `unavailable` when no server has served it for this many milliseconds; a
+   * store without changes does not count as silence. Default 30 s; `Infinity` waits forever.
    */
   readonly maxSilenceMs?: number | undefined;
   /** Ends the watch. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A change of a key: what it is now. Of one that was deleted, the value is empty and the version 0. */
+/** A key's state after a change. For a deletion, the value is empty and the version 0. */
 export interface KeyEvent extends KeyValue {
   readonly type: 'put' | 'delete';
-  /** What it was before, if that was asked for. */
+  /** The key's previous state, if requested. */
   readonly previous: KeyValue | null;
 }
 
@@ -52,32 +52,38 @@ export interface RevisionEvents {
   readonly events: readonly KeyEvent[];
 }
 
-/** Between attempts where no server answers. */
+/** The wait between attempts while no server answers. */
 const RETRY_MS = 200;
-/** How often a watch that hears nothing is told how far the store has come. */
+/** The interval of progress notifications on a watch without changes. */
 const PROGRESS_MS = 10_000;
 const MAX_SILENCE_MS = 30_000;
-/** A server tells a watch at least so many times within its limit of silence how far the store has come. */
+/** The minimum number of progress notifications within `maxSilenceMs`. */
 const PROGRESS_PER_LIMIT = 3;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Changes of keys as they happen, in their order, none left out and none twice, whatever happens to connections and leaders. Fails with
- * `compacted` if the reader is so late that the store has forgotten what comes next; the error's `since` says from where on it can be
- * watched again, after reading the keys anew. It fails likewise when the cluster was restored or replaced, and with `unavailable` when no
- * server serves it for `maxSilenceMs`; a new watch can go on behind its `revision` then.
+ * A resumable stream of key changes: in order, without gaps or duplicates, across reconnects and
+ * leader changes.
+ *
+ * Fails with `compacted` if the reader falls behind the store's history; the error's `since` is the
+ * first revision that can be watched, after reading the keys again. It fails in the same way when
+ * the cluster was restored or replaced. Fails with `unavailable` when no server serves it for
+ * `maxSilenceMs`; a new watch can then resume after its `revision`.
  */
 export class Watch implements AsyncIterable<KeyEvent> {
   readonly #backend: Backend;
   readonly #options: WatchOptions;
   readonly #range: KeyRange;
   readonly #scopeBytes: number;
-  /** The first revision that is still to come; settled once the watch has begun. */
+  /** Resolves to the first revision to deliver, once the watch has begun. */
   readonly #begun: Promise<number>;
   #next = 0;
   /** Aborted when the cluster whose revisions the watch counts in was replaced. */
   #replaced: AbortSignal;
-  /** What is left of the revision before that, for a reader of single events; the last first. */
+  /**
+   * The undelivered events of the current revision, in reverse order, for a reader of single
+   * events.
+   */
   #rest: KeyEvent[] = [];
 
   /** @internal */
@@ -92,7 +98,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
         ? toRange(keysIn(options), encoding)
         : { key: encoding.key(options.key), end: null };
     this.#begun = options.since === undefined ? this.#findNow() : Promise.resolve(options.since);
-    // Whoever reads hears of it.
+    // The reader gets this error; it must not count as unhandled before then.
     this.#begun.catch(() => undefined);
   }
 
@@ -101,7 +107,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     return Math.max(0, this.#next - (this.#rest.length === 0 ? 1 : 2));
   }
 
-  /** Resolves when the watch has begun: whatever is changed afterwards will be told. */
+  /** Resolves when the watch has begun: every later change will be delivered. */
   async ready(): Promise<this> {
     await this.#begun;
     return this;
@@ -114,7 +120,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     }
   }
 
-  /** The same, with changes that happened together in one piece. */
+  /** Iterates over the changes grouped by revision. */
   async *revisions(): AsyncGenerator<RevisionEvents, void, undefined> {
     this.#next = Math.max(this.#next, await this.#begun);
     if (this.#rest.length > 0) yield { revision: this.#next - 1, events: this.#rest.splice(0).reverse() };
@@ -156,7 +162,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
     });
     const onPage = (answer: Answer): void => {
       silence.reset();
-      // Who reads slowly is to have little in memory, and reads on from the history of the store.
+      // Backpressure: a slow reader's watch is stopped to bound memory, and later resumes from the
+      // store's history.
       if (!pages.add(answer)) handle.stop();
     };
     const end = (error?: Error): void => {
@@ -199,13 +206,16 @@ export class Watch implements AsyncIterable<KeyEvent> {
         if (!this.#isOver && clock.monotonicNow() >= givesUpAt)
           throw isSeaworthyError(error) && error.code === 'timeout' ? notServed(maxSilenceMs, error) : error;
         if (!(await this.#waitToRetry(error))) throw error;
-        // It ends before it has begun, and tells nothing.
+        // Aborted before it began: the watch delivers nothing.
         if (this.#isOver) return 0;
       }
     }
   }
 
-  /** Nobody may be there for a while; a watch waits until somebody is. */
+  /**
+   * Waits before a retry, because the cluster may be down for a while. Returns false if the error
+   * is final.
+   */
   async #waitToRetry(error: unknown): Promise<boolean> {
     if (this.#isOver) return !this.#backend.end.aborted;
     if (!isSeaworthyError(error) || !error.retryable) return false;
@@ -218,7 +228,10 @@ function notServed(limitMs: number, cause?: SeaworthyError): SeaworthyError {
   return new SeaworthyError('unavailable', `no server has served the watch for ${limitMs} ms`, { cause });
 }
 
-/** To a reader it is the same as history that was forgotten: it reads the keys again. */
+/**
+ * Reported as `compacted`, because the reader must react in the same way: by reading the keys
+ * again.
+ */
 function historyReplaced(cause: SeaworthyError): SeaworthyError {
   return new SeaworthyError('compacted', `${cause.message}; read the keys again`, {
     cause,

@@ -33,7 +33,7 @@ describe('an endpoint', () => {
     );
   });
 
-  it('knows its doors', () => {
+  it('has URLs for the native protocol and the status', () => {
     expect(socketUrl('http://n1:1')).toBe('ws://n1:1/v1/native');
     expect(socketUrl('https://n1:1')).toBe('wss://n1:1/v1/native');
     expect(statusUrl('http://n1:1')).toBe('http://n1:1/v1/status');

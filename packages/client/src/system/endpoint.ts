@@ -1,14 +1,16 @@
 import { invalidArgument } from '../errors.ts';
 import { NATIVE_PATH } from '../wire/index.ts';
 
-/** A server's address in one spelling: `http://host:port` or `https://host:port`. */
+/** A server's normalized address: `http://host:port` or `https://host:port`. */
 export type Endpoint = string;
 
 const FORM = /^(?:(https?):\/\/)?(\[[0-9a-f:.]+\]|[a-z0-9._-]+):(\d{1,5})\/?$/i;
 
 export type Scheme = 'http' | 'https';
 
-/** Reads `host:port`, which means `scheme`, or `http://host:port`; an `https://` address is talked to over TLS. */
+/**
+ * Reads `host:port`, which means `scheme`, or `http://host:port`; an `https://` address uses TLS.
+ */
 export function parseEndpoint(text: string, scheme: Scheme = 'http'): Endpoint {
   const match = FORM.exec(text.trim());
   const port = Number(match?.[3]);
@@ -26,7 +28,7 @@ export function parseEndpoint(text: string, scheme: Scheme = 'http'): Endpoint {
   return endpoint;
 }
 
-/** Reads where a node listens for the others: `host:port`, without a scheme, for they do not speak HTTP. */
+/** Parses a node's peer address: `host:port` without a scheme, because peers do not speak HTTP. */
 export function parsePeerAddress(text: unknown): string {
   const match = typeof text === 'string' ? FORM.exec(text.trim()) : null;
   const port = Number(match?.[3]);
@@ -49,12 +51,12 @@ export function parseEndpoints(endpoints: readonly string[] | string, scheme?: S
   return [...new Set(parts.map((part) => parseEndpoint(part, scheme)))];
 }
 
-/** Where an endpoint speaks the native protocol. */
+/** The URL of an endpoint's native protocol. */
 export function socketUrl(endpoint: Endpoint): string {
   return `${endpoint.replace(/^http/, 'ws')}${NATIVE_PATH}`;
 }
 
-/** Where an endpoint tells how it is. */
+/** The URL of an endpoint's status. */
 export function statusUrl(endpoint: Endpoint): string {
   return `${endpoint}/v1/status`;
 }

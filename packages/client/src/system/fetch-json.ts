@@ -10,7 +10,7 @@ export function jsonFetcher(requestJson: RequestJson): FetchJson {
   };
 }
 
-/** What a server says that it does not do, in its own words. */
+/** The server's error message, if the body has one. */
 function reasonIn(body: unknown): string {
   const { error } = (typeof body === 'object' && body !== null ? body : {}) as { error?: unknown };
   return typeof error === 'string' ? `: ${error}` : '';

@@ -7,21 +7,27 @@ export interface ClientClock {
   monotonicNow(): number;
   /** Calls `run` once, after at least `delayMs` milliseconds. */
   schedule(delayMs: number, run: () => void): Cancel;
-  /** Calls `run` once, when the work at hand is done and before any timer; collects what one turn produced. */
+  /**
+   * Calls `run` once, after the current task and before any timer; used to batch the calls of one
+   * tick.
+   */
   defer(run: () => void): void;
 }
 
-/** Chance. The client has no other source of it. */
+/** Randomness. The client has no other source of it. */
 export interface ClientRandom {
   /** A whole number from 0 to 2^32 - 1, each equally likely. */
   uint32(): number;
 }
 
-/** What a socket reports; never from within the call that created it. */
+/** A socket's events; never called from within the call that created the socket. */
 export interface SocketHandlers {
   /** A binary message as bytes, a text message as a string. */
   onMessage(message: Uint8Array | string): void;
-  /** Once, and last: the connection failed or ended, or never came to be. Not after `close` or `destroy`. */
+  /**
+   * The last event, sent once: the connection failed, ended, or could not be opened. Not sent after
+   * `close` or `destroy`.
+   */
   onClose(reason: Error): void;
 }
 
@@ -54,7 +60,7 @@ export interface JsonRequest {
   readonly connection?: AbortSignal | undefined;
 }
 
-/** What a server answered, be it an error or not. */
+/** A server's response, successful or not. */
 export interface JsonAnswer {
   readonly status: number;
   /** Undefined where it is no JSON. */
@@ -64,7 +70,7 @@ export interface JsonAnswer {
 /** Sends a request and gives the answer. A rejection says that none came; the server may have acted all the same. */
 export type RequestJson = (request: JsonRequest, signal: AbortSignal) => Promise<JsonAnswer>;
 
-/** What a client reaches the world through. */
+/** The ports through which a client reaches time, randomness and the network. */
 export interface ClientPorts {
   readonly clock: ClientClock;
   readonly random: ClientRandom;

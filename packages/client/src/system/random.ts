@@ -1,6 +1,6 @@
 import type { ClientRandom } from './ports.ts';
 
-/** Chance for back-off; nothing secret depends on it. */
+/** Randomness for backoff jitter; nothing secret depends on it. */
 export const systemRandom: ClientRandom = {
   uint32: () => Math.floor(Math.random() * 0x1_0000_0000),
 };

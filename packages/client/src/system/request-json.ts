@@ -6,7 +6,10 @@ import { NO_SECURITY, type Security } from './security.ts';
 
 const MAX_BYTES = 1_048_576;
 
-/** Sends requests over HTTP; follows no redirects and reads no more than 1 MiB. Unlike `fetch`, it knows no bad ports. */
+/**
+ * Sends requests over HTTP; follows no redirects and reads no more than 1 MiB. Unlike `fetch`, it
+ * blocks no ports.
+ */
 export function jsonRequests(security: Security = NO_SECURITY): RequestJson {
   const agents = new WeakMap<AbortSignal, HttpAgent>();
   const agentOf = ({ url, connection }: JsonRequest): HttpAgent | false => {

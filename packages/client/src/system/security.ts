@@ -11,14 +11,14 @@ export interface ClientTlsOptions {
   readonly key?: string | Uint8Array | undefined;
 }
 
-/** How the client makes itself known: a user with its password, or a token. */
+/** The client's credentials: a user with a password, or a token. */
 export interface Credentials {
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   readonly token?: string | undefined;
 }
 
-/** What every connection to a server needs. */
+/** The TLS options and headers of every connection to a server. */
 export interface Security {
   readonly tls: SecureContextOptions;
   readonly headers: Readonly<Record<string, string>>;

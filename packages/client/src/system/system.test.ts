@@ -126,7 +126,7 @@ describe('over real sockets', () => {
     expect(answer?.reachable === false && answer.error.message).toMatch(reason);
   });
 
-  it('a status that nobody gives ends with the deadline', async () => {
+  it('a status request without a response ends with the deadline', async () => {
     await using silent = await listenTcp();
     await using client = createClient({ endpoints: [silent.endpoint], timeoutMs: 50 });
     expect(await client.status()).toMatchObject([{ reachable: false, error: { code: 'unavailable' } }]);

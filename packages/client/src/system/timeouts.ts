@@ -3,7 +3,7 @@ import { linkSignals } from '../util/abort.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { Cancel, ClientClock } from './ports.ts';
 
-/** How long a server may take to answer. */
+/** The time limit of one request. */
 export interface TimeLimit {
   readonly clock: ClientClock;
   /** Infinity for no limit. */
@@ -13,8 +13,9 @@ export interface TimeLimit {
 }
 
 /**
- * What a server answers to `ask`. Rejects with `unavailable` if that fails or takes too long, and with `aborted` when a
- * signal is, or with the {@link SeaworthyError} that the signal was aborted with.
+ * Runs `request` under a time limit. Rejects with `unavailable` if it fails or times out. If a
+ * signal is aborted, rejects with `aborted`, or with the signal's reason if that is a
+ * {@link SeaworthyError}.
  */
 export async function withTimeout<Result>(
   endpoint: Endpoint,
@@ -43,14 +44,14 @@ export async function withTimeout<Result>(
   }
 }
 
-/** What a call fails with whose signal was aborted. */
+/** The error for a call whose signal was aborted. */
 export function abortedBy(signal: AbortSignal): SeaworthyError {
   const reason: unknown = signal.reason;
   if (reason instanceof SeaworthyError) return reason;
   return new SeaworthyError('aborted', 'the call was aborted', { cause: reason });
 }
 
-/** Lets `ms` milliseconds pass. Rejects as soon as a signal is aborted. */
+/** Waits for `ms` milliseconds. Rejects as soon as a signal is aborted. */
 export async function pause(
   clock: ClientClock,
   ms: number,

@@ -30,6 +30,6 @@ it('records a call until it is settled', async () => {
   expect(told).toEqual(['seaworthy put', 'seaworthy get', 'end', '2 no', 'end']);
 });
 
-it('tells servers nothing of a call that nobody keeps', () => {
+it('sends no trace context for a call that is not sampled', () => {
   expect(traceCall(recorder(0).tracer, 'put', Promise.resolve())).toBeUndefined();
 });

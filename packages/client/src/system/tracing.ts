@@ -1,6 +1,9 @@
 import type { TraceContext } from '../wire/index.ts';
 
-/** What this library needs of a tracer of OpenTelemetry, as `trace.getTracer(…)` of `@opentelemetry/api` gives it. */
+/**
+ * The part of an OpenTelemetry tracer that this library uses, as returned by `trace.getTracer(…)`
+ * of `@opentelemetry/api`.
+ */
 export interface ClientTracer {
   startSpan(name: string, options?: { kind?: number; attributes?: Record<string, string> }): ClientSpan;
 }
@@ -16,7 +19,10 @@ const CLIENT = 2;
 const ERROR = 2;
 const SAMPLED = 1;
 
-/** Records a call from now until it is settled. Returns what servers are told of it; undefined if nobody records it. */
+/**
+ * Records a span for a call until it is settled. Returns the context to send to servers; undefined
+ * if the span is not sampled.
+ */
 export function traceCall(
   tracer: ClientTracer,
   op: string,

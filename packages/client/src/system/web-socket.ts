@@ -6,7 +6,10 @@ import { NO_SECURITY, type Security } from './security.ts';
 
 /** The largest message taken from a server; answers to many reads share one. */
 const MAX_MESSAGE_BYTES = 67_108_864;
-/** A peer that does not answer the closing handshake within so many milliseconds is hung up on. */
+/**
+ * A server that does not answer the closing handshake within this many milliseconds is
+ * disconnected.
+ */
 const CLOSE_MS = 500;
 
 /** Opens WebSockets with `ws`. */
@@ -29,8 +32,8 @@ function connect(
     perMessageDeflate: false,
     followRedirects: false,
     maxPayload: MAX_MESSAGE_BYTES,
-    // A mask keeps a page's script from choosing bytes on the wire (RFC 6455 §10.3). Here is no page; with a mask of zero
-    // neither side has to touch every byte.
+    // A mask keeps a page's script from choosing bytes on the wire (RFC 6455 §10.3). This client is
+    // not a browser, and with a mask of zero neither side has to touch every byte.
     generateMask: (mask) => void mask.fill(0),
   });
   let silent = false;
@@ -66,7 +69,9 @@ function connect(
   };
 }
 
-/** Plain bytes, for the rest of the client does not know of `Buffer`, whose `slice` does not copy. */
+/**
+ * Plain bytes, because the rest of the client relies on `slice` to copy, which `Buffer`'s does not.
+ */
 function bytesOf(data: RawData): Uint8Array {
   if (Array.isArray(data)) return bytesOf(Buffer.concat(data));
   return data instanceof ArrayBuffer

@@ -30,18 +30,18 @@ export interface Received {
   reply(reply: Reply): void;
 }
 
-/** A server whose behaviour a test writes; unless told otherwise it leads and keeps its word. */
+/** A scripted server; by default it leads and follows the protocol. */
 export class FakeServer {
   readonly node: string;
   readonly store: ModelStore;
   cluster = 'test';
-  /** As servers of the first release, it tells none. */
+  /** Like servers of the first release, it sends no identity by default. */
   identity: string | undefined;
   floor = 0;
   memberUrls: readonly string[] = [];
   leader: string | null;
   limits: Limits = DEFAULT_LIMITS;
-  /** What it says first; null for nothing. */
+  /** The server's first message; null for none. */
   greet: () => Uint8Array | string | null = () =>
     encodeWelcome({
       node: this.node,

@@ -1,6 +1,6 @@
 import type { JsonAnswer, JsonRequest } from '../system/ports.ts';
 
-/** A member as servers tell it. */
+/** A member in the JSON of the HTTP API. */
 export interface MemberJson {
   readonly id: string;
   readonly name: string;
@@ -13,10 +13,10 @@ export interface MemberJson {
   readonly last: number;
 }
 
-/** A cluster as its HTTP door shows it: whoever is asked does what is asked, as long as nothing speaks against it. */
+/** A model of the members API: every server carries out every valid request. */
 export class MemberModel {
   members: MemberJson[];
-  /** What was asked, as `GET /v1/members`. */
+  /** The requests received, such as `GET /v1/members`. */
   readonly asked: string[] = [];
   readonly bodies: unknown[] = [];
   #added = 0;
@@ -33,7 +33,7 @@ export class MemberModel {
     this.members = this.members.map((each) => ({ ...each, leader: each.id === id }));
   }
 
-  /** Changes what is told of one member. */
+  /** Changes the fields of one member. */
   set(id: string, change: Partial<MemberJson>): void {
     this.members = this.members.map((each) => (each.id === id ? { ...each, ...change } : each));
   }
@@ -88,7 +88,7 @@ export function member(id: string, more: Partial<MemberJson> = {}): MemberJson {
   };
 }
 
-/** An error as servers tell it. */
+/** An error response of the HTTP API. */
 export function httpRefusal(status: number, code: string, retryable = false): JsonAnswer {
   return { status, body: { error: `refused for the test: ${code}`, code, retryable } };
 }

@@ -58,7 +58,7 @@ export class VirtualClock implements ClientClock {
     this.#now += ms;
   }
 
-  /** Moves time from timer to timer until `promise` is settled; returns what it came to. */
+  /** Moves time from timer to timer until `promise` is settled; returns its result. */
   async until<Result>(promise: Promise<Result>, limitMs = 60_000): Promise<Result> {
     const end = this.#now + limitMs;
     let done = false;

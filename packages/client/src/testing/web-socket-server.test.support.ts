@@ -18,8 +18,8 @@ export interface Listening extends AsyncDisposable {
 const NOT_FOUND: JsonAnswer = { status: 404, body: { error: 'nothing is here', code: 'not_found' } };
 
 /**
- * Puts a fake server on a real port of the loopback interface. `status` is what it tells of itself; `answer` answers all
- * other requests over HTTP.
+ * Puts a fake server on a real port of the loopback interface. `status` is its status response;
+ * `answer` answers all other requests over HTTP.
  */
 export async function listen(
   fake: FakeServer,

@@ -46,7 +46,7 @@ export class World {
     return await this.clock.until(promise);
   }
 
-  /** The error that `promise` comes to. */
+  /** The error that `promise` rejects with. */
   async failure(promise: Promise<unknown>): Promise<SeaworthyError> {
     const outcome = await this.until(
       promise.then(

@@ -12,7 +12,7 @@ it('needs one listener for any number of links, and none after them', () => {
   expect(getEventListeners(signal, 'abort')).toHaveLength(0);
 });
 
-it('passes the first reason on, to those that are still linked', () => {
+it('propagates the first abort reason to signals that are still linked', () => {
   const [first, second] = [new AbortController(), new AbortController()];
   const gone = linkSignals(first.signal);
   gone.unlink();

@@ -1,11 +1,17 @@
-/** Who waits for each signal. They share one listener: Node warns of an eleventh, and takes longer to add each. */
+/**
+ * The listeners of each signal. They share one event listener: Node warns at the eleventh, and
+ * adding gets slower with each.
+ */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
 function notifyAll(this: AbortSignal): void {
   for (const listener of waiting.get(this) ?? []) listener();
 }
 
-/** Calls `listener` when a signal is aborted that is not yet. */
+/**
+ * Calls `listener` when `signal`, which must not be aborted yet, is aborted. Returns a function
+ * that removes it.
+ */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const listeners = waiting.get(signal) ?? new Set();
   if (listeners.size === 0) {
@@ -18,13 +24,16 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   };
 }
 
-/** A signal that is aborted with the first of some others, until it is unlinked from them. */
+/** A signal that aborts when the first of its sources does, until it is unlinked from them. */
 export interface LinkedSignal {
   readonly signal: AbortSignal;
   readonly unlink: () => void;
 }
 
-/** In Node 20, `AbortSignal.any` leaves something behind in each of them for ever, and that of a client lives long. */
+/**
+ * Replaces `AbortSignal.any`, which in Node 20 leaks memory in every source signal; a client's own
+ * signal is long-lived.
+ */
 export function linkSignals(...signals: readonly (AbortSignal | undefined)[]): LinkedSignal {
   const linked = new AbortController();
   const cancels: (() => void)[] = [];

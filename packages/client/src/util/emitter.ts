@@ -1,4 +1,7 @@
-/** Listeners by event name. A listener that throws does so on its own, and disturbs nobody. */
+/**
+ * An event emitter that calls each listener in a deferred task, so that one that throws disturbs
+ * neither the client nor other listeners.
+ */
 export class Emitter<Events extends object> {
   readonly #listeners = new Map<keyof Events, Set<(event: never) => void>>();
   readonly #defer: (run: () => void) => void;
@@ -7,7 +10,7 @@ export class Emitter<Events extends object> {
     this.#defer = defer;
   }
 
-  /** Returns the function that takes the listener off again. */
+  /** Returns a function that removes the listener. */
   on<Name extends keyof Events>(name: Name, listener: (event: Events[Name]) => void): () => void {
     const known = this.#listeners.get(name);
     const listeners = known ?? new Set<(event: never) => void>();

@@ -1,9 +1,9 @@
-/** As much as some dozens of commands take; a piece that is kept keeps the whole slab. */
+/** Enough for a few dozen commands; one retained piece keeps the whole slab alive. */
 const SLAB_BYTES = 16_384;
 
 /**
- * Cuts short pieces of zeroed memory from longer ones, as Node does for its buffers: a typed array with memory of its
- * own costs several times as much to make and to collect as a view.
+ * A slab allocator for short zeroed buffers, like Node's buffer pool: a typed array with its own
+ * memory costs several times as much to allocate and collect as a view.
  */
 export class Slab {
   readonly #slabBytes: number;

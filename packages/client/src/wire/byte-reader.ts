@@ -5,7 +5,12 @@ const CONTINUES = 0x80;
 /** The weight of the eighth byte of a number. No safe integer needs a ninth. */
 const LAST_FACTOR = 2 ** 49;
 
-/** Reads what {@link ByteWriter} wrote. Throws {@link WireError} where there is something else. Byte strings are views. */
+/**
+ * Reads the encoding of {@link ByteWriter}. Throws {@link WireError} on malformed input. Byte
+ * strings are views.
+ *
+ * @internal
+ */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #buffer: ArrayBufferLike | null = null;
@@ -57,12 +62,12 @@ export class ByteReader {
     return this.raw(this.uint());
   }
 
-  /** So many bytes as they stand there. */
+  /** The next `length` bytes, as a view. */
   raw(length: number): Uint8Array {
     return this.view(this.skip(length), length);
   }
 
-  /** Passes over so many bytes. Returns where they begin, for {@link view}. */
+  /** Skips `length` bytes. Returns their offset, for {@link view}. */
   skip(length: number): number {
     const start = this.#at;
     if (length > this.#bytes.length - start) throw tooShort();
@@ -70,7 +75,7 @@ export class ByteReader {
     return start;
   }
 
-  /** Bytes that were passed over. */
+  /** A view of bytes that were skipped. */
   view(start: number, length: number): Uint8Array {
     // Faster than `subarray`, and never a Node buffer, whose `slice` does not copy.
     this.#buffer ??= this.#bytes.buffer;

@@ -5,25 +5,37 @@ import { writeFloat64 } from './numbers.ts';
 const SHARED_BYTES = 4_096;
 const CONTINUES = 0x80;
 const MAX_INT32 = 0x7fff_ffff;
-/** So many times what was written may the memory be that it is kept in. */
+/**
+ * The largest ratio of buffer size to content at which `finish` returns a view instead of a copy.
+ */
 const MAX_OVERHEAD = 1.25;
 
 const MAX_POOLED = 16;
 const NOTHING = new Uint8Array(0);
 
-/** Memory that no writer has. Most of what is written is short, and new memory for it would cost more than all else. */
+/**
+ * A pool of scratch buffers. Most output is short, and allocating a buffer for it would dominate
+ * the cost.
+ */
 const shared: Uint8Array<ArrayBuffer>[] = [];
 
-/** V8 keeps arrays of up to so many bytes in its heap, where they cost little. */
+/** V8 keeps arrays of up to this many bytes in its heap, where they cost little. */
 const HEAP_BYTES = 64;
-/** Small, as each piece may be the only one that is kept. */
+/** A small slab, because one retained piece keeps the whole slab alive. */
 const slab = new Slab(SHARED_BYTES);
 
-/** The same for a page of keys, which is copied elsewhere as soon as it is complete. */
+/**
+ * One large pooled buffer for a page of keys, which is copied elsewhere as soon as it is complete.
+ */
 let spare: Uint8Array<ArrayBuffer> | null = null;
 const MAX_SPARE_BYTES = 2_097_152;
 
-/** Writes numbers and bytes behind one another, as {@link ByteReader} reads them. */
+/**
+ * Appends numbers and byte strings to a growing buffer, in the encoding that {@link ByteReader}
+ * reads.
+ *
+ * @internal
+ */
 export class ByteWriter {
   #bytes: Uint8Array<ArrayBuffer>;
   #isShared: boolean;
@@ -93,7 +105,10 @@ export class ByteWriter {
     this.#length += end - start;
   }
 
-  /** What was written. It may be kept for long, so it takes little more memory than it needs, or 4 KiB. */
+  /**
+   * Returns the output. It may be kept for long, so it retains little more memory than it needs, or
+   * 4 KiB.
+   */
   finish(): Uint8Array {
     if (this.#isShared) {
       const written = this.#copy();
@@ -104,11 +119,11 @@ export class ByteWriter {
     return isTight ? this.#bytes.subarray(0, this.#length) : this.#bytes.slice(0, this.#length);
   }
 
-  /** Adds what was written to `other` instead, without a copy in between. */
+  /** Finishes by appending the output to `other`, without an intermediate copy. */
   finishInto(other: ByteWriter): void {
     other.raw(this.#bytes, 0, this.#length);
     if (!this.#isShared && this.#bytes.length <= MAX_SPARE_BYTES) spare = this.#bytes;
-    // Whoever writes or reads on here would otherwise do so in memory that is another's.
+    // Further use of this writer must not touch the buffer, which the next writer now owns.
     this.#moveTo(NOTHING);
     this.#length = 0;
   }

@@ -17,8 +17,10 @@ import { readFloat64, readUint32 } from './numbers.ts';
 const NOTHING = new Uint8Array(0);
 
 /**
- * Reads commands where they stand, one after the other, without an object for any of them. What it tells is of the command
+ * A zero-copy command decoder that allocates no object per command. Its fields describe the command
  * that was read last; byte fields are views.
+ *
+ * @internal
  */
 export class CommandReader implements IdempotencyKey {
   op: Operation = 'get';
@@ -29,11 +31,11 @@ export class CommandReader implements IdempotencyKey {
   time = 0;
   keyLength = 0;
   #bytes: Uint8Array = NOTHING;
-  /** The memory of the bytes, once it was needed: to ask them for it costs as much as a view. */
+  /** The cached `buffer` of the bytes: reading that property costs as much as creating a view. */
   #buffer: ArrayBufferLike | null = null;
   #flags = 0;
   #keyStart = 0;
-  /** Of a `cas`, the expected value stands between the key and there. */
+  /** In a `cas`, the expected value lies between the key and this offset. */
   #valueStart = 0;
   #end = 0;
 
@@ -67,7 +69,7 @@ export class CommandReader implements IdempotencyKey {
     return this.#end - this.#valueStart;
   }
 
-  /** The key and what stands behind it: of a `put` and an `append`, the value. */
+  /** The key and the bytes after it, which are the value of a `put` or `append`. */
   get keyAndValue(): Uint8Array {
     return this.#view(this.#keyStart, this.#end);
   }
@@ -77,12 +79,12 @@ export class CommandReader implements IdempotencyKey {
     return (this.#flags & FLAG_EXPECTED) === 0 ? null : this.#view(this.#keyEnd + 4, this.#valueStart);
   }
 
-  /** What a `txn`, `query` or `watch` has in the place of a key. */
+  /** The body of a `txn`, `query` or `watch`, which has no key. */
   get body(): Uint8Array {
     return this.#view(this.#keyStart, this.#end);
   }
 
-  /** Whether a server has looked at who sent it, see `stampChecked`. */
+  /** Whether a server has authorized the sender; see `stampChecked`. */
   get isChecked(): boolean {
     return (this.#flags & FLAG_CHECKED) !== 0;
   }
@@ -197,7 +199,7 @@ function malformed(message: string): WireError {
   return new WireError('invalid_request', message);
 }
 
-/** Reads a command. Throws {@link WireError} if it is malformed or beyond `limits`. */
+/** @internal Reads a command. Throws {@link WireError} if it is malformed or beyond `limits`. */
 export function decodeCommand(encoded: Uint8Array, limits?: Limits): Command {
   const { request, session, sequence, floor, time } = new CommandReader().read(encoded, limits);
   return { request, session, sequence, floor, time };

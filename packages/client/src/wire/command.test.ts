@@ -188,7 +188,7 @@ describe('a command', () => {
         }
         const again = encodeCommand(command.request, command);
         stampTime(again, command.time);
-        // What a server has found is no part of what was asked.
+        // The flag that a server adds is not part of the request.
         if (((garbage[OFFSET.flags] ?? 0) & FLAG_CHECKED) !== 0) stampChecked(again);
         // -0 is the one number with two forms.
         if (!Object.is(command.time, -0) && !Object.is(command.session, -0))

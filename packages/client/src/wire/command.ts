@@ -1,7 +1,8 @@
 import { writeFloat64, writeUint32 } from './numbers.ts';
 
 /**
- * What a client can ask for. A command is encoded once, by the client; the very same bytes are replicated and stored.
+ * The binary format of a command. A command is encoded once, by the client; the very same bytes are
+ * replicated and stored.
  *
  * | offset | bytes | field |
  * |---|---|---|
@@ -106,7 +107,7 @@ export function encodeCommand(request: Request, idempotencyKey: IdempotencyKey =
   return bytes;
 }
 
-/** How many bytes an encoded command has. */
+/** @internal How many bytes an encoded command has. */
 export function commandBytes(request: Request): number {
   if ('body' in request) return COMMAND_HEADER_BYTES + request.body.length;
   const key = 'key' in request ? request.key.length : 0;
@@ -115,7 +116,7 @@ export function commandBytes(request: Request): number {
   return COMMAND_HEADER_BYTES + key + expected + value;
 }
 
-/** Encodes a command, without a session, into bytes that are zero, and as many as it needs. */
+/** @internal Encodes a command, without a session, into a zeroed buffer of exactly its size. */
 export function writeCommand(request: Request, bytes: Uint8Array): void {
   bytes[OFFSET.operation] = OPERATION_NUMBERS[request.op];
   bytes[OFFSET.flags] = flagsOf(request);
@@ -150,17 +151,25 @@ export function stampSession(encoded: Uint8Array, idempotencyKey: IdempotencyKey
   writeUint32(encoded, OFFSET.floor, idempotencyKey.floor);
 }
 
-/** Sets the log time of the command that begins at `start`, in place. Only a leader does this, before it appends the command. */
+/**
+ * Sets the log time of the command that begins at `start`, in place. Only a leader does this, before it appends the command.
+ *
+ * @internal
+ */
 export function stampTime(encoded: Uint8Array, milliseconds: number, start = 0): void {
   writeFloat64(encoded, start + OFFSET.time, milliseconds);
 }
 
-/** Marks a command whose sender a server has found to be allowed to send it. From a client, it is refused. */
+/** @internal Marks a command as authorized by a server. Servers reject the flag from a client. */
 export function stampChecked(encoded: Uint8Array): void {
   encoded[OFFSET.flags] = (encoded[OFFSET.flags] as number) | FLAG_CHECKED;
 }
 
-/** The operation of an encoded command, without decoding the rest; undefined if there is none of that number. */
+/**
+ * The operation of an encoded command, without decoding the rest; undefined if there is none of that number.
+ *
+ * @internal
+ */
 export function peekOperation(encoded: Uint8Array): Operation | undefined {
   return encoded.length < COMMAND_HEADER_BYTES
     ? undefined

@@ -1,4 +1,4 @@
-/** Why a server did not do what was asked. */
+/** The error codes of the native protocol. */
 export const ERROR_CODES = [
   /** This server does not lead; nothing was done. */
   'not_leader',
@@ -6,11 +6,11 @@ export const ERROR_CODES = [
   'outcome_unknown',
   /** The session is not, or no longer, known; the command had no effect. */
   'session_expired',
-  /** Too much is waiting; nothing was done. */
+  /** The server is overloaded; nothing was done. */
   'busy',
   /** The server is stopping; nothing was done. */
   'shutting_down',
-  /** The request does not have the form it must have. */
+  /** The request is malformed. */
   'invalid_request',
   'unknown_operation',
   'key_too_long',
@@ -18,7 +18,7 @@ export const ERROR_CODES = [
   'frame_too_large',
   /** Not every member of the cluster can do this yet; nothing was done. */
   'upgrade_incomplete',
-  /** What was at that revision is forgotten; the refusal says from where on there is history. */
+  /** That revision was compacted; the error's `since` is the first one that is still available. */
   'compacted',
   /** The store has not reached that revision. */
   'future_revision',
@@ -34,25 +34,25 @@ export const ERROR_CODES = [
   'changed_twice',
   /** A transaction has too many parts, or changes or answers too much. */
   'transaction_too_large',
-  /** The store is full; only what adds nothing is taken. */
+  /** The store is full; only requests that add no data are accepted. */
   'quota_exceeded',
-  /** The server does not know who asks, or not any more; nothing was done. */
+  /** The credentials are missing, invalid or expired; nothing was done. */
   'unauthenticated',
-  /** Who asks may not do this; nothing was done. */
+  /** The user lacks the permission; nothing was done. */
   'permission_denied',
   /** There is no such user, role or token. */
   'user_not_found',
   'role_not_found',
   'token_not_found',
-  /** There is such a user or role, which was to be new. */
+  /** The user or role to be created exists already. */
   'already_exists',
-  /** While access control is on, somebody must be allowed to change it. */
+  /** While access control is on, at least one user must be able to change it. */
   'root_required',
-  /** The server failed in a way that it cannot explain. */
+  /** The server failed unexpectedly. */
   'internal',
 ] as const;
 
-/** A stable name for what went wrong; it never changes its meaning. */
+/** A stable error code; its meaning never changes. */
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
 /** Codes that say: nothing happened, and the same request may succeed later or elsewhere. */
@@ -67,7 +67,7 @@ export function isRetryable(code: ErrorCode): boolean {
   return RETRYABLE.has(code);
 }
 
-/** Bytes that are not what the protocol says they must be. */
+/** Bytes that violate the protocol. */
 export class WireError extends Error {
   override readonly name = 'WireError';
   readonly code: ErrorCode;

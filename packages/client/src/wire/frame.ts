@@ -14,27 +14,34 @@ export const NATIVE_PROTOCOL = 'seaworthy.v1';
 
 export const FRAME_REQUESTS = 0x01;
 /**
- * One byte by which a client that cannot reach the leader asks this server to pass its writes on. It holds for as long as the
- * same node leads; then they are refused with `not_leader`, for the next leader may be within reach.
+ * A one-byte frame by which a client that cannot reach the leader requests that this server forward
+ * its writes. It holds while the same node leads; after that, writes fail with `not_leader`,
+ * because the next leader may be reachable.
  */
 export const FRAME_FORWARD = 0x02;
-/** Items whose ids are those of requests to come, and whose bytes say where these belong in a trace, see `TraceContext`. */
+/** Items that carry the `TraceContext` of upcoming requests with the same ids. */
 export const FRAME_TRACES = 0x03;
 export const FRAME_WELCOME = 0x81;
 export const FRAME_REPLIES = 0x82;
 
-/** What a server says first. */
+/** The first message from a server. */
 export interface Welcome {
   readonly node: string;
   readonly cluster: string;
-  /** Drawn when the cluster was born: two clusters of one name differ in it. Servers of the first release tell none. */
+  /**
+   * Chosen at random when the cluster was created, so it differs between clusters of one name.
+   * Servers of the first release omit it.
+   */
   readonly identity?: string;
-  /** Where revisions went on when the cluster was restored or recovered; absent if it never was. */
+  /**
+   * The revision at which the cluster continued after a restore or recovery; absent if there was
+   * none.
+   */
   readonly floor?: number;
   /** The addresses for clients of the other members, as far as they are known. */
   readonly memberUrls?: readonly string[];
   readonly leader: string | null;
-  /** The leader's address for clients, where known. Servers that tell nothing here do not know {@link FRAME_FORWARD}. */
+  /** The leader's address for clients, where known. Servers that omit the field do not support {@link FRAME_FORWARD}. */
   readonly leaderUrl?: string | null;
   /** Whether the server takes part in traces, and so knows {@link FRAME_TRACES}. */
   readonly traces?: boolean;
@@ -49,7 +56,7 @@ export interface Item {
 
 export const ITEM_HEADER_BYTES = 8;
 
-/** Puts requests or replies into one frame, which `memory` gives. */
+/** Encodes requests or replies into one frame, allocated by `memory`. */
 export function encodeItems(
   kind: typeof FRAME_REQUESTS | typeof FRAME_TRACES | typeof FRAME_REPLIES,
   items: readonly Item[],
@@ -68,12 +75,12 @@ export function encodeItems(
   return frame;
 }
 
-/** A reply that is to be sent: an answer, or a refusal as {@link encodeRefusal} gives it. */
+/** @internal A reply that is to be sent: an answer, or a refusal as {@link encodeRefusal} gives it. */
 export type OutgoingReply =
   | { readonly id: number; readonly answer: Answer }
   | { readonly id: number; readonly answer: null; readonly refusal: Uint8Array };
 
-/** Bytes that a reply takes in a frame. */
+/** @internal Bytes that a reply takes in a frame. */
 export function replyBytes(reply: OutgoingReply): number {
   return ITEM_HEADER_BYTES + contentBytes(reply);
 }
@@ -82,7 +89,11 @@ function contentBytes(reply: OutgoingReply): number {
   return reply.answer === null ? reply.refusal.length : answerBytes(reply.answer);
 }
 
-/** Puts replies into one frame, each written where it stands there. `memory` gives the frame, which may hold anything. */
+/**
+ * Encodes replies directly into one frame. `memory` allocates the frame, which need not be zeroed.
+ *
+ * @internal
+ */
 export function encodeReplies(
   replies: readonly OutgoingReply[],
   memory?: (length: number) => Uint8Array,
@@ -120,7 +131,12 @@ export function decodeItems(frame: Uint8Array): Item[] {
   return items;
 }
 
-/** Calls `take` for each request or reply of a frame with where it stands. Throws {@link WireError} if it is malformed. */
+/**
+ * Calls `take` for each request or reply of a frame with its offsets. Throws {@link WireError} if
+ * it is malformed.
+ *
+ * @internal
+ */
 export function forEachItem(frame: Uint8Array, take: (id: number, start: number, end: number) => void): void {
   let at = 1;
   while (at < frame.length) {
@@ -136,6 +152,7 @@ export function forEachItem(frame: Uint8Array, take: (id: number, start: number,
   }
 }
 
+/** @internal */
 export function encodeWelcome(welcome: Welcome): Uint8Array {
   const json = new TextEncoder().encode(JSON.stringify(welcome));
   const frame = new Uint8Array(1 + json.length);

@@ -1,5 +1,6 @@
 /**
- * What clients and servers say to each other over the native protocol.
+ * The messages of the native protocol, with their encoders and decoders. Names marked as internal
+ * are exported for Seaworthy's own packages and may change in any release.
  *
  * @packageDocumentation
  */

@@ -1,4 +1,7 @@
-/** What a server accepts; it tells its own limits in the {@link Welcome}. All in bytes, but for `inFlight`. */
+/**
+ * A server's limits, which it announces in the {@link Welcome}. All are in bytes, except
+ * `inFlight`.
+ */
 export interface Limits {
   readonly keyBytes: number;
   readonly valueBytes: number;
@@ -14,5 +17,9 @@ export const DEFAULT_LIMITS: Limits = {
   inFlight: 16_384,
 };
 
-/** Leases have numbers below 2^53. Those from this number on may stand for longer ids of etcd's clients. */
+/**
+ * Leases have numbers below 2^53. Those from this number on may stand for longer ids of etcd's clients.
+ *
+ * @internal
+ */
 export const FIRST_LONG_LEASE = 2 ** 52;

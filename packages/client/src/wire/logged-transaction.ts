@@ -7,17 +7,21 @@ import { decodeTransaction, readTransaction, type Action, type Transaction } fro
  * and acknowledge the other parts of such a transaction. Every replica must do the same, or its revisions would differ from theirs.
  */
 
-/** The id of a lease that was granted with NaN as its id. */
+/** @internal The id of a lease that was granted with NaN as its id. */
 export function loggedLeaseId(id: number): number {
   return Number.isNaN(id) ? Number.MAX_SAFE_INTEGER : id;
 }
 
-/** A lease that was granted with NaN as its time lasts until it is revoked. */
+/** @internal A lease that was granted with NaN as its time lasts until it is revoked. */
 export function loggedLeaseTime(ms: number): number {
   return Number.isNaN(ms) ? Infinity : ms;
 }
 
-/** Reads a transaction that is already in the log. Throws {@link WireError} if no release can read it. */
+/**
+ * Reads a transaction that is already in the log. Throws {@link WireError} if no release can read it.
+ *
+ * @internal
+ */
 export function decodeLoggedTransaction(bytes: Uint8Array): Transaction {
   try {
     return decodeTransaction(bytes);

@@ -15,5 +15,5 @@ export const MEMBER_ERROR_CODES = [
   'not_joinable',
 ] as const;
 
-/** A stable name for why the members are as they were; it never changes its meaning. */
+/** A stable error code of a membership change; its meaning never changes. */
 export type MemberErrorCode = (typeof MEMBER_ERROR_CODES)[number];

@@ -1,4 +1,7 @@
-/** Little-endian numbers at any place of a byte array; a view object for each command would cost more than all its fields. */
+/**
+ * Little-endian numbers at any offset of a byte array. One shared view, because a `DataView` per
+ * command would cost more than decoding all its fields.
+ */
 const scratchView = new DataView(new ArrayBuffer(8));
 
 export function readUint32(bytes: Uint8Array, at: number): number {

@@ -2,7 +2,7 @@ import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { WireError } from './errors.ts';
 
-/** A key with its value and its place in the history of the store. */
+/** A key with its value, revisions and lease. */
 export interface KeyItem {
   readonly key: Uint8Array;
   /** Empty where only keys are wanted. */
@@ -10,18 +10,21 @@ export interface KeyItem {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;
-  /** The lease that the key ends with; 0: none. */
+  /** The lease that the key is attached to; 0 for none. */
   readonly lease: number;
 }
 
-/** What an action came to; see `Action`. */
+/** The result of an `Action`. */
 export type Outcome<Item = KeyItem> =
   | {
       readonly did: 'get';
       readonly items: readonly Item[];
-      /** Of the keys that were looked at, those that exist. */
+      /** The number of existing keys among those scanned. */
       readonly count: number;
-      /** Where to go on: the range goes on with this key, or before it where it is read in reverse. Null at its end. */
+      /**
+       * The continuation key: the range continues with it, or before it in reverse. Null at the end
+       * of the range.
+       */
       readonly next: Uint8Array | null;
     }
   | { readonly did: 'put' | 'append'; readonly previous: Item | null }
@@ -51,6 +54,7 @@ const OUTCOMES = [
   'compact',
 ] as const satisfies readonly Outcome['did'][];
 
+/** @internal */
 export function encodeOutcomes(outcomes: readonly WrittenOutcome[]): Uint8Array {
   const writer = new ByteWriter(outcomes.reduce((sum, outcome) => sum + expectedBytes(outcome), SMALL_BYTES));
   writeOutcomes(writer, outcomes);
@@ -58,7 +62,7 @@ export function encodeOutcomes(outcomes: readonly WrittenOutcome[]): Uint8Array 
 }
 
 const SMALL_BYTES = 64;
-/** About what a key takes besides its bytes. */
+/** The approximate overhead of an item besides its key and value. */
 const ITEM_BYTES = 16;
 
 function expectedBytes(outcome: WrittenOutcome): number {
@@ -69,7 +73,10 @@ function expectedBytes(outcome: WrittenOutcome): number {
   return bytes;
 }
 
-/** @internal An item is the lengths of its key and value, its numbers, and key and value right behind each other. */
+/**
+ * @internal An item is the lengths of its key and value, its numbers, and key and value back to
+ *   back.
+ */
 export function writeItem(writer: ByteWriter, item: KeyItem): void {
   writeHead(writer, item.key.length, item.value.length, item);
   writer.raw(item.key, 0, item.key.length);
@@ -90,7 +97,10 @@ function writeHead(
   writer.uint(lease);
 }
 
-/** @internal An item where it stands. Views of its bytes cost more than all the rest, so they are made when they are wanted. */
+/**
+ * @internal An item decoded in place. Creating views would dominate the cost, so they are created
+ *   on demand.
+ */
 export class ItemInPlace {
   readonly createRevision: number;
   readonly modRevision: number;
@@ -124,7 +134,7 @@ export class ItemInPlace {
   }
 }
 
-/** @internal Reads the next item, and makes something of it. */
+/** @internal Decodes the next item. */
 export type ReadItem<Item> = (reader: ByteReader) => Item;
 
 /** @internal */
@@ -133,13 +143,18 @@ export function readItem(reader: ByteReader): KeyItem {
   return { key, value, createRevision, modRevision, version, lease };
 }
 
-/** Items that are written down as they are found: for a server, an object for each of a thousand would cost more than all the rest. */
+/**
+ * Items that are encoded as they are found: on a server, an object for each of a thousand keys
+ * would dominate the cost.
+ *
+ * @internal
+ */
 export class ItemList {
   readonly #writer: ByteWriter;
   #length = 0;
   #isWritten = false;
 
-  /** `capacity`: bytes that will do, as a rule. */
+  /** `capacity` is the expected size in bytes. */
   constructor(capacity?: number) {
     this.#writer = ByteWriter.passing(capacity);
   }
@@ -152,7 +167,7 @@ export class ItemList {
     return this.#writer.length;
   }
 
-  /** Adds a key and its value, which stand right behind each other. */
+  /** Adds an item; `content` is its key followed by its value. */
   add(content: Uint8Array, keyLength: number, numbers: Omit<KeyItem, 'key' | 'value'>): void {
     writeHead(this.#writer, keyLength, content.length - keyLength, numbers);
     this.#writer.raw(content, 0, content.length);
@@ -168,7 +183,7 @@ export class ItemList {
   }
 }
 
-/** An {@link Outcome} whose items may be written down already. */
+/** @internal An {@link Outcome} whose items may be encoded already. */
 export type WrittenOutcome =
   | Exclude<Outcome, { did: 'get' | 'choose' }>
   | {
@@ -244,7 +259,10 @@ function writeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   writer.bytes(bytes);
 }
 
-/** Reads what a transaction came to; byte fields are views. Throws {@link WireError} if it is malformed. */
+/**
+ * Decodes a transaction's results; byte fields are views. Throws {@link WireError} if they are
+ * malformed.
+ */
 export function decodeOutcomes(bytes: Uint8Array): readonly Outcome[] {
   return decodeOutcomesWith(bytes, readItem);
 }

@@ -1,8 +1,8 @@
 import type { Action, Aspect, Comparison, KeyRange, Relation, Transaction } from './transaction.ts';
 
 /**
- * Transactions as people and programs write them: in the client library, in JSON over HTTP, in a line of text. `Text` is what stands
- * for bytes there.
+ * The keys of a transaction in its plain form, which the client library, JSON over HTTP and the
+ * line protocol share. `Text` is the type that represents bytes there.
  */
 export type Keys<Text> =
   /** One key. */
@@ -12,7 +12,7 @@ export type Keys<Text> =
   /** All keys from `from` on, and before `to`. Without one of them, there is no end on that side. */
   | { readonly from?: Text | undefined; readonly to?: Text | undefined };
 
-/** Something that must be so, of one key, or of every key of several. */
+/** A condition on one key, or on every key of a range. */
 export interface Condition<Text> {
   readonly of: Keys<Text>;
   readonly value?: Text | undefined;
@@ -21,7 +21,7 @@ export interface Condition<Text> {
   readonly createRevision?: number | undefined;
   readonly modRevision?: number | undefined;
   readonly lease?: number | undefined;
-  /** How what is there relates to what was given. Default `equal`. */
+  /** How the stored value must relate to the given one. Default `equal`. */
   readonly is?: Relation | undefined;
 }
 
@@ -61,7 +61,7 @@ export interface Encoding<Text> {
   /** `scope` is put before it. An empty key is what every range begins with. */
   readonly key: (text: Text) => Uint8Array;
   readonly value: (text: Text) => Uint8Array;
-  /** What all keys begin with. */
+  /** The prefix of all keys. */
   readonly scope: Uint8Array;
 }
 
@@ -147,10 +147,10 @@ export function toRange<Text>(keys: Keys<Text>, { key, scope }: Encoding<Text>):
   };
 }
 
-/** The first key behind all that begin with `prefix`; empty where there is none. */
+/** The first key after all keys with `prefix`; empty if there is none. */
 export function endOf(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
-  // A copy also of a Buffer, whose `slice` is none.
+  // Copies even a `Buffer`, whose `slice` would not.
   const end = new Uint8Array(prefix.subarray(0, last + 1));
   if (last >= 0) end[last] = (end[last] as number) + 1;
   return end;

@@ -36,7 +36,7 @@ describe('replies in a frame', () => {
     const frame = encodeReplies(outgoing);
     expect(frame).toEqual(encodeItems(FRAME_REPLIES, items));
     expect(frame.length).toBe(1 + outgoing.reduce((sum, reply) => sum + replyBytes(reply), 0));
-    // Memory that is used again held the replies to somebody else.
+    // A reused buffer still holds the replies to another client.
     expect(encodeReplies(outgoing, (length) => new Uint8Array(length).fill(0xab))).toEqual(frame);
   });
 });

@@ -75,7 +75,7 @@ describe('a refusal', () => {
     );
   });
 
-  it('with a code of a later version is an error that nobody can explain', () => {
+  it('with a code of a later version is an internal error', () => {
     const json = Buffer.from(JSON.stringify({ code: 'too_warm', message: 'too warm' }));
     const reply = decodeReply(new Uint8Array([1, 0, 0, 0, ...json]));
     expect(reply).toEqual({

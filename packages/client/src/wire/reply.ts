@@ -1,14 +1,14 @@
 import { ERROR_CODES, isRetryable, WireError, type ErrorCode } from './errors.ts';
 import { readFloat64, readUint32, writeFloat64, writeUint32 } from './numbers.ts';
 
-/** A key's value and its place in the history of the store. */
+/** A key's value and its revisions. */
 export interface KeyState {
   readonly value: Uint8Array;
-  /** The store's revision when the key came to be. */
+  /** The store's revision when the key was created. */
   readonly createRevision: number;
   /** The store's revision at the last change of the key. */
   readonly modRevision: number;
-  /** Changes since the key came to be, from 1. */
+  /** The number of changes since the key was created, from 1. */
   readonly version: number;
 }
 
@@ -26,11 +26,11 @@ export interface Answer {
   readonly result?: Uint8Array;
 }
 
-/** The answer to a request that was not carried out, or of which nobody knows. */
+/** The reply to a request that was not carried out, or whose outcome is unknown. */
 export interface ErrorReply {
   readonly code: ErrorCode;
   readonly message: string;
-  /** With `not_leader`: the node to ask instead, where known. */
+  /** With `not_leader`: the current leader, where known. */
   readonly leader: string | null;
   /** With `not_leader`: that node's address for clients, where known. */
   readonly leaderUrl: string | null;
@@ -55,6 +55,7 @@ const FLAG_RESULT = 4;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
+/** @internal */
 export function encodeAnswer(answer: Answer): Uint8Array {
   const bytes = new Uint8Array(answerBytes(answer));
   writeAnswer(answer, bytes, 0);
@@ -66,7 +67,7 @@ export function answerBytes({ current, result }: Answer): number {
   return ANSWER_HEADER_BYTES + ((result ?? current?.value)?.length ?? 0);
 }
 
-/** Writes an answer at `at` of `bytes`, which may hold anything. */
+/** Writes an answer at offset `at` of `bytes`, which need not be zeroed. */
 export function writeAnswer(
   { succeeded, revision, current, session, result }: Answer,
   bytes: Uint8Array,
@@ -91,6 +92,7 @@ export function writeAnswer(
   bytes.set(current.value, at + ANSWER_HEADER_BYTES);
 }
 
+/** @internal */
 export function encodeRefusal(refusal: ErrorReply): Uint8Array {
   const json = encoder.encode(JSON.stringify(refusal));
   const bytes = new Uint8Array(REFUSAL_HEADER_BYTES + json.length);

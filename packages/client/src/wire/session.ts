@@ -3,22 +3,23 @@ import type { IdempotencyKey } from './command.ts';
 const MAX_SEQUENCE = 0xffff_ffff;
 
 /**
- * The client's side of a session: numbers its commands and keeps account of which of them are done with, so that the
- * server may forget their answers (thesis §6.3). The floor never passes a command that could still be sent again.
+ * The client's side of a session: numbers its commands and tracks which are finished, so that the
+ * server may drop their cached answers (thesis §6.3). The floor never passes a command that could
+ * still be resent.
  */
 export class Session {
   readonly id: number;
   #next = 1;
   #used = false;
   #floor = 1;
-  /** Done with, but above the floor, for an earlier one is still open. */
+  /** Finished sequence numbers above the floor, which an earlier open command holds back. */
   readonly #doneAbove = new Set<number>();
 
   constructor(id: number) {
     this.id = id;
   }
 
-  /** At least one of its commands is done with. */
+  /** Whether at least one command is finished. */
   get used(): boolean {
     return this.#used;
   }
@@ -28,7 +29,7 @@ export class Session {
     return this.#next > MAX_SEQUENCE;
   }
 
-  /** The lowest sequence number that is not done with. */
+  /** The lowest unfinished sequence number. */
   get floor(): number {
     return this.#floor;
   }
@@ -39,7 +40,7 @@ export class Session {
     return { session: this.id, sequence: this.#next++, floor: this.#floor };
   }
 
-  /** The command will not be sent again: its answer came, or nobody waits for it any more. */
+  /** Marks a command that will not be resent: its answer arrived, or the caller gave up. */
   finish(sequence: number): void {
     if (sequence < this.#floor || sequence >= this.#next)
       throw new RangeError(`sequence ${sequence} is not open (floor ${this.#floor}, next ${this.#next})`);

@@ -1,12 +1,12 @@
-/** Where a request belongs in a trace that is being recorded (W3C Trace Context); both are hexadecimal. */
+/** A request's position in a sampled trace (W3C Trace Context); both ids are hexadecimal. */
 export interface TraceContext {
   /** 32 digits. */
   readonly traceId: string;
-  /** Of whoever waits for the request; 16 digits. */
+  /** The parent span; 16 digits. */
   readonly spanId: string;
 }
 
-/** Of one context. */
+/** @internal The size of one encoded context. */
 export const TRACE_BYTES = 24;
 const TRACE_ID_BYTES = 16;
 const SAMPLED = 1;
@@ -18,14 +18,19 @@ export function encodeTrace({ traceId, spanId }: TraceContext): Uint8Array {
   );
 }
 
-/** Reads a context that begins at `at`. */
+/** @internal Reads a context that begins at `at`. */
 export function decodeTrace(bytes: Uint8Array, at = 0): TraceContext {
   const hex = (from: number, to: number): string =>
     Array.from(bytes.subarray(at + from, at + to), (byte) => byte.toString(16).padStart(2, '0')).join('');
   return { traceId: hex(0, TRACE_ID_BYTES), spanId: hex(TRACE_ID_BYTES, TRACE_BYTES) };
 }
 
-/** Reads the header `traceparent`; undefined where it is none, or nobody records that trace. */
+/**
+ * Parses a `traceparent` header; undefined if it is missing or invalid, or the trace is not
+ * sampled.
+ *
+ * @internal
+ */
 export function traceIn(header: string | undefined): TraceContext | undefined {
   const match = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-|$)/.exec(header ?? '');
   const [, traceId = '', spanId = '', flags = '0'] = match ?? [];

@@ -119,7 +119,7 @@ const watch: fc.Arbitrary<WatchRequest> = fc.record(
   { requiredKeys: ['range', 'since', 'waitMs', 'previous', 'only'] },
 );
 
-/** Reads bytes that somebody spoilt: they are read, and stand for themselves, or are refused. */
+/** Decodes corrupted bytes: they must either re-encode to themselves or be refused. */
 function survives(
   read: (bytes: Uint8Array) => unknown,
   encoded: Uint8Array,
@@ -134,7 +134,7 @@ function survives(
 }
 const spoilt = fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { minLength: 1, maxLength: 3 });
 
-describe('transactions, what they come to, and watches', () => {
+describe('transactions, their results, and watches', () => {
   it('come back as they were', () => {
     const changes = fc.array(fc.record({ item, previous: fc.option(item) }));
     fc.assert(

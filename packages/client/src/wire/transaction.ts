@@ -12,7 +12,10 @@ export interface KeyRange {
   readonly end: Uint8Array | null;
 }
 
-/** What a comparison looks at. A key that does not exist has the numbers 0, and no value that is equal to anything. */
+/**
+ * The property of a key that a comparison tests. A key that does not exist has the numbers 0, and
+ * no value that is equal to anything.
+ */
 export type Aspect = 'value' | 'version' | 'createRevision' | 'modRevision' | 'lease';
 
 export type Relation = 'equal' | 'notEqual' | 'less' | 'greater';
@@ -31,7 +34,7 @@ export type Action =
   | {
       readonly do: 'get';
       readonly range: KeyRange;
-      /** So many keys at most; 0: as many as fit into an answer. */
+      /** The maximum number of keys; 0: as many as fit into an answer. */
       readonly limit: number;
       /** At which revision of the store; 0: now. */
       readonly revision: number;
@@ -43,11 +46,14 @@ export type Action =
       readonly do: 'put';
       readonly key: Uint8Array;
       readonly value: Uint8Array;
-      /** The lease that the key ends with; 0: none. */
+      /** The lease that the key is attached to; 0 for none. */
       readonly lease: number;
       /** Whether the key as it was before is wanted. */
       readonly previous: boolean;
-      /** What of a key stays as it is, which must exist then. Servers refuse it until all members know it. */
+      /**
+       * Keeps the key's current value or lease; the key must exist. Servers refuse this until all
+       * members support it.
+       */
       readonly keeps?: { readonly value: boolean; readonly lease: boolean };
     }
   | {
@@ -59,14 +65,20 @@ export type Action =
   /** Adds to a whole number that is written in decimal; a key that does not exist counts as 0. */
   | { readonly do: 'add'; readonly key: Uint8Array; readonly amount: number }
   | { readonly do: 'delete'; readonly range: KeyRange; readonly previous: boolean }
-  /** `first`: whether it is chosen by what was there before the whole transaction. Servers refuse that until all members know it. */
+  /**
+   * `first`: whether the comparisons see the state before the whole transaction. Servers refuse
+   * this until all members support it.
+   */
   | ({ readonly do: 'choose'; readonly first?: boolean } & Transaction)
   /** Begins a lease; `lease` 0 lets the store choose its number. */
   | {
       readonly do: 'grant';
       readonly lease: number;
       readonly ttlMs: number;
-      /** What others know the lease by. Servers refuse it until all members know it. */
+      /**
+       * Another id of the lease, such as an etcd client's. Servers refuse this until all members
+       * support it.
+       */
       readonly alias?: Uint8Array;
     }
   | { readonly do: 'renew'; readonly lease: number }
@@ -74,7 +86,7 @@ export type Action =
   | { readonly do: 'revoke'; readonly lease: number }
   | { readonly do: 'lease'; readonly lease: number; readonly keys: boolean }
   | { readonly do: 'leases' }
-  /** Forgets what was before `revision`. */
+  /** Discards the history before `revision`. */
   | { readonly do: 'compact'; readonly revision: number };
 
 /** Carries out `then` if all comparisons hold, else `else`: all of it at one revision, or nothing. */
@@ -84,7 +96,9 @@ export interface Transaction {
   readonly else: readonly Action[];
 }
 
-/** What stands before a put: whether the key as it was is wanted, and what of it stays. */
+/**
+ * The flag bits of a put: whether to return the previous state, and which parts of the key to keep.
+ */
 const PUT = { previous: 1, keepsValue: 2, keepsLease: 4, all: 7 } as const;
 
 const ASPECTS = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
@@ -108,13 +122,13 @@ const ACTIONS = [
   'grant-as',
 ] as const satisfies readonly (Action['do'] | 'choose-first' | 'grant-as')[];
 
-/** Actions and comparisons of a transaction, those within others included. */
+/** The maximum number of actions and comparisons in a transaction, nested ones included. */
 export const MAX_ACTIONS = 1_024;
-/** Transactions within transactions. */
+/** The maximum nesting depth of transactions. */
 export const MAX_DEPTH = 8;
 const MAX_ALIAS_BYTES = 64;
 
-/** @internal What a range looks like: 0 a single key, 1 up to a key, 2 without end. */
+/** @internal A range begins with its kind: 0 a single key, 1 up to a key, 2 without end. */
 export function writeRange(writer: ByteWriter, { key, end }: KeyRange): void {
   writer.byte(end === null ? 0 : end.length > 0 ? 1 : 2);
   writer.bytes(key);
@@ -221,7 +235,11 @@ function writeAction(writer: ByteWriter, action: Action): void {
   }
 }
 
-/** Reads a transaction; byte fields are views. Throws {@link WireError} if it is malformed or beyond `limits`. */
+/**
+ * Reads a transaction; byte fields are views. Throws {@link WireError} if it is malformed or beyond `limits`.
+ *
+ * @internal
+ */
 export function decodeTransaction(bytes: Uint8Array, limits?: Limits): Transaction {
   return readTransaction(new ByteReader(bytes), limits);
 }

@@ -7,9 +7,10 @@ import { readItem, writeItem, type KeyItem, type ReadItem } from './outcome.ts';
 import { readRange, writeRange, type KeyRange } from './transaction.ts';
 
 /**
- * Asks for the changes of a range. The server answers as soon as there are any, and at the latest after `waitMs`. Who wants to go on
- * watching asks again, from behind what was answered; or lets the watch stay open, which is then answered again and again. Either way,
- * the server keeps nothing for those who are slow.
+ * Requests the changes of a range. The server answers as soon as there are any, and at the latest
+ * after `waitMs`. To keep watching, the client either sends a new request from the next revision
+ * (long polling) or sets `stays` (streaming). Either way, the server buffers nothing for a slow
+ * client.
  */
 export interface WatchRequest {
   readonly range: KeyRange;
@@ -33,7 +34,10 @@ export interface KeyChange<Item = KeyItem> {
   readonly previous: Item | null;
 }
 
-/** All changes of a range up to a revision, which is that of the answer; those of one revision are never torn apart. */
+/**
+ * All changes of a range up to a revision, which is that of the answer; those of one revision are
+ * never split.
+ */
 export type Changes = readonly KeyChange[];
 
 const ONLY = ['all', 'puts', 'deletes'] as const;
@@ -58,12 +62,12 @@ export function encodeWatch({
   return writer.finish();
 }
 
-/** Lets a request, whose encoded form ends with these bytes, begin at another revision. */
+/** @internal Sets the start revision of an encoded watch command, in place. */
 export function restampWatch(encoded: Uint8Array, since: number): void {
   writeFloat64(encoded, encoded.length - SINCE_BYTES, since);
 }
 
-/** Throws {@link WireError} if it is malformed or beyond `limits`. */
+/** @internal Throws {@link WireError} if it is malformed or beyond `limits`. */
 export function decodeWatch(bytes: Uint8Array, limits?: Limits): WatchRequest {
   const reader = new ByteReader(bytes);
   const kind = reader.byte();
@@ -78,7 +82,10 @@ export function decodeWatch(bytes: Uint8Array, limits?: Limits): WatchRequest {
   return { range, since, waitMs, previous, only, ...((kind & STAYS) === 0 ? {} : { stays: true }) };
 }
 
-/** @internal Changes follow one another, so that those of many requests can be made of the same pieces. */
+/**
+ * @internal Encoded changes can be concatenated, so that the replies to many watches share the same
+ *   pieces.
+ */
 export function encodeChange({ item, previous }: KeyChange): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(previous === null ? 0 : 1);

@@ -23,5 +23,5 @@ it('accepts a backup only if it is whole and current', async () => {
   expect(await findBackupProblem(file, 7)).toBeNull();
   expect(await findBackupProblem(file, 8)).toMatch(/lacks the acknowledged revision 8/);
   await truncate(file, (await stat(file)).size - 1);
-  expect(await findBackupProblem(file, 7)).toMatch(/not whole/);
+  expect(await findBackupProblem(file, 7)).toMatch(/incomplete/);
 });

@@ -7,7 +7,7 @@ import {
   toTransaction,
   type Answer,
   type KeyRange,
-  type Refusal,
+  type ErrorReply,
   type Reply,
   type Request,
 } from '@seaworthy/client/wire';
@@ -145,7 +145,7 @@ function answerOf({ succeeded, revision, result }: Answer): KeysAnswer {
 }
 
 function failureOf(
-  reply: { readonly refusal: Refusal } | null | undefined | Reply,
+  reply: { readonly refusal: ErrorReply } | null | undefined | Reply,
   isHarmless: boolean,
 ): KeysCompletion {
   if (reply === null) return { type: 'fail', error: 'unreachable' };

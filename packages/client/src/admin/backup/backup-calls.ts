@@ -6,18 +6,24 @@ import type { StickyConnection } from '../http/sticky-connection.ts';
 
 type Source = NonNullable<BackupHeader['source']>;
 
-/** How long a server may take for one piece, attempts included. */
+/** How long a server may take for one chunk, retries included. */
 const PIECE_MS = 30_000;
-/** How long a server may take to begin a backup, before another one is asked. */
+/** How long a server may take to begin a backup before the client tries another one. */
 const BEGIN_MS = 5_000;
 const FORBIDDEN = 403;
 const NOT_FOUND = 404;
 const MISDIRECTED = 421;
-/** A balancer that picks one of seven servers by chance misses the right one so often in less than one of 10^12 searches. */
+/**
+ * The chance that a balancer that picks among seven servers at random misses the right one this
+ * often is below 10^-12.
+ */
 const MAX_MISSES = 200;
 const MISSES_PER_PAUSE = 20;
 
-/** The requests of one backup. Only the server that began it has its pieces, and an endpoint may lead to several servers. */
+/**
+ * The HTTP requests of one backup. Only the server that began the backup holds its chunks, but an
+ * endpoint may be a balancer in front of several servers.
+ */
 export class BackupCalls {
   readonly #api: JsonApi;
   readonly #connection: StickyConnection;
@@ -29,10 +35,11 @@ export class BackupCalls {
     this.#options = { signal, timeoutMs: PIECE_MS };
   }
 
-  /** Lets a server capture its state. */
+  /** Makes a server capture its state. */
   async begin(serializable: boolean): Promise<Omit<BackupHeader, 'salt'>> {
     const options = { ...this.#options, attemptMs: BEGIN_MS, connection: this.#connection };
-    // A deposed leader of an earlier release gives its own state without asking anybody; its revision then shows that.
+    // A deposed leader of an earlier release returns its own state without checking its leadership;
+    // a revision below the current one reveals that.
     const least = serializable ? Infinity : await this.#currentRevision(options);
     const path = serializable ? 'backups?consistency=serializable' : 'backups';
     const { endpoint, answer } = await this.#api.request(
@@ -55,7 +62,7 @@ export class BackupCalls {
     };
   }
 
-  /** The piece of this number; null behind the end. */
+  /** Reads the chunk with this number; null past the end. */
   async read(source: Source, number: number, timeoutMs = PIECE_MS): Promise<Buffer | null> {
     const answer = await this.#requestFromHolder(
       source,
@@ -65,9 +72,9 @@ export class BackupCalls {
     return answer.flag('isLast') ? null : Buffer.from(answer.text('data'), 'base64');
   }
 
-  /** Whether a backup that was interrupted can go on with the piece of this number. */
+  /** Whether an interrupted backup can resume at the chunk with this number. */
   async isOpen(source: Source, number: number): Promise<boolean> {
-    // It may be of another cluster.
+    // The partial file may come from another cluster.
     if (!this.#api.knows(source.endpoint)) return false;
     try {
       await this.read(source, number, PIECE_MS / 10);
@@ -87,7 +94,10 @@ export class BackupCalls {
     );
   }
 
-  /** By a linearizable read. Infinity for a user who may not read: the refusal of the backup names the right that it lacks. */
+  /**
+   * Uses a linearizable read. Infinity for a user without read permission, so that the backup
+   * request itself fails and names the missing permission.
+   */
   async #currentRevision(options: JsonCallOptions): Promise<number> {
     const call = {
       method: 'GET',
@@ -98,14 +108,18 @@ export class BackupCalls {
     return status === FORBIDDEN ? Infinity : answer.whole('revision');
   }
 
-  /** Asks over the connection that is open, and then over new ones until one leads to the server that holds the backup. */
+  /**
+   * Sends the request on the open connection, then on new ones until one reaches the server that
+   * holds the backup.
+   */
   async #requestFromHolder({ endpoint }: Source, call: JsonCall, timeoutMs: number): Promise<JsonFields> {
     const options = { ...this.#options, timeoutMs, attemptMs: timeoutMs, connection: this.#connection };
     const expected = [NOT_FOUND, MISDIRECTED];
     for (let misses = 1; misses <= MAX_MISSES; misses++) {
       const { status, answer } = await this.#api.request({ ...call, expected }, options, [endpoint]);
       if (!expected.includes(status)) return answer;
-      // Servers of an earlier release answer 404 to the backups of others too, and name no holder.
+      // Servers of an earlier release also answer 404 for another server's backup, and name no
+      // holder.
       if (answer.has('holder')) break;
       this.#connection.close();
       if (misses % MISSES_PER_PAUSE === 0) await this.#api.pause(options);

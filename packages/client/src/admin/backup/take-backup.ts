@@ -21,14 +21,17 @@ export interface BackupOptions {
   /** A secret of at least 16 characters or bytes with which the file is encrypted. Default: it is not. */
   readonly key?: BackupKey | undefined;
   /**
-   * `serializable`: what one server has applied, also without a majority; the backup is marked as `possiblyStale`. Default
-   * `linearizable`: with every write that was acknowledged before.
+   * `serializable`: one server's applied state, available without a majority; the backup is marked
+   * `possiblyStale`. Default `linearizable`: includes every write acknowledged before the call.
    */
   readonly consistency?: 'linearizable' | 'serializable' | undefined;
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
 }
 
-/** Reads the state of a cluster from one server into a file, which has its name only when it is whole. */
+/**
+ * Downloads a cluster's state from one server into `<file>.part`, and renames that to `file` once
+ * it is complete.
+ */
 export async function takeBackup(api: JsonApi, file: string, options: BackupOptions): Promise<BackupHeader> {
   try {
     return await withConnection((connection) =>
@@ -66,12 +69,15 @@ async function take(calls: BackupCalls, file: string, options: BackupOptions): P
   }
   await rename(part, file);
   await syncName(file);
-  // It would end by itself.
+  // Best effort: the server also drops the backup after a timeout.
   await calls.end(source).catch(() => undefined);
   return writer.header;
 }
 
-/** Older backups may be deleted next. Not every system lets a directory be synced. */
+/**
+ * Makes the rename durable, because older backups may be deleted next. Not every system can sync a
+ * directory.
+ */
 async function syncName(file: string): Promise<void> {
   const directory = await open(dirname(file), 'r').catch(() => null);
   await directory?.sync().catch(() => undefined);
@@ -79,8 +85,8 @@ async function syncName(file: string): Promise<void> {
 }
 
 /**
- * Null where there is nothing to go on with: no file, one of another key, one whose server has given it up, or a possibly stale one
- * where a current one is wanted.
+ * Null if there is nothing to resume: the partial file is missing, has another key, was dropped by
+ * its server, or is possibly stale while a current backup is wanted.
  */
 async function resume(
   calls: BackupCalls,

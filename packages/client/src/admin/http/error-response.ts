@@ -4,10 +4,10 @@ import type { JsonAnswer } from '../../system/ports.ts';
 import { ERROR_CODES, MEMBER_ERROR_CODES } from '../../wire/index.ts';
 
 const CODES: ReadonlySet<string> = new Set([...ERROR_CODES, ...MEMBER_ERROR_CODES]);
-/** What a server says about a path, or a way to use it, that its release does not know. */
+/** The codes with which a server rejects a path or method that its release does not know. */
 const TOO_OLD: ReadonlySet<unknown> = new Set(['not_found', 'method_not_allowed']);
 
-/** An answer that is an error, as the error it stands for. */
+/** Converts an HTTP error response to a {@link SeaworthyError}. */
 export function errorOf(
   endpoint: Endpoint,
   { status, body }: JsonAnswer,
@@ -23,12 +23,15 @@ export function errorOf(
     return new SeaworthyError(status < 500 ? 'protocol' : 'unavailable', text);
   }
   if (CODES.has(code)) return new SeaworthyError(code as SeaworthyErrorCode, error);
-  // A code of HTTP alone, such as `not_ready`, or of a later release.
+  // A code that only the HTTP API has, such as `not_ready`, or one of a later release.
   const isTransient = status >= 500 || fieldsOf(body)['retryable'] === true;
   return new SeaworthyError(isTransient ? 'unavailable' : 'invalid_request', `${endpoint}: ${error}`);
 }
 
-/** Whether an error says for certain that nothing was done: the request was at fault, or it may be made again. */
+/**
+ * Whether an error response guarantees that nothing was done: it is a client error, or marked as
+ * retryable.
+ */
 export function isDefinite({ status, body }: JsonAnswer): boolean {
   return status < 500 || fieldsOf(body)['retryable'] === true;
 }

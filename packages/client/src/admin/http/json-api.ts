@@ -8,16 +8,16 @@ import { JsonFields } from './json-fields.ts';
 import { send, type HttpRequest, type SendOptions } from './send.ts';
 import { withConnection, type StickyConnection } from './sticky-connection.ts';
 
-/** A request to whichever server answers. `path` follows `/v1/`. */
+/** A request that any server can answer. */
 export interface JsonCall extends HttpRequest {
-  /** It changes no data, so it may be repeated when its answer is lost, as every GET. */
+  /** The request changes no data, so it may be retried after a lost response, like every GET. */
   readonly isIdempotent?: boolean;
   /** Statuses of errors that the caller deals with itself. */
   readonly expected?: readonly number[];
 }
 
 export interface JsonCallOptions extends CallOptions {
-  /** How long one server may take for what can be repeated. Default: its share of `timeoutMs`. */
+  /** The timeout of one attempt of a repeatable request. Default: an equal share of `timeoutMs`. */
   readonly attemptMs?: number;
   /** Stays open to the server that answered; the caller closes it. Default: one for this call alone. */
   readonly connection?: StickyConnection;
@@ -31,15 +31,21 @@ export interface JsonResponse {
 
 const STATUS: JsonCall = { method: 'GET', path: 'status' };
 
-/** Asks servers over HTTP for what the native protocol does not know. */
+/**
+ * Sends the admin requests that the native protocol lacks over HTTP. A request that changes data is
+ * never repeated once a server may have received it.
+ */
 export class JsonApi {
   readonly #settings: Settings;
   readonly #end: AbortSignal;
   readonly #feature: string;
-  /** The server that answered last is asked first. */
+  /** The server that answered last; it is tried first. */
   #lastGood: Endpoint = '';
 
-  /** `end` is aborted when the client is closed. `what`: for servers of a release that does not know it. */
+  /**
+   * `end` is aborted when the client is closed. `feature` names the API in the error for a release
+   * that lacks it.
+   */
   constructor(settings: Settings, end: AbortSignal, feature: string) {
     this.#settings = settings;
     this.#end = end;
@@ -50,7 +56,7 @@ export class JsonApi {
     return this.#settings.endpoints.includes(endpoint);
   }
 
-  /** Asks one server after the other, or only `endpoints`, until one answers or time is up. */
+  /** Tries the servers, or only `endpoints`, until one answers or the timeout passes. */
   async request(
     call: JsonCall,
     options: JsonCallOptions,
@@ -62,7 +68,7 @@ export class JsonApi {
       : this.#failover(call, options, endpoints, connection));
   }
 
-  /** Lets the longest backoff pass. */
+  /** Waits for the maximum backoff. */
   async pause({ signal }: CallOptions): Promise<void> {
     const { backoff, ports } = this.#settings;
     await pause(ports.clock, backoff.maxMs, this.#end, signal);
@@ -90,7 +96,8 @@ export class JsonApi {
     return await failover({
       endpoints: () => [...endpoints.slice(first), ...endpoints.slice(0, first)],
       attempt: async (endpoint) => {
-        // A change cannot be repeated elsewhere, so it goes over a connection on which a server has just answered.
+        // A change cannot be retried elsewhere, so it is sent on a connection on which a server has
+        // just answered.
         if (!isRepeatable(call)) await send(ports, endpoint, STATUS, within(attemptMs));
         const response = await this.#attempt(
           endpoint,
@@ -128,7 +135,7 @@ function isRepeatable({ method, isIdempotent = false }: JsonCall): boolean {
 }
 
 function indeterminate(cause: SeaworthyError): SeaworthyError {
-  const text = 'the change may or may not have happened; look before you repeat it';
+  const text = 'the change may or may not have happened; check its effect before you repeat it';
   return new SeaworthyError('outcome_unknown', text, { outcome: 'unknown', cause });
 }
 

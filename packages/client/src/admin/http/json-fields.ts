@@ -1,13 +1,16 @@
 import { SeaworthyError } from '../../errors.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 
-/** A JSON object that a server answered. Whoever asks for a field that is not as it must be gets a `protocol` error. */
+/**
+ * Typed access to a JSON object from a server. Reading a missing or mistyped field throws a
+ * `protocol` error.
+ */
 export class JsonFields {
   readonly #endpoint: Endpoint;
   readonly #name: string;
   readonly #values: Readonly<Record<string, unknown>>;
 
-  /** `name` is what people call the object, such as `the status`. */
+  /** `name` describes the object in error messages, such as `the status`. */
   constructor(endpoint: Endpoint, name: string, value: unknown) {
     this.#endpoint = endpoint;
     this.#name = name;
@@ -58,12 +61,12 @@ export class JsonFields {
     return choice;
   }
 
-  /** An object within this one, which people call `name`. */
+  /** A nested object, called `name` in error messages. */
   object(field: string, name: string): JsonFields {
     return new JsonFields(this.#endpoint, name, this.#values[field]);
   }
 
-  /** Objects in a list, each of which people call `name`. */
+  /** A list of objects, each called `name` in error messages. */
   objects(field: string, name: string): JsonFields[] {
     const value = this.#values[field];
     if (!Array.isArray(value)) throw this.#fault(`a list as ${field}`);

@@ -1,4 +1,7 @@
-/** Names one HTTP connection for several requests to one endpoint. Behind a balancer they then reach the same server. */
+/**
+ * Pins several HTTP requests to one connection, so that they reach the same server behind a
+ * balancer.
+ */
 export class StickyConnection {
   #current = new AbortController();
 

@@ -5,14 +5,17 @@ import { findMember, readMember, readMembers, type Member, type Members } from '
 
 export const MEMBERS_PATH = '/v1/members';
 
-/** A change of the members: how to ask for it, and how to tell that it happened. */
+/** A membership change: its HTTP request, and how to recognize that it took effect. */
 export interface Change<Result> {
   readonly method: 'POST' | 'DELETE';
   readonly path: string;
   readonly body?: object;
   /** Reads the answer. */
   readonly read: (endpoint: Endpoint, body: unknown) => Result;
-  /** What the change came to if its answer was lost, but `now` shows that it took effect; else undefined. */
+  /**
+   * The change's result if the member list `now` shows that it took effect; otherwise undefined.
+   * Used after a lost response.
+   */
   readonly seen: (now: Members, before: Members) => Result | undefined;
 }
 
@@ -65,9 +68,9 @@ export function promotion(id: string): Change<Members> {
   };
 }
 
-/** Who leads after leadership was moved. */
+/** The result of a leadership transfer. */
 export interface LeaderResult {
-  /** Its member id. */
+  /** The new leader's member id. */
   readonly leader: string;
 }
 
@@ -87,7 +90,7 @@ export function leaderMove(to: string | undefined): Change<LeaderResult> {
 
 /** An id or a name of a member. */
 export function checkId(id: unknown): string {
-  // The two that are dots mean something else in a path.
+  // `.` and `..` have a special meaning in a URL path.
   if (typeof id !== 'string' || id.trim() === '' || id === '.' || id === '..')
     throw invalidArgument(`expected the id or name of a member, got ${JSON.stringify(id)}`);
   return id.trim();

@@ -10,30 +10,42 @@ import type { StickyConnection } from '../http/sticky-connection.ts';
 import { MEMBERS_PATH, type Change } from './changes.ts';
 import { readMembers, type Members } from './member.ts';
 
-/** Between two looks at whether a change took effect, and before one that was refused for now is tried again. */
+/**
+ * The interval between polls for a change's effect, and before retrying a change that was
+ * temporarily refused.
+ */
 const POLL_MS = 250;
-/** After so many looks there is no more hope, deadline or not. */
+/** Polling stops after this many attempts, even without a deadline. */
 const MAX_POLLS = 40;
 
-/** A server that has told the members. */
+/** A member list and the server that returned it. */
 export interface Found {
   readonly endpoint: Endpoint;
   readonly members: Members;
 }
 
-/** One call on the members of a cluster, over as many attempts as it takes. */
+/**
+ * One membership call across all its attempts. A change whose response was lost is never resent;
+ * the call polls the member list for its effect instead.
+ */
 export class MemberCall {
   readonly #settings: Settings;
   readonly #endpoints: Endpoint[];
   readonly #signal: AbortSignal;
-  /** To the server that told the members last. Behind a balancer, a new one might lead to a server that is down. */
+  /**
+   * The connection to the server that last returned the members. Behind a balancer, a new one might
+   * reach a server that is down.
+   */
   readonly #connection: StickyConnection;
   /** Why the last attempt failed. */
   #failure: SeaworthyError | undefined;
-  /** Why no clear answer came to a change that was sent. */
+  /** Why a change that was sent got no definite response. */
   #lost: SeaworthyError | undefined;
 
-  /** `endpoints` are those of all calls: whoever fails goes to their end. `signal` ends the call. The caller closes `connection`. */
+  /**
+   * `endpoints` is shared by all calls, and an endpoint that fails moves to its end. `signal` ends
+   * the call. The caller closes `connection`.
+   */
   constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal, connection: StickyConnection) {
     this.#connection = connection;
     this.#settings = settings;
@@ -41,7 +53,7 @@ export class MemberCall {
     this.#signal = signal;
   }
 
-  /** Asks one server after the other for the members, until one tells them. */
+  /** Tries the servers until one returns the member list. */
   async find(): Promise<Found> {
     return await failover({
       endpoints: () => [...this.#endpoints],
@@ -52,7 +64,7 @@ export class MemberCall {
         this.#endpoints.push(...this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1));
       },
       afterRound: async (failures) => {
-        // A server that cannot be reached may come back; one that is too old stays so.
+        // An unreachable server may come back; one whose release is too old will not change.
         const final = failures.find(({ retryable }) => !retryable);
         if (final !== undefined) throw final;
         await this.#pause(this.#settings.backoff.maxMs);
@@ -61,8 +73,8 @@ export class MemberCall {
   }
 
   /**
-   * Makes a change by way of a server that has just been found to answer, so that an address which swallows everything
-   * costs time and not certainty. What may have been done is not sent again, but looked for.
+   * Sends a change to a server that has just answered, so that a black-holed address costs time but
+   * does not make the outcome unknown.
    */
   async change<Result>(change: Change<Result>, first: Found): Promise<Result> {
     const before = first.members;
@@ -74,11 +86,12 @@ export class MemberCall {
         this.#lost = result;
         return await this.#pollUntilApplied(change, before);
       }
-      // Servers have waited already for another change to end.
+      // The server has already waited for the other change to end.
       if (!result.retryable || result.code === 'change_in_progress') throw result;
       this.#failure = result;
       await this.#pause(POLL_MS);
-      // A server that was removed, or leads no more, may have refused to tell of it only.
+      // A server that was removed or lost leadership may have made the change and only failed to
+      // report it.
       const found = await this.find();
       const seen = change.seen(found.members, before);
       if (seen !== undefined) return seen;
@@ -86,7 +99,7 @@ export class MemberCall {
     }
   }
 
-  /** What the caller is told when the call ended with `error`. */
+  /** The error for the caller when the call ended with `error`. */
   conclude(error: unknown): unknown {
     const end = this.#signal.aborted ? abortedBy(this.#signal) : undefined;
     const late = end?.code === 'timeout';
@@ -110,7 +123,10 @@ export class MemberCall {
     return readMembers(endpoint, answer.body);
   }
 
-  /** What a change came to, or why it did not; `unknown` as the outcome says that it may have happened all the same. */
+  /**
+   * Returns the change's result or its error; outcome `unknown` means that it may have happened
+   * anyway.
+   */
   async #attempt<Result>(endpoint: Endpoint, change: Change<Result>): Promise<Result | SeaworthyError> {
     try {
       const answer = await this.#send(endpoint, change, Infinity);
@@ -131,7 +147,7 @@ export class MemberCall {
     });
   }
 
-  /** Looks whether a change took effect that nobody answered. */
+  /** Polls the member list for the effect of a change whose response was lost. */
   async #pollUntilApplied<Result>({ seen }: Change<Result>, before: Members): Promise<Result> {
     for (let poll = 0; poll < MAX_POLLS; poll++) {
       const { members } = await this.find();

@@ -10,7 +10,7 @@ export type MemberRole = (typeof ROLES)[number];
 export interface Member {
   /** Never used by two data directories: `n2`, or `n2..k3f9x2ab` for one that came later. */
   readonly id: string;
-  /** What the node was started as; empty as long as it was not. */
+  /** The name that the node was started with; empty until it has started. */
   readonly name: string;
   readonly role: MemberRole;
   /** Whether it leads. */
@@ -19,7 +19,7 @@ export interface Member {
   readonly peerAddress: string | null;
   /** Where clients reach it; null where that is not known. */
   readonly clientUrl: string | null;
-  /** Whether the leader hears from it. */
+  /** Whether the member responds to the leader. */
   readonly active: boolean;
   /** The last log entry that it is known to have; null where the leader does not know yet. */
   readonly match: number | null;
@@ -33,7 +33,10 @@ export interface Member {
 export interface Members {
   /** The name of the cluster. */
   readonly cluster: string;
-  /** What tells it from any other cluster, also of the same name; empty for one that was born before there was such a thing. */
+  /**
+   * Distinguishes the cluster from any other, even of the same name; empty for a cluster created
+   * before identities existed.
+   */
   readonly identity: string;
   /** The id of the node that leads; null while none does. */
   readonly leader: string | null;

@@ -115,7 +115,7 @@ describe('a server', () => {
     expect(world.clock.monotonicNow()).toBe(0);
   });
 
-  it('that makes another change has its own words told', async () => {
+  it('that is busy with another change has its message passed to the caller', async () => {
     const { client, world } = setUp((request) =>
       isChange(request) ? httpRefusal(409, 'change_in_progress', true) : undefined,
     );
@@ -126,7 +126,7 @@ describe('a server', () => {
     expect(world.clock.monotonicNow()).toBe(0);
   });
 
-  it('that has no leader for a while is asked again', async () => {
+  it('that has no leader for a while is retried', async () => {
     let refusals = 3;
     const { client, world } = setUp((request) =>
       isChange(request) && refusals-- > 0 ? httpRefusal(503, 'not_leader', true) : undefined,
@@ -134,7 +134,7 @@ describe('a server', () => {
     expect((await world.until(client.members.remove('n1'))).members).toHaveLength(2);
   });
 
-  it('that can tell nothing any more, for it was removed, has done what was asked', async () => {
+  it('that cannot answer because it was removed has still made the change', async () => {
     const { client, model, world } = setUp((request) => {
       if (!isChange(request)) return undefined;
       model.answer(request);
@@ -171,7 +171,7 @@ describe('a server', () => {
     expect(error.message).toContain('http://n1:1');
   });
 
-  it('is waited for until the deadline, and the last reason is told', async () => {
+  it('is waited for until the deadline, and the last reason is reported', async () => {
     const { client, world } = setUp(() => 'refuse');
     const error = await world.failure(client.members.list({ timeoutMs: 2000 }));
     expect(error).toMatchObject({ code: 'unavailable', outcome: 'none', retryable: true });
@@ -182,7 +182,7 @@ describe('a server', () => {
 });
 
 describe('a change', () => {
-  it('has more time than other calls, but not to find somebody who leads', async () => {
+  it('has more time than other calls, but not to find a leader', async () => {
     let leaderless = false;
     const { client, world } = setUp((request) => {
       if (leaderless) return httpRefusal(503, 'not_leader', true);
@@ -248,8 +248,8 @@ describe('a change whose answer was lost', () => {
   });
 });
 
-describe('waiting for a newcomer', () => {
-  it('tells how far it has come, until it votes', async () => {
+describe('waiting for a new member', () => {
+  it('reports its progress until it votes', async () => {
     let reachable = true;
     const { client, model, world } = setUp(() => (reachable ? undefined : 'refuse'));
     const { id } = await world.until(client.members.add('n4:2'));
@@ -290,7 +290,7 @@ describe('waiting for a newcomer', () => {
 });
 
 describe('a client whose fetchJson alone was replaced', () => {
-  it('takes no other way out, and says what it needs', async () => {
+  it('sends no real request, and says what it needs', async () => {
     const world = new World();
     const client = world.client({ fetchJson: () => Promise.resolve({}) });
     const error = await world.failure(client.members.list());

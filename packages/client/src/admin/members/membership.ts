@@ -19,7 +19,10 @@ import { findMember, type Member, type Members } from './member.ts';
 import { fetchRelayedStatus } from './relayed-status.ts';
 
 export interface AddOptions extends CallOptions {
-  /** What it becomes once it has caught up. Default `voter`; a `learner` does not vote until it is promoted. */
+  /**
+   * The node's role once it has caught up. Default `voter`; a `learner` does not vote until it is
+   * promoted.
+   */
   readonly role?: 'voter' | 'learner' | undefined;
   /** Id or name of a member that leaves when the new one votes. */
   readonly replaces?: string | undefined;
@@ -28,33 +31,39 @@ export interface AddOptions extends CallOptions {
 }
 
 export interface WaitOptions extends CallOptions {
-  /** How long to wait in milliseconds. Default: for ever, for much data takes its time. */
+  /**
+   * How long to wait in milliseconds. Default: no limit, because a large store takes long to copy.
+   */
   readonly timeoutMs?: number | undefined;
   /** Called about twice a second until the member votes. */
   readonly onProgress?: ((progress: JoinProgress) => void) | undefined;
 }
 
-/** How far a newcomer has come. */
+/** The progress of a new member. */
 export interface JoinProgress {
   /** As it was last seen; null before that. */
   readonly member: Member | null;
-  /** Why nobody could tell this time; null if somebody did. */
+  /** Why the member list was unavailable this time; null if it was read. */
   readonly failure: SeaworthyError | null;
 }
 
 const PROGRESS_MS = 500;
-/** A change has so long at least, unless the call says otherwise: servers wait for each other, and for a new one. */
+/**
+ * The minimum default timeout of a change, because servers wait for each other and for the new
+ * node.
+ */
 const CHANGE_MS = 30_000;
 
 /**
- * The members of a cluster. Any of its servers can be asked; one that cannot be reached is passed over. A change that
- * is refused fails with the server's {@link SeaworthyError}, whose message names the way out; one whose answer was lost
- * fails with `outcome_unknown`, unless the list shows that it took effect. A change has 30 s, if not told otherwise.
+ * The members of a cluster. Any server can answer; an unreachable one is skipped. A refused change
+ * fails with the server's {@link SeaworthyError}, whose message says what to do. A change whose
+ * response was lost fails with `outcome_unknown`, unless the member list shows that it took effect.
+ * A change times out after 30 s by default.
  */
 export class Membership {
   readonly #settings: Settings;
   readonly #end: AbortSignal;
-  /** Those that failed last are asked last. */
+  /** Endpoints that failed most recently come last. */
   readonly #endpoints: Endpoint[];
 
   /** @internal `end` is aborted when the client is closed. */
@@ -72,8 +81,8 @@ export class Membership {
   }
 
   /**
-   * What a member of the {@link list} says of itself, asked through the endpoints: for a client that cannot reach the member's own
-   * address. Rejects with `unavailable` if no server can tell.
+   * The status of a member of the {@link list}, relayed by the endpoints: for a client that cannot
+   * reach the member's own address. Rejects with `unavailable` if no server can get it.
    */
   async status(
     member: Member,
@@ -94,7 +103,7 @@ export class Membership {
     return await this.#change(addition(address, { role, replaces, unstarted }), options);
   }
 
-  /** Takes a member out, whether it runs or not. Resolves to those that are left. */
+  /** Removes a member, running or not. Resolves to the remaining members. */
   async remove(id: string, options: CallOptions = {}): Promise<Members> {
     return await this.#change(removal(id), options);
   }
@@ -110,8 +119,9 @@ export class Membership {
   }
 
   /**
-   * Waits until a member votes, and tells how far it has come. Rejects with `member_not_found` if it is no member, or
-   * none any more. Wants the id that {@link add} told, for a name may also stand for a predecessor.
+   * Waits until a member votes, and reports its progress. Rejects with `member_not_found` if it is
+   * not, or no longer, a member. Pass the id that {@link add} returned, because a name may also
+   * match a predecessor.
    */
   async untilVoter(id: string, options: WaitOptions = {}): Promise<Member> {
     checkId(id);
@@ -136,7 +146,7 @@ export class Membership {
     return await this.#change(leaderMove(to), options);
   }
 
-  /** The members, or why they could not be told at present. */
+  /** The members, or the retryable error that prevented listing them. */
   async #tryList(signal: AbortSignal): Promise<Members | SeaworthyError> {
     try {
       return await this.list({ signal });
@@ -152,7 +162,8 @@ export class Membership {
     return await withConnection(async (connection) => {
       if (timeoutMs !== undefined)
         return await this.#call(options, connection, async (call) => call.change(change, await call.find()));
-      // That nobody leads need not take longer to tell than for any other call.
+      // Finding a server keeps the normal timeout, so that a missing leader is reported as quickly
+      // as for any other call.
       const found = await this.#call(options, connection, (call) => call.find());
       const longer = { signal, timeoutMs: Math.max(CHANGE_MS, this.#settings.timeoutMs) };
       return await this.#call(longer, connection, (call) => call.change(change, found));

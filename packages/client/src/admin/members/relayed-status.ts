@@ -7,7 +7,7 @@ import { send } from '../http/send.ts';
 import { MEMBERS_PATH } from './changes.ts';
 import type { Member } from './member.ts';
 
-/** What a member says of itself, as a server at `endpoint` passed it on. */
+/** A member's status, as relayed by the server at `endpoint`. */
 export interface RelayedStatus {
   readonly endpoint: Endpoint;
   readonly status: object;
@@ -19,15 +19,20 @@ export interface RelayedStatus {
 
 export interface NoStatus {
   readonly failure: string;
-  /** Whether a server asked the member in vain. Otherwise nobody asked it. */
+  /** Whether a server tried to reach the member and failed. If false, no server tried. */
   readonly isUnresponsive: boolean;
 }
 
-/** Enough to meet each of seven servers behind a balancer that picks by chance, in all but one of 10,000 cases. */
+/**
+ * Enough to reach each of seven servers behind a random balancer, in all but one of 10,000 cases.
+ */
 const MAX_ATTEMPTS = 60;
-/** One server may be cut off itself. A member counts as silent when two say so, or when the answers of one are so many. */
+/**
+ * The reporting server may itself be cut off. A member counts as unresponsive once two servers say
+ * so, or one says so this often.
+ */
 const MAX_UNREACHABLE_REPORTS = 8;
-/** Without any events, which would only make the answer long. */
+/** A server's report on itself, without events, which would only make the response long. */
 const OWN_REPORT_PATH = `/v1/look?since=${Number.MAX_SAFE_INTEGER}`;
 
 interface Body {
@@ -38,7 +43,10 @@ interface Body {
   readonly askedBy?: unknown;
 }
 
-/** Asks the endpoints how a member is. Each attempt has a new connection, which a balancer may lead to another server. */
+/**
+ * Fetches a member's status through the endpoints. Each attempt opens a new connection, which a
+ * balancer may route to another server.
+ */
 export async function fetchRelayedStatus(
   { endpoints, ports, attemptTimeoutMs }: Settings,
   { id, name }: Member,
@@ -49,12 +57,12 @@ export async function fetchRelayedStatus(
   const { clock } = ports;
   const endsAt = clock.monotonicNow() + timeoutMs;
   const get = (endpoint: Endpoint, path: string): Promise<JsonAnswer> => {
-    // The server that is asked waits a second for the member.
+    // The relaying server waits one second for the member.
     const leftMs = Math.max(1, Math.min(1.5 * attemptTimeoutMs, endsAt - clock.monotonicNow()));
     return send(ports, endpoint, { method: 'GET', path }, { timeoutMs: leftMs, signals });
   };
   const reporters: unknown[] = [];
-  let failure = `no endpoint tells the status of ${id}`;
+  let failure = `no endpoint returns the status of ${id}`;
   let path = `${MEMBERS_PATH}/${encodeURIComponent(id)}/status`;
   let attempts = 0;
   return await failover<RelayedStatus | NoStatus>({
@@ -75,7 +83,8 @@ export async function fetchRelayedStatus(
           answeredAt,
         };
       }
-      // A server of an earlier release tells only of itself, so the client asks until the member itself answers.
+      // A server of an earlier release reports only on itself, so the client retries until it
+      // reaches the member.
       if (code === 'not_found') path = OWN_REPORT_PATH;
       if (code === 'node_unreachable') {
         failure = String(error);

@@ -4,11 +4,11 @@ import { table } from '../output/table.ts';
 import { formatDuration, timeParser } from '../times.ts';
 import { callOptions, type CommandContext } from '../context.ts';
 
-/** Adds the commands on who may do what. */
+/** Adds `access`, `user`, `role` and `token`. */
 export function addAccessCommands(program: Command, context: CommandContext): void {
   const access = program
     .command('access')
-    .description('decide whether requests need a user with the right to them')
+    .description('turn access control on or off, or show its state')
     .addHelpText(
       'after',
       '\nTo protect a cluster: create a user with the role root, then turn access control on:\n' +
@@ -21,11 +21,11 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
     .action(async () => report(context, await context.client().access.status(callOptions(context))));
   access
     .command('on')
-    .description('refuse requests without a user that has the right to them')
+    .description('require a user with the matching permission for every request')
     .action(async () => report(context, await context.client().access.enable(callOptions(context))));
   access
     .command('off')
-    .description('let everybody do everything')
+    .description('allow every request without credentials')
     .action(async () => report(context, await context.client().access.disable(callOptions(context))));
   addUserCommands(program, context);
   addRoleCommands(program, context);
@@ -54,9 +54,9 @@ function addUserCommands(program: Command, context: CommandContext): void {
     .command('set')
     .description('create a user, or change its password or roles')
     .argument('<name>', NAME)
-    .option('--role <role>', 'a role of the user, instead of those before; can be repeated', collect)
-    .option('--no-roles', 'take all roles from the user')
-    .addOption(new Option('--password', 'ask for a new password, or read it from standard input'))
+    .option('--role <role>', 'a role of the user, replacing the current roles; can be repeated', collect)
+    .option('--no-roles', 'remove all roles from the user')
+    .addOption(new Option('--password', 'prompt for a new password, or read it from standard input'))
     .option('--no-password', 'the user has no password, but tokens or a certificate')
     .action(setUser(context));
   user
@@ -79,7 +79,7 @@ function setUser(context: CommandContext): (name: string, flags: UserFlags) => P
   return async (name, { role, roles: keepsRoles, password: passwordFlag }) => {
     const { access } = context.client();
     const roles = keepsRoles ? role : [];
-    // One that is new, and whose password nobody spoke of, gets one.
+    // A new user gets a password prompt unless --no-password was given.
     const isNew = passwordFlag === undefined && roles !== undefined && !(await exists(context, name));
     const password =
       passwordFlag === false
@@ -101,7 +101,7 @@ function addRoleCommands(program: Command, context: CommandContext): void {
   const role = program.command('role').description('list and change the roles that users have');
   role
     .command('list')
-    .description('list the roles with what they may do')
+    .description('list the roles with their permissions')
     .action(async () => {
       const roles = await context.client().access.roles(callOptions(context));
       const rows = roles.flatMap(({ name, permissions }) =>
@@ -114,7 +114,7 @@ function addRoleCommands(program: Command, context: CommandContext): void {
     });
   role
     .command('set')
-    .description('create a role, or replace all that it may do')
+    .description('create a role, or replace all of its permissions')
     .argument('<name>', NAME)
     .option('--read <prefix>', 'may read keys with this prefix; can be repeated', collect)
     .option('--write <prefix>', 'may write them', collect)
@@ -132,7 +132,7 @@ function addRoleCommands(program: Command, context: CommandContext): void {
     });
   role
     .command('delete')
-    .description('delete a role, and take it from all users')
+    .description('delete a role, and remove it from all users')
     .argument('<name>', NAME)
     .action(async (name: string) => {
       await context.client().access.deleteRole(name, callOptions(context));
@@ -163,17 +163,17 @@ function format({ key, prefix, from, to }: Permission): string {
 }
 
 function addTokenCommands(program: Command, context: CommandContext): void {
-  const token = program.command('token').description('manage the tokens by which programs are known');
+  const token = program.command('token').description('manage the tokens with which programs authenticate');
   token
     .command('create')
-    .description('print a new token that stands for a user')
+    .description('print a new token that authenticates as a user')
     .argument('<user>')
     .option(
       '--ttl <time>',
       'time until it expires, such as 90d (default: never)',
       timeParser('--ttl', context.stderr, { maxMs: Infinity }),
     )
-    .option('--note <text>', 'what it is for')
+    .option('--note <text>', 'a description of the token')
     .action(async (user: string, { ttl, note }: { ttl?: number; note?: string }) => {
       const options = { ...callOptions(context), ttlMs: ttl, note };
       const created = await context.client().access.createToken(user, options);

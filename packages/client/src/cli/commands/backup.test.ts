@@ -18,7 +18,7 @@ async function serve(listener: RequestListener): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it('keeps the newest backup of a series, and those that somebody named', async () => {
+it('keeps the newest backup of a series, and files with other names', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
   const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backups-'));

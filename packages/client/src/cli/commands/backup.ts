@@ -34,9 +34,9 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .usage(
       '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> --every 1h [--keep 24]',
     )
-    .argument('<file>', 'where to; with --every, a directory')
+    .argument('<file>', 'the file to write; with --every, a directory')
     .option('--key-file <file>', KEY_FILE)
-    .option('--serializable', 'take what one server has, also without a majority; marked as possibly stale')
+    .option('--serializable', 'back up one server, even without a majority; marked as possibly stale')
     .option(
       '--every <time>',
       'take a backup now and then again after this time, until Ctrl-C',
@@ -49,8 +49,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     )
     .addHelpText(
       'after',
-      '\nThe backup holds all keys, leases and users at one revision. Writes go on meanwhile. If it is\n' +
-        'interrupted, the same command goes on where it was. To restore it: seaworthy-server restore.',
+      '\nThe backup holds all keys, leases and users at one revision. Writes continue meanwhile. If it is\n' +
+        'interrupted, the same command resumes it. To restore it: seaworthy-server restore.',
     )
     .action((file: string, flags: BackupFlags) =>
       flags.every === undefined ? takeOne(context, file, flags) : takeMany(context, file, flags),
@@ -94,7 +94,7 @@ async function take(
   }
 }
 
-/** A backup that fails is told, and the next one is taken all the same. */
+/** Takes backups periodically. A failure is reported and does not end the series. */
 async function takeMany(context: CommandContext, directory: string, flags: BackupFlags): Promise<void> {
   const { every = 0, keep = Infinity } = flags;
   const options = optionsIn(flags);
@@ -120,7 +120,9 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
 
 const SUFFIX = '.seaworthy-backup';
 
-/** Backups that somebody named are neither deleted nor counted. */
+/**
+ * Only files with a generated name belong to the series; others are neither deleted nor counted.
+ */
 function isInSeries(name: string): boolean {
   return name.replace(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/, '/') === `/${SUFFIX}`;
 }
@@ -130,7 +132,7 @@ async function removeOld(directory: string, keep: number): Promise<void> {
   for (const name of files.slice(0, Math.max(0, files.length - keep))) await unlink(join(directory, name));
 }
 
-/** Nobody goes on with those that failed, as each has a name of its own. */
+/** A failed backup of a series is never resumed, because each has a new name. */
 async function removeUnfinished(directory: string): Promise<void> {
   for (const name of await readdir(directory))
     if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length)))

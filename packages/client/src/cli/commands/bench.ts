@@ -14,14 +14,14 @@ export interface BenchContext {
   readonly exit: (code: ExitCode) => void;
 }
 
-/** A plan as the options tell it. */
+/** A load plan as given by the command's flags. */
 export interface BenchOptions extends Omit<LoadPlanInput, 'mix' | 'warmupSeconds' | 'seconds'> {
   readonly shape: string;
   readonly warmup?: number;
   readonly duration?: number;
 }
 
-/** Adds the load program. */
+/** Adds `bench`. */
 export function addBench(program: Command, context: BenchContext): void {
   program
     .command('bench')
@@ -56,7 +56,7 @@ export function addBench(program: Command, context: BenchContext): void {
         '\nExit codes: 0 success; 1 failed, or some operations failed; 2 invalid arguments; 130 interrupted.',
     )
     .action(async (options: BenchOptions) => {
-      // Loaded when it is needed, for no other command should wait for it.
+      // Loaded lazily, so that other commands start faster.
       const { bench } = await import('./run-bench.ts');
       await bench(options, context);
     });

@@ -4,7 +4,7 @@ import { runProgram } from '../run-program.test.support.ts';
 
 const completionFor = async (shell: string) => await runProgram({ args: ['completion', shell] });
 
-/** What bash offers for the last word of a line. */
+/** The completions that bash offers for the last word of a line. */
 function complete(script: string, line: string): string[] {
   const words = line.split(' ');
   const ask = `COMP_WORDS=(${words.map((word) => `'${word}'`).join(' ')}); COMP_CWORD=${words.length - 1}

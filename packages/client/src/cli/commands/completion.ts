@@ -3,14 +3,14 @@ import { UsageError } from '../io.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
-/** A command with what may follow it. */
+/** A command, with the subcommands and options that may follow it. */
 interface CommandNode {
   /** The words that lead to it; empty for the program itself. */
   readonly path: readonly string[];
   readonly words: readonly string[];
 }
 
-/** Adds `completion`, which prints what a shell needs to complete commands. */
+/** Adds `completion`, which prints a shell's completion script. */
 export function addCompletion(program: Command, print: (text: string) => void): void {
   program
     .command('completion')
@@ -50,7 +50,7 @@ function nodesOf(command: Command, path: readonly string[], common: readonly str
   return [own, ...inner];
 }
 
-/** What the last word of a line at the prompt may become, and that word. */
+/** The REPL's completer: returns the candidates for the last word of a line, and that word. */
 export function completeLine(program: Command, line: string): [string[], string] {
   const words = line.trimStart().split(/\s+/);
   const last = words.pop() ?? '';
@@ -60,12 +60,12 @@ export function completeLine(program: Command, line: string): [string[], string]
     const next = at === '' ? word : `${at} ${word}`;
     if (nodes.has(next)) at = next;
   }
-  // Most that stands behind a command is keys and values; options are offered to those who begin one.
+  // Most arguments are keys and values, so options are offered only once a dash is typed.
   const offered = nodes.get(at)?.filter((word) => word.startsWith('-') === last.startsWith('-')) ?? [];
   return [offered.filter((word) => word.startsWith(last)).map((word) => `${word} `), last];
 }
 
-/** Finds out by the words before it which command a word belongs to. */
+/** The bash script, which finds the current command from the preceding words. */
 function bash(nodes: readonly CommandNode[]): string {
   const paths = nodes.map(({ path }) => `"${path.join(' ')}"`).slice(1);
   const cases = nodes.map(({ path, words }) => `    "${path.join(' ')}") words="${words.join(' ')}" ;;`);

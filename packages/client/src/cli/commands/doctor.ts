@@ -5,7 +5,7 @@ import type { CommandContext } from '../context.ts';
 
 const SIGNS: Readonly<Record<Finding['level'], string>> = { good: 'ok  ', note: 'note', bad: 'BAD ' };
 
-/** Adds the command that looks for what is wrong with a cluster. */
+/** Adds `doctor`. */
 export function addDoctorCommand(program: Command, context: CommandContext): void {
   program
     .command('doctor')

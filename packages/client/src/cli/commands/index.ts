@@ -23,7 +23,7 @@ export function addCommands(program: Command, context: CommandContext): void {
   addLockCommands(program, context);
   program
     .command('compact')
-    .description('forget what keys were before a revision')
+    .description('discard the history before a revision')
     .argument('<revision>', 'the first revision to keep', parsePositive)
     .action((revision: number) => compact(context, revision));
   program
@@ -39,5 +39,5 @@ export function addCommands(program: Command, context: CommandContext): void {
 
 async function compact(context: CommandContext, revision: number): Promise<void> {
   await context.client().compact(revision, callOptions(context));
-  context.printer().result(`the store forgot what was before revision ${revision}`, { revision });
+  context.printer().result(`compacted the history before revision ${revision}`, { revision });
 }

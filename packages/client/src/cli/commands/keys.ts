@@ -29,7 +29,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .argument('<key>')
     .argument('<value>', 'the value; `-` reads it from standard input')
     .option('--lease <id>', 'delete the key when this lease ends', parsePositive)
-    .option('--previous', 'also print the value before')
+    .option('--previous', 'also print the previous value')
     .action((key: string, value: string, options: PutFlags) => put(context, key, value, options));
   program
     .command('append')
@@ -115,7 +115,7 @@ async function getAt(
   options: GetOptions,
 ): Promise<StoredValue | null> {
   if (key === '') throw new UsageError('a key has at least one byte');
-  // The first key behind it is the same with a zero byte at its end.
+  // The next possible key is this one followed by a zero byte.
   const only = { from: key, to: `${key}\0` };
   for await (const item of client.list({ ...options, ...only, revision })) return item;
   return null;
@@ -161,7 +161,7 @@ async function del(context: CommandContext, key: string | undefined, flags: Dele
     return;
   }
   if (key !== undefined) throw new UsageError('del takes either a key, --prefix or --all');
-  // It may be a variable that a script forgot to set.
+  // An empty prefix is probably a variable that a script forgot to set.
   if (prefix === '')
     throw new UsageError('an empty prefix is that of every key; to delete them all: del --all');
   const range = prefix === undefined ? {} : { prefix };

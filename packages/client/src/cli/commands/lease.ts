@@ -17,7 +17,7 @@ type LeaseState = Extract<TransactionPart, { did: 'lease' }>;
 export function addLeaseCommands(program: Command, context: CommandContext): void {
   const lease = program
     .command('lease')
-    .description('let keys end together unless a lease is renewed')
+    .description('manage leases, whose keys are deleted unless the lease is renewed')
     .addHelpText(
       'after',
       '\nKeys that are written with `put --lease <id>` are deleted when the lease ends:\n' +
@@ -27,16 +27,16 @@ export function addLeaseCommands(program: Command, context: CommandContext): voi
     );
   lease
     .command('grant')
-    .description('begin a lease and print its id')
+    .description('create a lease and print its id')
     .argument(
       '<ttl>',
-      'the lease ends if it is not renewed for so long, such as 30s',
+      'the lease expires if it is not renewed within this time, such as 30s',
       timeParser('ttl', context.stderr),
     )
     .action((ttlMs: number) => grant(context, ttlMs));
   lease
     .command('renew')
-    .description('let a lease last for its full time again')
+    .description('reset a lease to its full time to live')
     .argument('<id>', ID, parsePositive)
     .action((id: number) => renew(context, id));
   lease
@@ -96,7 +96,7 @@ async function list(context: CommandContext): Promise<void> {
     );
 }
 
-/** A lease is renewed so many times while it would last. */
+/** Renewals per TTL. */
 const RENEWALS = 3;
 const RETRY_MS = 200;
 
@@ -114,7 +114,8 @@ async function keep(context: CommandContext, id: number): Promise<void> {
         endsAt = sentAt + state.ttlMs;
         await setTimeout(Math.min(state.ttlMs / RENEWALS, MAX_TIMER_MS), undefined, { signal });
       } catch (error) {
-        // Nobody may lead for a while; the lease lasts on, and renewing it twice does no harm.
+        // The cluster may be without a leader for a while; the lease is still valid, and renewing
+        // twice is harmless.
         const mayRetry = isSeaworthyError(error) && (error.retryable || error.outcome === 'unknown');
         if (!mayRetry || performance.now() >= endsAt) throw error;
         await setTimeout(RETRY_MS, undefined, { signal });

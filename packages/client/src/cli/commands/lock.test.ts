@@ -61,7 +61,7 @@ describe('lease', () => {
 });
 
 describe('lock', () => {
-  it('runs a command, which knows its token, and passes its exit code on', async () => {
+  it('runs a command, which knows its token, and returns its exit code', async () => {
     await kv.out('put', 'k', 'v');
     const command = [
       'sh',
@@ -72,7 +72,7 @@ describe('lock', () => {
     expect(kv.model.leases.size).toBe(0);
   });
 
-  it('passes signals on, and waits for what comes of them', async () => {
+  it('forwards signals, and waits for the command to react', async () => {
     const ended = kv.run({
       args: ['lock', 'jobs', '--', ...script('trap "exit 9" TERM', WAIT)],
       onSignalable: (send) => {
@@ -117,7 +117,7 @@ describe('lock', () => {
     expect(stderr).toMatch(/no longer holding jobs: .*\(lease_not_found\)\n$/);
   });
 
-  it('tells that a command cannot be run, and leaves no lock', async () => {
+  it('reports that a command cannot be run, and leaves no lock', async () => {
     const missing = await kv.cli('lock', 'jobs', '--', join(folder, 'none'));
     expect(missing).toMatchObject({ code: 127 });
     expect(missing.stderr).toMatch(/no such command/);

@@ -13,9 +13,9 @@ import { SpawnError, supervise } from '../subprocess/supervise.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 
-const TTL = 'free it when this process was not heard of for so long (default: 10s)';
+const TTL = 'release it if this process does not renew it within this time (default: 10s)';
 
-/** What others see of this process. */
+/** The default value of the lock's key, which identifies this process to other clients. */
 const SELF = `${hostname()}:${process.pid}`;
 
 /** Adds `lock` and `elect`. */
@@ -93,15 +93,17 @@ async function elect(
   );
 }
 
-/** A lock, and what becomes of signals while it is held. */
+/** A held lock and its signal handling. */
 interface Held {
   readonly lock: Lock;
-  /** Aborted by a signal that nobody else receives. */
+  /** Aborted by a process signal while `receive` is unset. */
   readonly stop: AbortSignal;
   receive: ((signal: NodeJS.Signals) => void) | undefined;
 }
 
-/** Waits for a lock, lets `use` have it, and releases it however that ends. A signal ends the wait. */
+/**
+ * Acquires a lock, runs `use`, and releases the lock however that ends. A signal cancels the wait.
+ */
 async function withLock(
   context: CommandContext,
   name: string,
@@ -166,7 +168,7 @@ function checkNotLost({ signal }: Lock, message: string): void {
   if (signal.aborted) throw new SeaworthyError('lease_not_found', message, { cause: signal.reason });
 }
 
-/** Where that fails, the lock is free once its time is over; what was done under it is done all the same. */
+/** A failure is only a warning: the lock expires with its lease, and the work under it is done. */
 async function release(context: CommandContext, lock: Lock): Promise<void> {
   await lock.release({
     onError: (error) =>
@@ -183,7 +185,7 @@ async function watchLeader(context: CommandContext, name: string, value: string 
     const watch = await client.watch({ prefix: `${name}/`, maxSilenceMs: Infinity, signal }).ready();
     let last: number | null | undefined;
     const printLeader = async (): Promise<void> => {
-      // Servers may come and go meanwhile, as for the watch.
+      // No timeout: like the watch, this read outlasts server outages.
       const leader = await client.holderOf(name, { signal, timeoutMs: Infinity });
       const token = leader?.createRevision ?? null;
       if (token === last) return;
@@ -199,7 +201,7 @@ async function watchLeader(context: CommandContext, name: string, value: string 
   });
 }
 
-/** A program need not say anything of itself; its key tells it from others. */
+/** A holder may have no value; its key identifies it then. */
 function nameOf({ keyBytes, value }: KeyValue): string {
   return inLine(value.length === 0 ? keyBytes : value);
 }

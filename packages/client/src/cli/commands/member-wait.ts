@@ -5,10 +5,15 @@ import { listenForInterrupt } from '../interruption.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
 import type { CommandContext } from '../context.ts';
 
-/** Progress is told about twice a second. Where no line can be drawn over itself, one in so many is printed. */
+/**
+ * Progress is reported about twice a second. Without a terminal, only one report in this many is
+ * printed.
+ */
 const REPORTS_PER_LINE = 20;
 
-/** Waits until a newcomer votes, and shows how far it has come. Null if the user gave up waiting. */
+/**
+ * Waits until a new member votes, and shows its progress. Null if the user interrupted the wait.
+ */
 export async function waitForVote(context: CommandContext, { id }: Member): Promise<Member | null> {
   const { signal, stop } = listenForInterrupt(context);
   const reporter = new Reporter(context, id);
@@ -26,10 +31,10 @@ export async function waitForVote(context: CommandContext, { id }: Member): Prom
   }
 }
 
-/** A newcomer that the leader has not heard from in so many reports may not run any more. */
+/** A new member that is inactive in this many reports has probably stopped. */
 const SILENT_REPORTS = 10;
 
-/** Tells people on standard error what they wait for; programs get nothing but the result. */
+/** Shows progress on standard error; with `--json` it prints nothing. */
 class Reporter {
   readonly #context: CommandContext;
   readonly #id: string;
@@ -51,7 +56,8 @@ class Reporter {
     const isSilent = this.#silent >= SILENT_REPORTS;
     const text = `${this.#id} ${isSilent ? 'does not respond to the leader; is it running?' : format(progress)}`;
     const seconds = Math.floor((performance.now() - this.#began) / 1000);
-    // While a snapshot is sent the count stands still; the time shows that the wait does not.
+    // The entry count stands still during a snapshot transfer; the elapsed time shows that the
+    // command is alive.
     if (stderr.isTTY === true) this.#line.show(seconds === 0 ? text : `${text}, ${seconds} s`);
     else if (this.#reports++ % REPORTS_PER_LINE === 0) stderr.write(`${text}\n`);
   }

@@ -29,7 +29,7 @@ afterEach(async () => {
 const run = (options: Run) => runProgram({ endpoints: listening.endpoint, ...options });
 const cli = (...args: string[]) => run({ args: ['member', ...args] });
 
-/** The newcomer has all data once it has been asked for so many times. */
+/** The new member has caught up after this many requests for the member list. */
 function catchUpAfter(questions: number): void {
   answer = (request) => {
     if (request.method === 'GET' && model.members.some(({ id }) => id === NEW) && questions-- === 0)
@@ -67,7 +67,7 @@ describe('member', () => {
     expect(model.bodies).toEqual([{ address: 'n4:7500', role: 'voter' }]);
   });
 
-  it('add draws its progress over itself on a terminal, and tells programs the result only', async () => {
+  it('add draws its progress over itself on a terminal, and prints only the result with --json', async () => {
     catchUpAfter(1);
     const { stderr } = await run({ args: ['member', 'add', 'n4:7500'], tty: true });
     const [nothing, line, end] = stderr.split('\r\u001b[K');
@@ -210,7 +210,7 @@ describe('status', () => {
     expect(lines).toHaveLength(5);
   });
 
-  it('asks through the endpoint for members that it cannot reach, or that advertise the endpoint itself', async () => {
+  it('relays through the endpoint for members that it cannot reach, or that advertise the endpoint itself', async () => {
     model.set('n2', { clientUrl: `http://${listening.endpoint}` });
     model.set('n3', { clientUrl: null });
     answer = (request) => {

@@ -131,7 +131,7 @@ describe('the other commands on the order and history of keys', () => {
     expect((await kv.cli('get', 'k', '--revision', '1')).stderr).toMatch(/\(compacted\)/);
   });
 
-  it('delete many keys, but all only when told so', async () => {
+  it('delete many keys, but all only with --all', async () => {
     for (const key of ['a/1', 'a/2', 'b']) await kv.out('put', key, 'v');
     expect(await kv.cli('del', '--prefix', '')).toMatchObject({ code: 2 });
     expect(await kv.out('del', '--prefix', 'a/')).toBe('deleted 2 keys, revision 4\n');

@@ -40,7 +40,7 @@ export function addRangeCommands(program: Command, context: CommandContext): voi
     .option('--previous', 'also print the value before the change')
     .option(
       '--max-silence <time>',
-      'fail when no server serves the watch for so long (default: 30s)',
+      'fail if no server serves the watch for this long (default: 30s)',
       timeParser('--max-silence', context.stderr, { minMs: MIN_SILENCE_MS }),
     )
     .addHelpText('after', `\nPrints a line per change: revision, put or delete, key and value. ${QUOTING}`)

@@ -9,7 +9,10 @@ import { statusTable, type ShownServer } from '../output/status-table.ts';
 import type { CommandContext } from '../context.ts';
 
 const MAX_STATUS_MS = 2000;
-/** Only a leader knows the members, and there need not be one. It leaves time to pass over one server that hangs. */
+/**
+ * Only a leader knows the members, and there may be none. This limit leaves time to skip one server
+ * that hangs.
+ */
 const MAX_MEMBERS_MS = 2000;
 
 /** Shows every server that is an endpoint, and the other members of their cluster. */
@@ -34,7 +37,7 @@ export async function status(context: CommandContext): Promise<void> {
   if (!servers.some((server) => server.reachable)) context.exit(EXIT.failed);
 }
 
-/** Nobody where they cannot be told, as by a server of an older release. */
+/** Empty if the members are unavailable, as with a server of an older release. */
 async function membersOf(client: Client, options: CallOptions): Promise<readonly Member[]> {
   try {
     return (await client.members.list(options)).members;
@@ -44,7 +47,10 @@ async function membersOf(client: Client, options: CallOptions): Promise<readonly
   }
 }
 
-/** The members that are none of `endpoints`. `relayMs`: to ask through the endpoints, behind which some server may hang. */
+/**
+ * The status of members that are not among `endpoints`. `relayMs` is the timeout for relaying
+ * through the endpoints, behind which a server may hang.
+ */
 async function othersOf(
   client: Client,
   endpoints: readonly EndpointStatus[],

@@ -9,11 +9,11 @@ import { describeBytes } from '../output/printer.ts';
 import { toJson } from '../output/safe-text.ts';
 import type { CommandContext } from '../context.ts';
 
-/** Keys that are on their way at a time. */
+/** The maximum number of concurrent writes. */
 const MAX_IN_FLIGHT = 512;
 const MAX_BYTES_IN_FLIGHT = 8 * 1_048_576;
 
-/** Adds the commands that bring keys out of a cluster, and into one. */
+/** Adds `export` and `import`. */
 export function addTransferCommands(program: Command, context: CommandContext): void {
   program
     .command('export')
@@ -28,7 +28,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .command('import')
     .description('write the keys of JSON Lines, as `export` prints them')
     .argument('[file]', 'default: standard input')
-    .option('--skip-existing', 'leave keys as they are that exist')
+    .option('--skip-existing', 'do not overwrite existing keys')
     .action((file: string | undefined, { skipExisting = false }: { skipExisting?: boolean }) =>
       importKeys(context, file, skipExisting),
     );
@@ -63,7 +63,7 @@ async function importKeys(context: CommandContext, file: string | undefined, ski
       if (line.trim() === '') continue;
       const item = itemIn(line, own);
       const name = Buffer.from(item.key).toString('latin1');
-      // Writes that are on their way together may pass each other.
+      // Concurrent writes may be reordered, so a repeated key waits for the earlier write.
       if (
         failure !== null ||
         pending.has(name) ||

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { startKeysCli } from '../keys-cli.test.support.ts';
 import { readTransaction } from './txn-reader.ts';
 
-it('txn does one thing or the other, and tells which', async () => {
+it('txn does one thing or the other, and reports which', async () => {
   await using kv = await startKeysCli();
   await kv.out('put', 'a', '1');
   const plan = {

@@ -47,7 +47,7 @@ function format({ succeeded, revision, results }: TransactionResult): string {
   return [`${head}, revision ${revision}`, ...results.flatMap(linesOf)].join('\n');
 }
 
-/** What a part came to, for people: only what they cannot know already. */
+/** The text output for one action's result, without what the user already knows. */
 function linesOf(part: TransactionPart): readonly string[] {
   switch (part.did) {
     case 'get': {

@@ -64,7 +64,7 @@ describe('the remarks', () => {
     ]);
   });
 
-  it('tell of a rate that was missed, and why', () => {
+  it('report a missed rate, and why', () => {
     const plan = parsePlan({ rate: 1000 });
     const lagMs = { ...LATENCIES, p50: 0.1, p99: 2, max: 3 };
     const said = remarks(resultOf({ plan, rounds: [{ ...ROUND, lagMs, heldBack: 7, backlog: 5000 }] }));
@@ -78,7 +78,7 @@ describe('the remarks', () => {
 });
 
 describe('the load in words', () => {
-  it('tells of a rate', () => {
+  it('includes the rate', () => {
     expect(formatPlan(parsePlan({ mix: { get: 9, put: 1 }, rate: 5000, connections: 2, keys: 1 }))).toBe(
       'get=9,put=1: values of 256 bytes, 1 key (uniform), 5,000 per second, up to 64 in flight over ' +
         '2 connections, 3 rounds of 5 s after 2 s of warm-up',
@@ -90,7 +90,7 @@ describe('the progress', () => {
   const plan = parsePlan({ keys: 4000 });
   const progress = { phase: 'round', round: 2, seconds: 3, operations: 9000, failures: 0 } as const;
 
-  it('is told by what has happened since the last time', () => {
+  it('is computed since the previous report', () => {
     const before = { ...progress, seconds: 2, operations: 8000 };
     expect(formatProgress(progress, before, plan)).toBe('round 2 of 3: 1,000 ops/s');
     expect(formatProgress({ ...progress, failures: 1 }, undefined, plan)).toBe(

@@ -1,6 +1,6 @@
 import { describeShape, type LoadPlan, type LoadProgress, type LoadResult } from '../../bench/index.ts';
 
-/** From this share of its time on, the load program may be what limits the figures. */
+/** Above this event loop utilization, the load generator may be the bottleneck. */
 const BUSY = 0.9;
 /** A rate is missed if less than this share of it was reached. */
 const REACHED = 0.99;
@@ -22,7 +22,7 @@ export function formatPlan(plan: LoadPlan): string {
   );
 }
 
-/** One line for people who wait. `before` is the progress that was reported last. */
+/** The progress line. `before` is the previous report. */
 export function formatProgress(
   progress: LoadProgress,
   before: LoadProgress | undefined,
@@ -60,7 +60,7 @@ export function benchTable({ rounds, spread }: LoadResult): string {
   return aligned([HEADS, ...rows]);
 }
 
-/** What a reader of the figures must know besides. */
+/** Warnings that qualify the results: errors, a saturated generator, a missed rate. */
 export function remarks({ errors, plan, rounds, spread }: LoadResult): string[] {
   const lines: string[] = [];
   for (const [code, count] of Object.entries(errors)) lines.push(`${counted(count, 'error')}: ${code}`);
@@ -113,7 +113,7 @@ function whole(value: number): string {
   return Math.round(value).toLocaleString('en-US');
 }
 
-/** Three digits that mean something. */
+/** Formats with three significant digits. */
 function ms(value: number): string {
   return value.toFixed(value < 1 ? 3 : value < 10 ? 2 : value < 100 ? 1 : 0);
 }

@@ -8,7 +8,7 @@ export function keyLine({ keyBytes, value }: KeyValue): string {
   return `${inLine(keyBytes)}\t${inLine(value)}`;
 }
 
-/** A key with all that is known of it, for JSON. */
+/** A key with its value, revisions and lease, for JSON output. */
 export function describeKey(item: KeyValue): object {
   return { ...describeBytes('key', item.keyBytes), ...describe(item), lease: item.lease };
 }

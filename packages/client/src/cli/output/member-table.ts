@@ -12,7 +12,7 @@ export function memberTable(members: readonly Member[]): string {
   return table(COLUMNS, rows);
 }
 
-/** How many log entries a member lacks, and whether it gets more. */
+/** How many log entries a member lacks, and whether it responds to the leader. */
 function distance({ name, active, behind }: Member): string {
   if (name === '') return 'not started yet';
   const entries = behind === null ? '?' : behind.toLocaleString('en-US');

@@ -14,19 +14,22 @@ export class Printer {
     this.json = json;
   }
 
-  /** A result in words and as an object. */
+  /** Prints a result: `words` as text, or `object` as JSON. */
   result(words: string, object: object): void {
     this.#io.stdout.write(`${this.json ? toJson(object) : words}\n`);
   }
 
-  /** One of many results. Resolves once the reader can take the next, so that they do not pile up in memory. */
+  /** Prints one of many results, with backpressure: resolves once standard output can take more. */
   async line(words: () => string, object: () => object, signal?: AbortSignal): Promise<void> {
     const { stdout } = this.#io;
     if (stdout.write(`${this.json ? toJson(object()) : words()}\n`)) return;
     await once(stdout, 'drain', signal === undefined ? {} : { signal });
   }
 
-  /** A value as its own bytes and a line break, or with `raw` without; on a terminal, what is not printable is escaped. */
+  /**
+   * Prints a value's bytes and, unless `raw`, a line break. On a terminal, unprintable values are
+   * escaped.
+   */
   value(key: string, state: StoredValue, raw = false): void {
     if (this.json) {
       this.result('', { key, ...describe(state) });

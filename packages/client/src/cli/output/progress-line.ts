@@ -3,7 +3,7 @@ import type { CliIo } from '../io.ts';
 import { formatProgress } from './bench-report.ts';
 import { TerminalLine } from './terminal-line.ts';
 
-/** A line that tells how far a load has come. */
+/** The progress line of `bench`. */
 export class ProgressLine {
   readonly #line: TerminalLine;
   readonly #plan: LoadPlan;

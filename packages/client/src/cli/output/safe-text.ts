@@ -1,4 +1,6 @@
-/** What could control a terminal, break a line, or change how the text around it reads. */
+/**
+ * Characters that could control a terminal, break a line, or change how the surrounding text reads.
+ */
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 const UNSAFE_IN_TEXT = /[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/gu;
 
@@ -22,14 +24,14 @@ export function isPrintable(bytes: Uint8Array): boolean {
   return text !== undefined && text.search(UNSAFE_IN_TEXT) < 0;
 }
 
-/** Bytes as a part of a line: as they are where nobody can mistake that, otherwise quoted. */
+/** Formats bytes for a line of output: unchanged if that is unambiguous, otherwise quoted. */
 export function inLine(bytes: Uint8Array): string {
   const text = decode(bytes);
   if (text !== undefined && text.search(UNSAFE) < 0 && !text.startsWith('"')) return text;
   return quoted(text ?? new TextDecoder().decode(bytes));
 }
 
-/** The text that the bytes are in UTF-8; undefined if they are none. */
+/** Decodes UTF-8; undefined if the bytes are invalid. */
 export function decode(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);

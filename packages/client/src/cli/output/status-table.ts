@@ -1,7 +1,10 @@
 import type { ServerStatus, UnreachableServer } from '../../admin/status.ts';
 import { table } from './table.ts';
 
-/** `relayed`: another server at `endpoint` asked this one. A server that does not answer may be known as a member all the same. */
+/**
+ * `relayed`: the server at `endpoint` fetched this status from the member. An unreachable server
+ * may still be known as a member.
+ */
 export type ShownServer =
   (ServerStatus & { readonly relayed?: true }) | (UnreachableServer & { readonly node?: string });
 
@@ -30,7 +33,7 @@ export function statusTable(servers: readonly ShownServer[]): string {
   return table(COLUMNS, rows);
 }
 
-/** The endpoint stands at the beginning of the line already. */
+/** Strips the endpoint, which is already in the first column. */
 function reasonOf(server: UnreachableServer): string {
   return server.error.message.replace(`${server.endpoint}: `, '').replace(`${server.endpoint} `, '');
 }

@@ -1,4 +1,7 @@
-/** Columns side by side, under their names. A row with fewer cells ends in free text, which widens no column. */
+/**
+ * Formats aligned columns under their names. A row with fewer cells ends in free text, which widens
+ * no column.
+ */
 export function table(names: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [names.map((name) => name.toUpperCase()), ...rows];
   const widths = names.map((_, column) => {

@@ -2,7 +2,7 @@ import type { CliIo } from '../io.ts';
 
 const TO_LINE_START = '\r\u001b[K';
 
-/** The last line of a terminal, which is drawn over itself; nothing where there is no terminal. */
+/** A status line that overwrites itself; prints nothing unless the output is a terminal. */
 export class TerminalLine {
   readonly #output: CliIo['stderr'];
   #isShown = false;

@@ -15,13 +15,13 @@ import type { CliIo } from '../io.ts';
 const MAX_LINES = 1_000;
 /** Longer lines hold values rather than commands. */
 const MAX_LINE = 4_096;
-/** Beyond this the file is written anew with the last lines only. */
+/** Above this size the file is rewritten with its last lines only. */
 const MAX_BYTES = 262_144;
 const OWNER_ONLY = 0o600;
 
 /**
- * The lines that were typed, also in earlier sessions. They are kept in a file that only its owner can read. Where there can be none, the
- * prompt does without.
+ * The REPL's history across sessions, in a file that only its owner can read. Without a usable
+ * file, the REPL works without it.
  */
 export class History {
   #path: string | null;
@@ -38,7 +38,7 @@ export class History {
     return attempt([], () => {
       const stats = statSync(path);
       if (!stats.isFile()) {
-        // Reading or writing it could take forever.
+        // Reading or writing a pipe or device could block forever.
         this.#path = null;
         return [];
       }
@@ -48,7 +48,7 @@ export class History {
         .filter((line) => isKept(line))
         .slice(-MAX_LINES);
       if (stats.size > MAX_BYTES) {
-        // In one step, so that others that read it meanwhile find all of it.
+        // An atomic rename, so that a concurrent reader sees a complete file.
         writeFileSync(`${path}.new`, lines.map((line) => `${line}\n`).join(''), { mode: OWNER_ONLY });
         renameSync(`${path}.new`, path);
       }

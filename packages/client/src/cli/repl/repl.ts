@@ -47,7 +47,7 @@ function greet(lines: Interface, io: CliIo, repl: Repl, client: Client): void {
   lines.on('SIGINT', () => {
     if (repl.interrupt()) return;
     if (lines.line === '') io.stdout.write('\n(type exit or Ctrl-D to quit)\n');
-    // What was typed is not wanted any more: to its end, and from there all of it.
+    // Discards the typed line: Ctrl-E moves to its end, Ctrl-U deletes it.
     for (const name of ['e', 'u']) lines.write(null, { ctrl: true, name });
     lines.prompt();
   });
@@ -62,7 +62,7 @@ class Repl {
   readonly #printer: Printer;
   readonly #timeoutMs: number | undefined;
   #running: AbortController | undefined;
-  /** Gets Ctrl-C as a signal, if the command that runs asked for signals. */
+  /** Delivers Ctrl-C as SIGINT, if the running command listens for signals. */
   #onInterrupt: (() => void) | undefined;
 
   constructor(client: Client, io: CliIo, printer: Printer, timeoutMs: number | undefined) {
@@ -96,7 +96,7 @@ class Repl {
     }
   }
 
-  /** New for every line, for commander keeps the options of the last one. */
+  /** A new parser for every line, because commander keeps the options of the previous one. */
   #program(signal: AbortSignal): Command {
     const program = newProgram('seaworthy', this.#io, this.#printer)
       .usage('<command>')
@@ -113,7 +113,7 @@ class Repl {
         Promise.reject(
           new UsageError('`-` is not available here, because the commands come from standard input'),
         ),
-      // That a key does not exist is an answer; it does not make a script fail.
+      // A missing key is an answer; it does not make a script fail.
       exit: (code) => {
         if (code !== EXIT.no && this.exitCode === EXIT.ok) this.exitCode = code;
       },
@@ -138,7 +138,7 @@ class Repl {
       run('SIGINT');
     };
     const ignoreSignals = (this.#io.onSignal ?? listenToSignals)((signal) => {
-      // Who ends this process means the prompt too, once the command has ended.
+      // A signal meant to end the process also ends the REPL, once the command has finished.
       if (signal === 'SIGTERM' || signal === 'SIGHUP') this.ended = true;
       run(signal);
     });

@@ -2,14 +2,17 @@ import { closeSync, openSync, readlinkSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Under this number a command inherits the marker file. Shell scripts use the descriptors up to 9 for themselves. */
+/**
+ * The descriptor under which a command inherits the marker file. Shell scripts use descriptors up
+ * to 9 themselves.
+ */
 export const MARKER_DESCRIPTOR = 19;
 
 /** An empty, deleted file that a command inherits open. Processes that clear their environment still have it. */
 export interface MarkerFile {
   /** The caller closes it once the command has been started. */
   readonly descriptor: number;
-  /** What `/proc/PID/fd` shows for it. */
+  /** The link target shown in `/proc/PID/fd`. */
   readonly link: string;
 }
 

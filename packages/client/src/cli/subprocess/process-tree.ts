@@ -6,17 +6,18 @@ interface Running {
   readonly id: number;
   readonly parent: number;
   readonly group: number;
-  /** Tells it from a later process with the same id. */
+  /** The start time, which distinguishes the process from a later one with the same id. */
   readonly start: string;
 }
 
 /**
- * A process and all that it has started. A process whose parent has ended is known from an earlier look, by its process group, or by a
- * variable or an open file that it has inherited. Empty where the system has no `/proc`.
+ * Tracks a process and all its descendants. An orphan is recognized from an earlier scan, by its
+ * process group, or by an inherited environment variable or open file. Always empty on systems
+ * without `/proc`.
  */
 export class ProcessTree {
   readonly #starts = new Map<number, string>();
-  /** Those whose environment was read, and lacks the variable. */
+  /** Processes whose environment was read and lacks the variable. */
   readonly #others = new Map<number, string>();
   readonly #variable: string;
   readonly #marker: MarkerFile | null;
@@ -30,7 +31,7 @@ export class ProcessTree {
     for (const { id, start } of read(root, true)) this.#starts.set(id, start);
   }
 
-  /** The ids of those that run now. */
+  /** The ids of the tree's running processes. */
   scan(): readonly number[] {
     if (this.#starts.size === 0) return [];
     const all = readdirSync('/proc')
@@ -56,7 +57,7 @@ export class ProcessTree {
     try {
       const environment = readFileSync(`/proc/${id}/environ`, 'latin1');
       if (environment.split('\0').includes(this.#variable)) return true;
-      // It reads as empty for a moment while a process starts another program.
+      // The environment reads as empty for a moment during exec.
       if (environment === '') return false;
     } catch {
       // It is another user's, or has ended.
@@ -69,7 +70,7 @@ export class ProcessTree {
 function read(id: number, evenIfEnded = false): Running[] {
   try {
     const stat = readFileSync(`/proc/${id}/stat`, 'latin1');
-    // Its name comes before, and may hold anything.
+    // The process name precedes the fields and may contain any character.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     return fields[0] === 'Z' && !evenIfEnded
       ? []

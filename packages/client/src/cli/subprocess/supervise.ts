@@ -7,18 +7,21 @@ import { exitCodeOf } from '../signals.ts';
 import { MARKER_DESCRIPTOR, openMarkerFile } from './marker-file.ts';
 import { ProcessTree } from './process-tree.ts';
 
-/** A command that was asked to end is given so long. */
+/** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
 const POLL_MS = 100;
-/** Between two looks while the command runs: a process that clears its environment and closes its files is known only by its parent. */
+/**
+ * The scan interval while the command runs: a process that clears its environment and closes its
+ * files can be found only through a living parent.
+ */
 const TRACK_MS = 250;
-/** In the environment of the command, and so of all that it starts. */
+/** Set in the command's environment, and so inherited by its descendants. */
 const OWNER_VARIABLE = 'SEAWORTHY_LOCK_OWNER';
 
 /** The command could not be started. */
 export class SpawnError extends Error {
   override readonly name = 'NotStarted';
-  /** As shells have it. */
+  /** 127 or 126, as in shells. */
   readonly exitCode: number;
 
   constructor(command: string, { code, message }: NodeJS.ErrnoException) {
@@ -28,22 +31,32 @@ export class SpawnError extends Error {
   }
 }
 
-/** A command that runs while something is held. */
+/** How to run a command while a lock is held. */
 export interface SuperviseOptions {
-  /** With the variables that it gets besides those of this process. */
+  /** The command's environment. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Otherwise a prompt reads from standard input, and keeps Ctrl-C from reaching the command and what that started. */
+  /**
+   * If false, the REPL reads standard input and keeps Ctrl-C from reaching the command and its
+   * descendants.
+   */
   readonly ownsTerminal: boolean;
-  /** Ends the command, and what it has started, when aborted. */
+  /** When aborted, the command and its descendants are terminated. */
   readonly lost: AbortSignal;
-  /** Gets the way to pass signals on. `hasArrived`: the terminal has sent the signal to the command as well. */
+  /**
+   * Receives a function that forwards signals. `hasArrived`: the terminal has already sent the
+   * signal to the command.
+   */
   readonly onStart: (forward: (signal: NodeJS.Signals, hasArrived?: boolean) => void) => void;
   readonly graceMs?: number;
 }
 
 /**
- * Runs a command until it and all processes that it started have ended; returns its exit code, or what shells put in the place of one.
- * Processes that outlive a command that was signalled are ended, and others are waited for. Throws {@link NotStarted}.
+ * Process supervision for `seaworthy lock`: no descendant of the command may still run when the
+ * lock is released.
+ *
+ * Runs the command until it and all its descendants have exited, and returns its exit code (128 +
+ * the number of a fatal signal). Descendants that outlive a signalled command are terminated;
+ * others are awaited. Throws {@link SpawnError}.
  */
 export async function supervise(
   command: string,
@@ -69,7 +82,8 @@ export async function supervise(
     if (ownsTerminal) child.kill(signal);
     else if (child.pid !== undefined) kill(-child.pid, signal);
   };
-  // A shell that is ended leaves its commands running. In a group of their own they would lose the terminal.
+  // Killing a shell leaves its children running, and a separate process group would lose the
+  // terminal; so descendants are tracked.
   const tree = new ProcessTree(child.pid ?? 0, `${OWNER_VARIABLE}=${owner}`, marker);
   const sendAll = (signal: NodeJS.Signals): void => {
     const ids = tree.scan();
@@ -80,7 +94,7 @@ export async function supervise(
   const end = (): void => {
     if (killing !== undefined) return;
     sendAll('SIGTERM');
-    // Again and again: a process may start another one between the look and the signal.
+    // Repeated, because a process may fork between the scan and the signal.
     killing = setInterval(() => sendAll('SIGKILL'), graceMs);
   };
   const ended = new Promise<number>((resolve, reject) => {
@@ -95,7 +109,7 @@ export async function supervise(
   let wasSignalled = false;
   onStart((signal, hasArrived = false) => {
     wasSignalled = true;
-    // Before the signal ends a parent.
+    // Record the descendants before the signal kills their parent.
     tree.scan();
     if (!hasArrived) send(signal);
   });
