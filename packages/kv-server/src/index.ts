@@ -30,6 +30,8 @@ export type { KvServerOptions, OpenStorage } from './server/server-options.ts';
 export type { Warning } from './util/warning.ts';
 export type { KvNode } from './service/kv-node.ts';
 export { KvService } from './service/kv-service.ts';
+export type { Caller } from './service/auth/caller.ts';
+export type { RequestContext } from './service/request-context.ts';
 export type { Authorise, KvServiceOptions } from './service/service-options.ts';
 export type { ReplyCallback } from './util/reply-callback.ts';
 export type { RateLimits } from './admission/rate-limiter.ts';

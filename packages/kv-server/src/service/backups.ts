@@ -6,6 +6,7 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { every } from '../util/every.ts';
 import type { Caller } from './auth/caller.ts';
 import type { KvService } from './kv-service.ts';
+import { TRUSTED } from './request-context.ts';
 
 /** One that nobody reads any further ends after this time: what it needs of the past takes memory. */
 const IDLE_MS = 300_000;
@@ -125,7 +126,7 @@ export class Backups {
     const read = encodeCommand({ op: 'get', key: Uint8Array.of(0), serializable });
     return new Promise((resolve, reject) =>
       // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- doors turn refusals into errors of their own
-      this.#service.handle(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal))),
+      this.#service.execute(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal)), TRUSTED),
     );
   }
 

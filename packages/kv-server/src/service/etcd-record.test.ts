@@ -171,7 +171,7 @@ function setUp() {
   service.attach(new FakeNode(machine, clock));
   clock.runDeferred();
   const run = (...then: Action[]): void => {
-    service.handle(command({ then }), () => undefined);
+    service.execute(command({ then }), () => undefined, { caller: 'trusted' });
     clock.runDeferred();
   };
   return { clock, machine, service, run };
@@ -194,17 +194,21 @@ class Watcher {
   ask(): void {
     const range = { key: bytes('a'), end: bytes('z') };
     const request = { range, since: this.next, waitMs: 1_000, previous: false, only: 'all' as const };
-    this.#service.handle(encodeCommand({ op: 'watch', body: encodeWatch(request) }), (reply) => {
-      if (!reply.ok) {
-        this.refusal = `${reply.refusal.code} ${reply.refusal.since ?? ''}`;
-        return;
-      }
-      const { revision, result = new Uint8Array(0) } = reply.answer;
-      this.events.push(...decodeChanges(result).map(describeChange));
-      this.marks.push(revision);
-      this.next = revision + 1;
-      this.ask();
-    });
+    this.#service.execute(
+      encodeCommand({ op: 'watch', body: encodeWatch(request) }),
+      (reply) => {
+        if (!reply.ok) {
+          this.refusal = `${reply.refusal.code} ${reply.refusal.since ?? ''}`;
+          return;
+        }
+        const { revision, result = new Uint8Array(0) } = reply.answer;
+        this.events.push(...decodeChanges(result).map(describeChange));
+        this.marks.push(revision);
+        this.next = revision + 1;
+        this.ask();
+      },
+      { caller: 'trusted' },
+    );
   }
 }
 
@@ -255,7 +259,7 @@ describe('watches', () => {
     const large = 'x'.repeat(100_000);
     const watcher = new Watcher(service, 1);
     for (let round = 0; round < 60; round++)
-      service.handle(command({ then: [put(`k${round}`, large)] }), () => undefined);
+      service.execute(command({ then: [put(`k${round}`, large)] }), () => undefined, { caller: 'trusted' });
     clock.runDeferred();
     run(put('last', ''));
     clock.runDeferred();

@@ -42,8 +42,10 @@ function setUp(options: Partial<KvServiceOptions> & { settings?: Settings } = {}
   node.proposals = 0;
   const start = (request: Request | Uint8Array, mark?: IdempotencyKey): Reply[] => {
     const replies: Reply[] = [];
-    service.handle(request instanceof Uint8Array ? request : encodeCommand(request, mark), (reply) =>
-      replies.push(reply),
+    service.execute(
+      request instanceof Uint8Array ? request : encodeCommand(request, mark),
+      (reply) => replies.push(reply),
+      { caller: 'trusted' },
     );
     return replies;
   };
@@ -73,13 +75,12 @@ describe('KvService', () => {
     const flood = ({ service }: ReturnType<typeof setUp>, count: number): string[] => {
       const refused: string[] = [];
       for (let left = count; left > 0; left--)
-        service.handle(
+        service.execute(
           encodeCommand(put('a', '1')),
           (reply) => {
             if (!reply.ok) refused.push(reply.refusal.code);
           },
-          false,
-          false,
+          { caller: 'trusted', isLightClient: false },
         );
       return refused;
     };
@@ -112,7 +113,10 @@ describe('KvService', () => {
       flood(all, 5_000);
       all.service.together(() => {
         flood(all, 1);
-        all.service.handle(encodeCommand(get('a')), (reply) => order.push(reply), false, false);
+        all.service.execute(encodeCommand(get('a')), (reply) => order.push(reply), {
+          caller: 'trusted',
+          isLightClient: false,
+        });
       });
       const order: Reply[] = [];
       const [polite] = [all.start(put('b', '1'))];
@@ -159,7 +163,9 @@ describe('KvService', () => {
       node.held = true;
       const order: string[] = [];
       const handle = (name: string, request: Uint8Array): void =>
-        service.handle(request, (reply) => order.push(reply.ok ? name : reply.refusal.code));
+        service.execute(request, (reply) => order.push(reply.ok ? name : reply.refusal.code), {
+          caller: 'trusted',
+        });
       handle('a', large('a'));
       handle('b', large('b'));
       service.together(() => {
@@ -183,10 +189,14 @@ describe('KvService', () => {
       const hand = (): void =>
         all.service.together(() => {
           for (const [at, command] of commands.entries())
-            all.service.handle(command, (reply) => {
-              replies[at] = reply;
-              order.push(at);
-            });
+            all.service.execute(
+              command,
+              (reply) => {
+                replies[at] = reply;
+                order.push(at);
+              },
+              { caller: 'trusted' },
+            );
         });
       return { ...all, replies, order, hand };
     };
@@ -334,7 +344,7 @@ describe('KvService', () => {
       findUrl: () => null,
     });
     const replies: Reply[] = [];
-    service.handle(encodeCommand(put('a', '1')), (reply) => replies.push(reply));
+    service.execute(encodeCommand(put('a', '1')), (reply) => replies.push(reply), { caller: 'trusted' });
     expect(replies).toMatchObject([{ refusal: { code: 'busy' } }]);
 
     const { start, node } = setUp({ maxInFlight: 2 });
@@ -396,7 +406,7 @@ describe('a node that follows', () => {
     const replies: Reply[] = [];
     const claimed = encodeCommand(put('a', '2'));
     stampTime(claimed, 1e12);
-    all.service.handle(claimed, (reply) => replies.push(reply), true);
+    all.service.execute(claimed, (reply) => replies.push(reply), { caller: 'trusted', forwardWrites: true });
     all.clock.runDeferred();
     expect(replies).toMatchObject([{ ok: true, answer: { revision: 2 } }]);
     expect([all.node.proposals, all.machine.logTime]).toEqual([1, 500]);
@@ -408,7 +418,8 @@ describe('a node that follows', () => {
     all.run(put('a', '1'));
     all.clock.advance(10_000);
     all.service.together(() => {
-      for (const value of ['2', '3']) all.service.handle(encodeCommand(put('a', value)), () => undefined);
+      for (const value of ['2', '3'])
+        all.service.execute(encodeCommand(put('a', value)), () => undefined, { caller: 'trusted' });
     });
     all.node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     all.clock.runDeferred();
@@ -418,7 +429,7 @@ describe('a node that follows', () => {
   it('gives a write the time at which it goes into the log, however long it has waited', () => {
     const all = setUp();
     all.node.held = true;
-    all.service.handle(encodeCommand(put('a', '1')), () => undefined);
+    all.service.execute(encodeCommand(put('a', '1')), () => undefined, { caller: 'trusted' });
     all.clock.advance(700);
     all.node.release();
     expect(all.machine.logTime).toBe(700);

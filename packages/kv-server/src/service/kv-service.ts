@@ -39,6 +39,7 @@ import { Proposer, type WritesDone } from './proposer.ts';
 import { answerRead, type Read } from './read.ts';
 import { notLeading, refusal, refusalOf, TOO_MANY_WRITES, whyNoKey, withoutLength } from './refusals.ts';
 import { readBody, type BodyRequest } from './request-body.ts';
+import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
 import type { KvServiceOptions } from './service-options.ts';
 import { SortedIndexBuilder } from './sorted-index-builder.ts';
@@ -114,7 +115,7 @@ export class KvService {
       takesCertificates: options.takesCertificates ?? (() => true),
       write: (entry, respond, sender) => {
         const why = this.#whyClosed();
-        if (why === null) this.#write('open-session', entry, respond, true, 0, sender);
+        if (why === null) this.#write('open-session', entry, respond, TRUSTED, 0, sender);
         else this.#refuse(respond, why);
       },
     });
@@ -132,14 +133,15 @@ export class KvService {
       },
     });
     this.#sortedIndex = new SortedIndexBuilder(options.clock, options.stateMachine, (done) =>
-      this.#write('txn', encodeCommand({ op: 'txn', body: EMPTY_TRANSACTION }), done, true),
+      this.#write('txn', encodeCommand({ op: 'txn', body: EMPTY_TRANSACTION }), done, TRUSTED),
     );
     this.#logTimeTicker = new LogTimeTicker({
       clock: options.clock,
       stateMachine: options.stateMachine,
       now: () => this.#logTime.stamp(options.stateMachine.logTime),
       // Closing no session changes nothing, and can be read by all releases.
-      writeTime: (done) => this.#write('close-session', encodeCommand({ op: 'close-session' }), done, true),
+      writeTime: (done) =>
+        this.#write('close-session', encodeCommand({ op: 'close-session' }), done, TRUSTED),
     });
   }
 
@@ -210,28 +212,22 @@ export class KvService {
   }
 
   /**
-   * Carries out one encoded command and calls `respond` once, possibly before returning. The bytes belong to the
-   * service from here on. Where another node leads, a write is refused, or with `forwardWrites` passed on to it, once. Who has
-   * little under way, as `isLightClient` says, does not wait for those who have more. Queries, whose answers may be long, are carried out
-   * when `whenWritable` says so. Without a `caller` it is the program itself that asks, which may do everything.
+   * Carries out one encoded command and calls `respond` once, possibly before returning. The bytes belong to the service from here
+   * on. Throws a `TypeError` if the context names no caller.
    */
-  handle(
-    encoded: Uint8Array,
-    respond: ReplyCallback,
-    forwardWrites = false,
-    isLightClient = true,
-    whenWritable?: WhenWritable,
-    caller?: Caller,
-  ): void {
-    if (this.#audit !== null && caller !== undefined) respond = this.#audit.follow(caller, encoded, respond);
-    if (this.#tracer !== null) respond = this.#tracer.follow(caller?.trace, encoded, respond);
+  execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
+    const caller = requireCaller(context);
+    const client = caller === 'trusted' ? null : caller;
+    if (this.#audit !== null && client !== null) respond = this.#audit.follow(client, encoded, respond);
+    if (this.#tracer !== null) respond = this.#tracer.follow(client?.trace, encoded, respond);
     const closed = this.#whyClosed();
     if (closed !== null) return this.#refuse(respond, closed);
     const op = this.#admit(encoded, respond);
     if (op === null) return;
-    if (caller?.credit !== undefined)
+    const { isLightClient = true } = context;
+    if (client?.credit !== undefined)
       respond = this.bulkThrottle.follow(
-        caller.credit,
+        client.credit,
         this.#request,
         encoded.length,
         isLightClient,
@@ -248,25 +244,43 @@ export class KvService {
       case 'txn':
       case 'query':
       case 'watch':
-        this.#handleBody(op, encoded, respond, forwardWrites, isLightClient, whenWritable, caller);
+        this.#handleBody(op, encoded, respond, context);
         return;
       default:
-        this.#takeWrite(op, encoded, respond, forwardWrites, isLightClient, caller);
+        this.#takeWrite(op, encoded, respond, context);
     }
   }
 
-  /**
-   * Begins a watch that may stay open: `onChanges` hears of each answer, in its turn, and whether more follow. Returns null if it is
-   * over already.
-   */
+  /** @deprecated Use {@link KvService.execute}. Here a missing `caller` may do everything. */
+  handle(
+    encoded: Uint8Array,
+    respond: ReplyCallback,
+    forwardWrites = false,
+    isLightClient = true,
+    whenWritable: WhenWritable = alwaysWritable,
+    caller: Caller | 'trusted' = 'trusted',
+  ): void {
+    this.execute(encoded, respond, { caller, forwardWrites, isLightClient, whenWritable });
+  }
+
+  /** @deprecated Use {@link KvService.openWatch}. Here a missing `caller` may do everything. */
   watch(
     encoded: Uint8Array,
     onChanges: OnChanges,
     whenWritable: WhenWritable,
-    caller?: Caller,
+    caller: Caller | 'trusted' = 'trusted',
   ): OpenWatch | null {
+    return this.openWatch(encoded, onChanges, { caller, whenWritable });
+  }
+
+  /**
+   * Begins a watch that may stay open: `onChanges` hears of each answer, in its turn, and whether more follow. Returns null if it is
+   * over already. Throws a `TypeError` if the context names no caller.
+   */
+  openWatch(encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null {
+    const caller = requireCaller(context);
     const end = (reply: Reply): void => onChanges(reply, false);
-    const isAudited = this.#audit !== null && caller !== undefined;
+    const isAudited = this.#audit !== null && caller !== 'trusted';
     const refuse = isAudited ? this.#audit.follow(caller, encoded, end) : end;
     const closed = this.#whyClosed();
     if (closed !== null) this.#refuse(refuse, closed);
@@ -274,7 +288,7 @@ export class KvService {
       const request = this.#readBody('watch', this.#request.body);
       if (request.op === 'watch') {
         const audited = isAudited ? this.#audit.followWatch(caller, encoded, onChanges) : onChanges;
-        return this.#watch(request.watch, encoded, audited, whenWritable, caller);
+        return this.#watch(request.watch, encoded, audited, context);
       }
       if (request.op === 'refused') this.#refuse(refuse, request.refusal);
     }
@@ -285,8 +299,7 @@ export class KvService {
     request: WatchRequest,
     encoded: Uint8Array,
     onChanges: OnChanges,
-    whenWritable: WhenWritable,
-    caller: Caller | undefined,
+    { caller, whenWritable }: RequestContext,
   ): OpenWatch {
     this.#stalls.start();
     return guardWatch(
@@ -301,23 +314,20 @@ export class KvService {
     op: 'txn' | 'query' | 'watch',
     encoded: Uint8Array,
     respond: ReplyCallback,
-    forwardWrites: boolean,
-    isLightClient: boolean,
-    whenWritable: WhenWritable = alwaysWritable,
-    caller?: Caller,
+    context: RequestContext,
   ): void {
+    const { caller, forwardWrites = false, whenWritable = alwaysWritable } = context;
     const { body, isSerializable } = this.#request;
     const request = this.#readBody(op, body);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') {
-      this.#watch({ ...request.watch, stays: false }, encoded, respond, alwaysWritable, caller);
+      this.#watch({ ...request.watch, stays: false }, encoded, respond, { caller });
       return;
     }
     const { transaction, usesOrder } = request;
-    if (usesOrder) caller?.credit?.countScan();
+    if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {
-      const write = (scanCost = 0): void =>
-        this.#takeWrite(op, encoded, respond, forwardWrites, isLightClient, caller, scanCost);
+      const write = (scanCost = 0): void => this.#takeWrite(op, encoded, respond, context, scanCost);
       if (this.#whyNoWrites(forwardWrites) !== null) return write();
       const measured = (): void => write(scanCostOf(transaction, this.#options.stateMachine));
       return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
@@ -343,24 +353,22 @@ export class KvService {
     op: Operation,
     encoded: Uint8Array,
     respond: ReplyCallback,
-    forwardWrites: boolean,
-    isLightClient: boolean,
-    caller: Caller | undefined,
+    context: RequestContext,
     scanCost = 0,
   ): void {
+    const { caller, forwardWrites = false, isLightClient = true } = context;
     const why =
       this.#whyNoWrites(forwardWrites) ??
       this.#whyTooLate(encoded.length, isLightClient, scanCost) ??
       whyTooLong(encoded, this.#featureLevel.isPending, this.#options);
     if (why !== null) return this.#refuse(respond, why);
-    if (caller === undefined || !(this.#guard.isOn || op === 'open-session'))
-      return this.#write(op, encoded, respond, isLightClient, scanCost);
+    if (caller === 'trusted' || !(this.#guard.isOn || op === 'open-session'))
+      return this.#write(op, encoded, respond, context, scanCost);
     const go = (denied: ErrorReply | null, sender?: Sender): void => {
       if (denied !== null) return this.#refuse(respond, denied);
       const redacted =
         sender === undefined || (op !== 'append' && op !== 'txn') ? respond : withoutLength(respond);
-      const write = (entry: Uint8Array): void =>
-        this.#write(op, entry, redacted, isLightClient, scanCost, sender);
+      const write = (entry: Uint8Array): void => this.#write(op, entry, redacted, context, scanCost, sender);
       if (op === 'open-session') this.#guard.ownSession(caller, encoded, write);
       else write(encoded);
     };
@@ -397,7 +405,7 @@ export class KvService {
     return this.#counters.refused(refusal);
   }
 
-  /** Calls `hand` to {@link handle} requests that came together: their writes share entries of the log, in their order. */
+  /** Calls `hand` to {@link execute} requests that came together: their writes share entries of the log, in their order. */
   together(hand: () => void): void {
     this.#proposer.together(hand);
   }
@@ -462,17 +470,17 @@ export class KvService {
     op: Operation,
     encoded: Uint8Array,
     respond: ReplyCallback,
-    isLightClient: boolean,
+    { isLightClient = true }: RequestContext,
     scanCost = 0,
     sender?: Sender,
   ): void {
     const { level } = this.#options.stateMachine;
     if (this.#guard.isOn) stampChecked(encoded);
     // A session is named by the entry that opens it, so that entry holds nothing else.
-    const isAlone = op === 'open-session';
-    const trace = !isAlone && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
+    const entry = op === 'open-session' ? 'own' : 'shared';
+    const trace = entry === 'shared' && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
     const named = level >= SENDER_LEVEL ? sender : undefined;
-    this.#proposer.write(encoded, respond, isLightClient, isAlone, scanCost, trace, named);
+    this.#proposer.write(encoded, respond, isLightClient, entry, scanCost, trace, named);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {

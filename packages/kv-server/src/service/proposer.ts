@@ -117,16 +117,17 @@ export class Proposer<Read> {
     if (!this.#gathering) this.#submit();
   }
 
-  /** `isAlone`: its entry of the log holds nothing else. `scanCost`: the keys that its ranges go through. `sender`: whom the replicas are to judge. */
+  /** `entry`: whether other writes may share its entry of the log. `scanCost`: the keys that its ranges go through. `sender`: the user whose rights the replicas check. */
   write(
     command: Uint8Array,
     respond: ReplyCallback,
     isLightClient: boolean,
-    isAlone: boolean,
+    entry: 'shared' | 'own',
     scanCost: number,
     trace?: TraceContext,
     sender: Sender | null = null,
   ): void {
+    const isAlone = entry === 'own';
     this.#inFlight++;
     if (isAlone) this.#submitWrites();
     this.#batch ??= new WriteBatch();

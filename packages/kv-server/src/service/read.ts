@@ -16,8 +16,7 @@ export interface Read {
   readonly respond: ReplyCallback;
   /** Lets a query wait until there is room for its answer. */
   readonly whenWritable?: WhenWritable;
-  /** Who is to get the answer; none: the program itself. */
-  readonly caller?: Caller | undefined;
+  readonly caller: Caller | 'trusted';
   /** The whole command. */
   readonly encoded: Uint8Array;
 }

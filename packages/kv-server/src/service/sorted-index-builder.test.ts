@@ -43,12 +43,12 @@ function setUp() {
   const ask = (op: 'txn' | 'query', serializable = false): Reply[] => {
     const replies: Reply[] = [];
     const request = op === 'txn' ? ({ op, body: countAll } as const) : { op, body: countAll, serializable };
-    service.handle(encodeCommand(request), (reply) => replies.push(reply));
+    service.execute(encodeCommand(request), (reply) => replies.push(reply), { caller: 'trusted' });
     return replies;
   };
   for (let count = 0; count < KEYS; count++) {
     const key = Buffer.from(`key ${(count * 7_919) % KEYS}`);
-    service.handle(encodeCommand({ op: 'put', key, value: key }), () => undefined);
+    service.execute(encodeCommand({ op: 'put', key, value: key }), () => undefined, { caller: 'trusted' });
     if (count % 1_000 === 0) clock.runDeferred();
   }
   clock.runDeferred();
@@ -123,7 +123,7 @@ describe('work on many keys', () => {
       const whenWritable: WhenWritable = (run) => run(true);
       const query = encodeCommand({ op: 'query', body: countAll, serializable: true });
       for (let at = 0; at < count; at++)
-        service.handle(query, () => answered.push(client), false, true, whenWritable);
+        service.execute(query, () => answered.push(client), { caller: 'trusted', whenWritable });
     }
     expect(answered.length).toBeLessThan(5);
     clock.runDeferred();
@@ -138,7 +138,9 @@ describe('work on many keys', () => {
     for (let at = 0; at < 30; at++) {
       const range = { key: Buffer.from(`key ${at}`), end: null };
       const body = encodeWatch({ range, since: 1, waitMs: 30_000, previous: false, only: 'all' });
-      service.handle(encodeCommand({ op: 'watch', body }), (reply) => replies.push(reply));
+      service.execute(encodeCommand({ op: 'watch', body }), (reply) => replies.push(reply), {
+        caller: 'trusted',
+      });
     }
     expect(replies.length).toBeLessThan(5);
     clock.runDeferred();
@@ -158,7 +160,7 @@ describe('work on many keys', () => {
     const refused = replies.flat().filter((reply) => !reply.ok && reply.refusal.code === 'busy').length;
     expect(refused).toBeGreaterThan(100);
     const key = Buffer.from('a');
-    service.handle(encodeCommand({ op: 'put', key, value: key }), () => undefined);
+    service.execute(encodeCommand({ op: 'put', key, value: key }), () => undefined, { caller: 'trusted' });
     expect(node.proposals - before).toBe(2);
     clock.runDeferred();
     expect(replies.flat().filter(({ ok }) => ok)).toHaveLength(500 - refused);
@@ -172,7 +174,7 @@ describe('work on many keys', () => {
     for (let page = 0; page < 20; page++) {
       now += 100;
       const query = encodeCommand({ op: 'query', body: countAll, serializable: false });
-      service.handle(query, () => undefined, false, true, undefined, caller);
+      service.execute(query, () => undefined, { caller });
       now += page < 10 ? 1 : 30;
       clock.runDeferred();
     }

@@ -50,10 +50,12 @@ function setUp(ratio: number) {
     const replies: Reply[] = [];
     service.together(() => {
       for (const each of [trace, undefined])
-        service.handle(put(), (reply) => replies.push(reply), false, true, undefined, {
-          door: 'http',
-          from: '',
-          trace: each,
+        service.execute(put(), (reply) => replies.push(reply), {
+          caller: {
+            door: 'http',
+            from: '',
+            trace: each,
+          },
         });
     });
     clock.runDeferred();

@@ -54,7 +54,7 @@ export async function useServer(
   clock.runDeferred();
   const send = (request: Request): Promise<Reply | undefined> => {
     const replies: Reply[] = [];
-    service.handle(encodeCommand(request), (reply) => replies.push(reply));
+    service.execute(encodeCommand(request), (reply) => replies.push(reply), { caller: 'trusted' });
     while (replies.length === 0) clock.advance(5);
     return Promise.resolve(spoil(replies[0] as Reply, request));
   };

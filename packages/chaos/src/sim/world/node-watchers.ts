@@ -90,7 +90,9 @@ export class NodeWatchers {
     };
     node.loop.schedule('witness', 0, () => {
       watcher.watch =
-        node.server?.service.watch(encodeCommand({ op: 'watch', body }), onReply, (run) => run(true)) ?? null;
+        node.server?.service.openWatch(encodeCommand({ op: 'watch', body }), onReply, {
+          caller: 'trusted',
+        }) ?? null;
     });
   }
 

@@ -345,10 +345,14 @@ export class World {
           return;
         }
         loop.dispatch('operator', () =>
-          server.service.handle(command, (reply) => {
-            if (loop.isClosed || this.random.chance(this.clientLoss)) return;
-            this.scheduler.schedule(this.#clientDelayMs(), () => settle(reply));
-          }),
+          server.service.execute(
+            command,
+            (reply) => {
+              if (loop.isClosed || this.random.chance(this.clientLoss)) return;
+              this.scheduler.schedule(this.#clientDelayMs(), () => settle(reply));
+            },
+            { caller: 'trusted' },
+          ),
         );
       });
     };

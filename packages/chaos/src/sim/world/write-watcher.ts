@@ -53,7 +53,7 @@ export class WriteWatcher {
         if (!continues) this.#watch = null;
         this.#check(() => this.#onReply(reply));
       };
-      leaderWatch.end = server.service.watch(command, onReply, (run) => run(true))?.end;
+      leaderWatch.end = server.service.openWatch(command, onReply, { caller: 'trusted' })?.end;
     });
   }
 

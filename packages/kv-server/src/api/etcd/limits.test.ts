@@ -78,9 +78,9 @@ describe('protobuf', () => {
 
   it('counts as request memory at its unzipped size until it is answered', async () => {
     const { service } = server;
-    const handle = service.handle.bind(service);
+    const handle = service.execute.bind(service);
     let taken = 0;
-    vi.spyOn(service, 'handle').mockImplementation((...all) => {
+    vi.spyOn(service, 'execute').mockImplementation((...all) => {
       taken = service.memory.taken;
       handle(...all);
     });

@@ -26,7 +26,7 @@ function setUp(...replies: readonly Reply[]) {
   const service = {
     leader: 'n1',
     isFull: () => false,
-    handle: (command: Uint8Array, respond: (reply: Reply) => void) =>
+    execute: (command: Uint8Array, respond: (reply: Reply) => void) =>
       respond(peekOperation(command) === 'open-session' ? BUSY : (left.shift() ?? ANSWER)),
   } as unknown as KvService;
   const location = () => ({ node: 'n1', cluster: 'c', term: 1 });

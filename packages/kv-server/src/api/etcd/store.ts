@@ -149,7 +149,7 @@ export class EtcdStore {
     const user = machine.access.isOn ? await service.privileges.userOf(caller) : null;
     return this.#deduplicator.begin(user, async () => {
       const reply = await new Promise<Reply>((resolve) =>
-        service.handle(encodeCommand({ op: 'open-session' }), resolve, true, true, undefined, caller),
+        service.execute(encodeCommand({ op: 'open-session' }), resolve, { caller, forwardWrites: true }),
       );
       return reply.ok ? reply.answer.session : null;
     });
@@ -218,7 +218,11 @@ export class EtcdStore {
         // The line of writes calls this from a timer, where an exception would end the process.
         try {
           if (isCancelled?.() === true) throw deadlineExceeded();
-          service.handle(encodeCommand(operation, idempotencyKey), respond, true, true, whenWritable, caller);
+          service.execute(encodeCommand(operation, idempotencyKey), respond, {
+            caller,
+            forwardWrites: true,
+            whenWritable,
+          });
         } catch (error) {
           reject(error instanceof Error ? error : new Error(String(error)));
         }

@@ -195,7 +195,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     };
     const { whenWritable, caller } = this.#admitted;
     const { retries } = watcher;
-    watcher.open = this.#store.service.watch(encoded, onChanges, whenWritable, caller);
+    watcher.open = this.#store.service.openWatch(encoded, onChanges, { caller, whenWritable });
     // The stream may have failed at the first answer, before there was a watch to end.
     if (this.#isOver) watcher.open?.end();
     if (watcher.retries === retries) watcher.retries = 0;

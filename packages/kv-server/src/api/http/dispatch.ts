@@ -81,7 +81,7 @@ export async function send(service: KvService, context: Context, encoded: Uint8A
       if (reply.ok) resolve(reply.answer);
       else reject(redirected(reply.refusal, context.req.url));
     };
-    service.handle(encoded, respond, forwardWrites, undefined, undefined, callerIn(context));
+    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites });
   });
 }
 

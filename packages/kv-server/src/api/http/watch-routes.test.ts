@@ -38,7 +38,9 @@ async function change(
 ): Promise<void> {
   const encoding = { key: Buffer.from, value: Buffer.from, scope: new Uint8Array(0) };
   const body = encodeTransaction(toTransaction<string>({ then }, encoding));
-  await new Promise((resolve) => service.handle(encodeCommand({ op: 'txn', body }), resolve));
+  await new Promise((resolve) =>
+    service.execute(encodeCommand({ op: 'txn', body }), resolve, { caller: 'trusted' }),
+  );
 }
 
 /** Sends a request to watch; its events are in the text as they came, with the sizes of chunks around them. */

@@ -8,6 +8,7 @@ import type { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { callerAt, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { tooFast } from '../../service/refusals.ts';
+import type { RequestContext } from '../../service/request-context.ts';
 import { ApiError, apiErrorOf } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
 import { readDocument } from '../shared/json-document.ts';
@@ -65,7 +66,8 @@ export class LineConnection implements LineClient {
   readonly throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
   readonly #options: LineConnectionOptions;
   readonly #splitter: LineSplitter;
-  #caller: Caller;
+  /** Replaced when the client logs in, or begins or ends to be a light one. */
+  #context: Omit<RequestContext, 'caller'> & { readonly caller: Caller };
   readonly #watches = new Map<number, Watch>();
   /** Watches that begin when their requests are answered. */
   #beginning: (() => void)[] = [];
@@ -78,7 +80,7 @@ export class LineConnection implements LineClient {
   constructor(options: LineConnectionOptions) {
     this.#options = options;
     const { socket, service } = options;
-    this.#caller = callerAt(socket, 'lines');
+    this.#context = { caller: callerAt(socket, 'lines'), forwardWrites: true, isLightClient: true };
     this.#splitter = new LineSplitter(service.limits.frameBytes, service.memory, () =>
       this.#fail(new ApiError('busy', 'the line arrived too slowly while other requests waited for memory')),
     );
@@ -156,7 +158,7 @@ export class LineConnection implements LineClient {
   }
 
   login(authorization: string): void {
-    this.#caller = { ...this.#caller, authorization };
+    this.#context = { ...this.#context, caller: { ...this.#context.caller, authorization } };
   }
 
   unwatch(watch: number): boolean {
@@ -249,14 +251,13 @@ export class LineConnection implements LineClient {
   }
 
   #send(encoded: Uint8Array): Promise<Answer> {
+    const isLightClient = this.#waiting <= LIGHT_CLIENT_REQUESTS;
+    if (isLightClient !== this.#context.isLightClient) this.#context = { ...this.#context, isLightClient };
     return new Promise((resolve, reject) => {
-      this.#options.service.handle(
+      this.#options.service.execute(
         encoded,
         (reply) => (reply.ok ? resolve(reply.answer) : reject(apiErrorOf(reply.refusal))),
-        true,
-        this.#waiting <= LIGHT_CLIENT_REQUESTS,
-        undefined,
-        this.#caller,
+        this.#context,
       );
     });
   }

@@ -25,6 +25,7 @@ import type { TickBudget } from '../../admission/tick-budget.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { refusal, tooFast } from '../../service/refusals.ts';
+import type { RequestContext } from '../../service/request-context.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
@@ -107,6 +108,8 @@ export class NativeConnection {
   /** Its address without the port. */
   readonly #address: string;
   readonly #traces = new Map<number, TraceContext>();
+  /** Shared by all requests, and replaced only when a field changes. */
+  #context: RequestContext;
   #outgoing: OutgoingReply[] = [];
   #outgoingBytes = 0;
   /** What the socket has not sent yet, as it was in this turn: to ask it for every request would cost reads some per cent. */
@@ -133,6 +136,12 @@ export class NativeConnection {
     const { socket, welcome, forwardWrites, onClose } = options;
     this.#address = socket.remote.slice(0, Math.max(0, socket.remote.lastIndexOf(':')));
     this.#forwardTo = forwardWrites ? welcome.leader : null;
+    this.#context = {
+      caller: options.caller,
+      forwardWrites: false,
+      isLightClient: true,
+      whenWritable: this.#backpressure.take,
+    };
     socket.listen({
       onMessage: (data, isBinary) => this.#onMessage(data, isBinary),
       onAlive: () => this.#markAlive(),
@@ -239,12 +248,13 @@ export class NativeConnection {
     const { service, socket } = this.#options;
     this.#bufferedBytes = socket.bufferedAmount;
     const forwardWrites = this.#forwardTo !== null && this.#forwardTo === service.leader;
+    if (forwardWrites !== this.#context.forwardWrites) this.#context = { ...this.#context, forwardWrites };
     service.together(() => {
-      for (const item of items) this.#onRequest(item, forwardWrites);
+      for (const item of items) this.#onRequest(item);
     });
   }
 
-  #onRequest({ id, bytes }: Item, forwardWrites: boolean): void {
+  #onRequest({ id, bytes }: Item): void {
     const { service } = this.#options;
     const op = peekOperation(bytes);
     if (op === 'watch' && this.#watches.end(id)) return;
@@ -256,19 +266,19 @@ export class NativeConnection {
     const waitMs = rates === null ? 0 : rates.take(this.#address, bytes.length);
     if (waitMs > 0) return this.#refuse(id, tooFast(waitMs));
     if (op === 'watch') return this.#onWatch(id, bytes);
-    if (bytes.length > UNCOUNTED_BYTES) return this.#onCounted(id, bytes, forwardWrites);
+    if (bytes.length > UNCOUNTED_BYTES) return this.#onCounted(id, bytes);
     this.#inFlight++;
     const respond = (reply: Reply): void => {
       this.#inFlight--;
       this.#reply(id, reply);
     };
-    this.#dispatch(id, bytes, respond, forwardWrites);
+    this.#dispatch(id, bytes, respond);
   }
 
   #onWatch(id: number, bytes: Uint8Array): void {
     this.#inFlight++;
     this.#watches.begin(id, (onEnd) =>
-      this.#options.service.watch(
+      this.#options.service.openWatch(
         bytes,
         (reply, hasMore) => {
           if (!hasMore) {
@@ -277,14 +287,13 @@ export class NativeConnection {
           }
           this.#reply(id, reply);
         },
-        this.#backpressure.take,
-        this.#options.caller,
+        this.#context,
       ),
     );
   }
 
   /** A request whose memory counts. */
-  #onCounted(id: number, bytes: Uint8Array, forwardWrites: boolean): void {
+  #onCounted(id: number, bytes: Uint8Array): void {
     const { service } = this.#options;
     const { memory } = service;
     const { length } = bytes;
@@ -302,7 +311,7 @@ export class NativeConnection {
       memory.give(length);
       this.#reply(id, reply);
     };
-    this.#dispatch(id, bytes, respond, forwardWrites);
+    this.#dispatch(id, bytes, respond);
   }
 
   /** They are for requests of the next frame. */
@@ -321,26 +330,19 @@ export class NativeConnection {
     }
   }
 
-  /** Who sends a request, and where that belongs in a trace. */
-  #callerFor(id: number): Caller {
-    const { caller } = this.#options;
-    const trace = this.#traces.get(id);
-    if (trace === undefined) return caller;
-    this.#traces.delete(id);
-    return { ...caller, trace };
+  #dispatch(id: number, bytes: Uint8Array, respond: ReplyCallback): void {
+    const isLightClient = this.#inFlight <= LIGHT_CLIENT_REQUESTS;
+    if (isLightClient !== this.#context.isLightClient) this.#context = { ...this.#context, isLightClient };
+    const context = this.#traces.size === 0 ? this.#context : this.#tracedContext(id);
+    this.#options.service.execute(bytes, respond, context);
   }
 
-  #dispatch(id: number, bytes: Uint8Array, respond: ReplyCallback, forwardWrites: boolean): void {
-    const { service } = this.#options;
-    const caller = this.#traces.size === 0 ? this.#options.caller : this.#callerFor(id);
-    service.handle(
-      bytes,
-      respond,
-      forwardWrites,
-      this.#inFlight <= LIGHT_CLIENT_REQUESTS,
-      this.#backpressure.take,
-      caller,
-    );
+  /** The context of a request that may belong to a trace. */
+  #tracedContext(id: number): RequestContext {
+    const trace = this.#traces.get(id);
+    if (trace === undefined) return this.#context;
+    this.#traces.delete(id);
+    return { ...this.#context, caller: { ...this.#options.caller, trace } };
   }
 
   #refuseBusy(id: number, message: string): void {

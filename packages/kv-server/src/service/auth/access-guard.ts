@@ -39,8 +39,8 @@ export class AccessGuard {
   }
 
   /** Whether a visitor may have a command carried out. */
-  judge(caller: Caller | undefined, encoded: Uint8Array, done: OnVerdict): void {
-    if (caller === undefined) return done(null);
+  judge(caller: Caller | 'trusted', encoded: Uint8Array, done: OnVerdict): void {
+    if (caller === 'trusted') return done(null);
     this.#judge(caller, done, (sender) => this.#whyDenied(sender, encoded));
   }
 

@@ -53,7 +53,9 @@ async function setUp() {
   };
   const ask = (request: Request, who?: Caller, mark?: IdempotencyKey): Reply => {
     const replies: Reply[] = [];
-    service.handle(encodeCommand(request, mark), (reply) => replies.push(reply), false, true, undefined, who);
+    service.execute(encodeCommand(request, mark), (reply) => replies.push(reply), {
+      caller: who ?? 'trusted',
+    });
     clock.runDeferred();
     expect(replies).toHaveLength(1);
     return replies[0] as Reply;
@@ -63,6 +65,49 @@ async function setUp() {
   records.length = 0;
   return { clock, machine, node, service, records, change, ask, codeOf };
 }
+
+describe('the context of a request', () => {
+  const write = (): Uint8Array => encodeCommand(txn(put));
+  const watched = (): Uint8Array => encodeCommand({ op: 'watch', body: encodeWatch(watch) });
+
+  it.each([undefined, null, true, {}, { caller: undefined }, { caller: null }, { caller: 'root' }])(
+    'must name a caller, so %j gets nothing done',
+    async (context) => {
+      const { service, clock, machine } = await setUp();
+      const { revision } = machine;
+      const respond = vi.fn();
+      expect(() => service.execute(write(), respond, context as never)).toThrow(/expected context\.caller/);
+      expect(() => service.openWatch(watched(), respond, context as never)).toThrow(
+        /expected context\.caller/,
+      );
+      clock.runDeferred();
+      expect(respond).not.toHaveBeenCalled();
+      expect([machine.revision, service.watching]).toEqual([revision, 0]);
+    },
+  );
+
+  it('allows everything to the trusted caller, and nothing to one without credentials', async () => {
+    const { service, clock, codeOf } = await setUp();
+    const codes: string[] = [];
+    const respond = (reply: Reply): void => void codes.push(codeOf(reply));
+    service.execute(write(), respond, { caller: caller() });
+    service.execute(write(), respond, { caller: 'trusted' });
+    clock.runDeferred();
+    expect(codes).toEqual(['unauthenticated', 'ok']);
+  });
+
+  it('can still be given as the arguments of the deprecated methods', async () => {
+    const { service, clock, codeOf } = await setUp();
+    const codes: string[] = [];
+    const respond = (reply: Reply): void => void codes.push(codeOf(reply));
+    service.handle(write(), respond, false, true, undefined, caller());
+    service.handle(write(), respond);
+    clock.runDeferred();
+    service.watch(watched(), respond, alwaysWritable, caller());
+    service.watch(watched(), respond, alwaysWritable);
+    expect(codes).toEqual(['unauthenticated', 'ok', 'unauthenticated', 'ok']);
+  });
+});
 
 describe('access control', () => {
   it.each(NEEDS)(
@@ -121,11 +166,10 @@ describe('access control', () => {
     await change({ do: 'set-role', name: 'r', permissions }, { do: 'set-user', name: 'u', roles: ['r'] });
     const heard: [string, boolean][] = [];
     const body = encodeWatch({ ...watch, waitMs: 60_000, stays: true });
-    service.watch(
+    service.openWatch(
       encodeCommand({ op: 'watch', body }),
       (reply, hasMore) => heard.push([reply.ok ? 'ok' : reply.refusal.code, hasMore]),
-      (run) => run(true),
-      caller('u'),
+      { caller: caller('u') },
     );
     const root = caller('root');
     ask({ op: 'put', key: text('a'), value: text('1') }, root);
@@ -146,11 +190,10 @@ describe('access control', () => {
   it('tells a watch of no progress past changes that it kept back for a moment', async () => {
     const { service, ask } = await setUp();
     const heard: string[] = [];
-    service.watch(
+    service.openWatch(
       encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, waitMs: 60_000, stays: true }) }),
       (reply) => heard.push(reply.ok ? 'ok' : reply.refusal.code),
-      (run) => run(true),
-      caller('root'),
+      { caller: caller('root') },
     );
     using judge = vi.spyOn(AccessGuard.prototype, 'judge');
     judge.mockImplementationOnce((_who, _what, done) => done(refusal('busy', 'too many passwords')));
@@ -253,12 +296,10 @@ it('ends a watch without the right that has changes waiting as it begins', async
   const range = { key: put.key, end: null };
   const body = encodeWatch({ range, since: 1, waitMs: 10_000, previous: false, only: 'all', stays: true });
   const heard: string[] = [];
-  service.watch(
-    encodeCommand({ op: 'watch', body }),
-    (reply) => heard.push(codeOf(reply)),
-    alwaysWritable,
-    caller('u'),
-  );
+  service.openWatch(encodeCommand({ op: 'watch', body }), (reply) => heard.push(codeOf(reply)), {
+    caller: caller('u'),
+    whenWritable: alwaysWritable,
+  });
   expect([heard, service.watching]).toEqual([['permission_denied'], 0]);
 });
 

@@ -79,7 +79,7 @@ async function setUp(level = 5) {
     whenWritable?: WhenWritable,
   ): Promise<Reply> =>
     new Promise((resolve) =>
-      service.handle(encodeCommand(request, mark), resolve, false, true, whenWritable, who),
+      service.execute(encodeCommand(request, mark), resolve, { caller: who ?? 'trusted', whenWritable }),
     );
   const replies = async (...sent: readonly Promise<Reply>[]): Promise<Reply[]> => {
     await outcomeOf(Promise.all(sent));

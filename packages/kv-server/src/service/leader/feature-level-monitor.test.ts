@@ -23,7 +23,9 @@ it('a cluster uses what is new once all of its members know it, and with it the 
   const replies: Reply[] = [];
   const ask = (): void => {
     const body = encodeTransaction({ if: [], then: [{ do: 'leases' }], else: [] });
-    service.handle(encodeCommand({ op: 'txn', body }), (reply) => replies.push(reply));
+    service.execute(encodeCommand({ op: 'txn', body }), (reply) => replies.push(reply), {
+      caller: 'trusted',
+    });
     clock.runDeferred();
   };
   ask();
@@ -78,7 +80,7 @@ it('a server that has no leader sends elsewhere who asks for what is new: it may
   service.attach(node);
   const replies: Reply[] = [];
   const body = encodeTransaction({ if: [], then: [{ do: 'leases' }], else: [] });
-  service.handle(encodeCommand({ op: 'txn', body }), (reply) => replies.push(reply));
+  service.execute(encodeCommand({ op: 'txn', body }), (reply) => replies.push(reply), { caller: 'trusted' });
   clock.runDeferred();
   expect(replies).toMatchObject([{ refusal: { code: 'not_leader' } }]);
 });

@@ -34,7 +34,7 @@ function setUp() {
   clock.runDeferred();
   const send = (request: Parameters<typeof encodeCommand>[0]): Reply[] => {
     const replies: Reply[] = [];
-    service.handle(encodeCommand(request), (reply) => replies.push(reply));
+    service.execute(encodeCommand(request), (reply) => replies.push(reply), { caller: 'trusted' });
     return replies;
   };
   const run = (...then: Action[]): void => {
@@ -131,7 +131,10 @@ describe('a watch', () => {
           for (const { item } of decodeChanges(reply.answer.result ?? new Uint8Array(0)))
             heard.push(`${item.modRevision} ${item.value.length}`);
       };
-      service.watch(encodeCommand({ op: 'watch', body }), onChanges, (turn) => turns.push(turn));
+      service.openWatch(encodeCommand({ op: 'watch', body }), onChanges, {
+        caller: 'trusted',
+        whenWritable: (turn) => turns.push(turn),
+      });
       return { budget, heard, turns };
     });
     const put100 = Array.from({ length: 100 }, (_, number) => `${number + 1} ${(number % 9) * 3_000}`);
@@ -162,7 +165,7 @@ describe('a watch that has kept up', () => {
       service.together(() => {
         for (const action of [put('a1', 'x'), { do: 'compact', revision: 1 } as const]) {
           const body = encodeTransaction({ if: [], then: [action], else: [] });
-          service.handle(encodeCommand({ op: 'txn', body }), () => undefined);
+          service.execute(encodeCommand({ op: 'txn', body }), () => undefined, { caller: 'trusted' });
         }
       });
       clock.runDeferred();
