@@ -1,4 +1,4 @@
-# The daemon seaworthy-server, and the same with tools to hurt it. From the root of the repository:
+# The daemon seaworthy-server, and the same with tools for fault injection. From the root of the repository:
 #
 #   docker build -f docker/Dockerfile --target server -t seaworthy-server .
 #
@@ -24,7 +24,7 @@ LABEL org.opencontainers.image.title="seaworthy-server" \
       org.opencontainers.image.licenses="MIT" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
-# The owner of the volume is nobody in particular, and certainly not root.
+# The volume belongs to an unprivileged user.
 RUN mkdir -p /data /opt/seaworthy && chown 10001:10001 /data
 COPY --from=bundle /seaworthy-server.mjs /opt/seaworthy/
 ENV NODE_ENV=production \

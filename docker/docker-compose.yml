@@ -23,7 +23,7 @@ x-node: &node
   stop_grace_period: 10s
   environment:
     SEAWORTHY_CLUSTER: n1=n1:7500,n2=n2:7500,n3=n3:7500
-    # There is no secret between these nodes: the network of the peers reaches nobody else, and clients only this machine.
+    # There is no secret between these nodes: the peer network is internal, and the client ports are published on loopback only.
     SEAWORTHY_INSECURE: 'true'
   networks: [peers, clients]
   ports: ['127.0.0.1:7400-7402:7400']

@@ -3,7 +3,8 @@
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f docker/kubernetes.yaml
 #
-# To grow, raise `replicas`: new nodes join by themselves. To shrink, first run `seaworthy member remove` for the last node.
+# To grow, raise `replicas`: new nodes join by themselves. Then raise SEAWORTHY_EXPECT too (docs/operating/members.md).
+# To shrink, first run `seaworthy member remove` for the last node.
 # To upgrade, change `image`: the nodes are replaced one by one, each when the one before it has caught up.
 #
 # For TLS, put the certificates into a secret, mount it at /tls in the container, and set SEAWORTHY_TLS_DIR to /tls and
@@ -32,7 +33,7 @@ spec:
     - { name: peers, port: 7500, targetPort: peers }
     - { name: clients, port: 7400, targetPort: clients }
 ---
-# Whoever drains machines waits until the last node that was moved is back.
+# A drain of machines waits until the last node that was moved is back.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -8,7 +8,7 @@ const directory = new URL('../docker/monitoring/', import.meta.url);
 
 it('alerts and dashboard ask only for metrics that there are', () => {
   const known = new Set(
-    [...read('packages/kv-server/METRICS.md').matchAll(/^\| `(\w+)/gm)].map(([, name]) => name),
+    [...read('docs/reference/metrics.md').matchAll(/^\| `(\w+)/gm)].map(([, name]) => name),
   );
   const dashboard = JSON.parse(read('docker/monitoring/grafana-dashboard.json')) as {
     panels: { type: string; title: string; targets?: { expr: string }[] }[];

@@ -20,11 +20,13 @@ export class ManualPage {
     return new ManualPage(found);
   }
 
-  /** The cells of all tables, without their header rows. */
-  rows(): string[][] {
-    const tables = this.text.match(/^(?:\|.*\n)+/gm) ?? [];
-    const lines = tables.flatMap((table) => table.trimEnd().split('\n').slice(2));
-    return lines.map((line) => line.split(/ *(?<!\\)\| */).slice(1, -1));
+  /** The cells of all tables, or of those whose header begins with `columns`, without their header rows. */
+  rows(...columns: readonly string[]): string[][] {
+    return (this.text.match(/^(?:\|.*\n)+/gm) ?? []).flatMap((table) => {
+      const lines = table.trimEnd().split('\n');
+      const [header = [], , ...rows] = lines.map((line) => line.split(/ *(?<!\\)\| */).slice(1, -1));
+      return columns.every((column, at) => header[at] === column) ? rows : [];
+    });
   }
 
   /** The code spans in the first column of all tables, sorted. */
@@ -42,6 +44,6 @@ export class ManualPage {
 }
 
 /** The texts between backticks. */
-export function codeSpans(markdown: string): string[] {
+export function codeSpans(markdown = ''): string[] {
   return [...markdown.matchAll(/`([^`]+)`/g)].map(([, code = '']) => code);
 }

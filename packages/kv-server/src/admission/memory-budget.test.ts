@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-
+import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { INITIAL_SETTINGS, parseSettings, type Settings } from '../machine/entries/settings.ts';
@@ -21,9 +20,9 @@ describe('the budget of a node', () => {
     }
   });
 
-  it('is what the README says', () => {
-    const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
-    const rows = [...readme.matchAll(/^\| +([\d,]+) MiB \| +([\d,]+) MiB \| +([\d,]+) MiB \|$/gm)];
+  it('is what the manual says', () => {
+    const page = ManualPage.read('operating/sizing.md').text;
+    const rows = [...page.matchAll(/^\| +([\d,]+) MiB \| +([\d,]+) MiB \| +([\d,]+) MiB \|$/gm)];
     expect(rows).toHaveLength(6);
     for (const row of rows) {
       const [memory = 0, quota = 0, answers = 0] = row.slice(1).map((text) => Number(text.replace(',', '')));

@@ -1,5 +1,5 @@
 /** So many may watch at a time, of all clients that do not use the native protocol. */
-const MAX_WATCHERS = 5_000;
+export const MAX_WATCHERS = 5_000;
 
 /** Counts who watches. */
 export class WatchLimiter {

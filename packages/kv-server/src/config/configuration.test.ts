@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-
+import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { referenceTable } from '../testing/option-reference.ts';
@@ -415,14 +414,14 @@ describe('the memory of a server', () => {
   });
 });
 
-describe('the README', () => {
+describe('the manual', () => {
   it('lists every option as it is', () => {
-    const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+    const page = ManualPage.read('reference/configuration.md').text;
     const rows = (text: string): string[] =>
       text
         .split('\n')
         .filter((line) => line.startsWith('| `--'))
         .map((line) => line.replaceAll(/ +/g, ' '));
-    expect(rows(readme)).toEqual(rows(referenceTable()));
+    expect(rows(page)).toEqual(rows(referenceTable()));
   });
 });

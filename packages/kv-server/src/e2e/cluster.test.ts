@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { until } from '@seaworthy/test-support';
+import { ManualPage, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import type { KvServer } from '../server/kv-server.ts';
@@ -67,7 +67,7 @@ describe('one node', () => {
       stateHash: expect.stringMatching(/^[0-9a-f]{64}$/) as string,
     });
     const metrics = await (await fetch(`${server.clientUrl}/metrics`)).text();
-    const documented = await readFile(new URL('../../METRICS.md', import.meta.url), 'utf8');
+    const documented = ManualPage.read('reference/metrics.md').text;
     const named = (text: string, pattern: RegExp): Set<string | undefined> =>
       new Set([...text.matchAll(pattern)].map(([, name]) => name));
     // A node alone has no peers to tell of, this one has no quota, and perhaps nothing was refused so far.

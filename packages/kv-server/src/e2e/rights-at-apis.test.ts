@@ -153,7 +153,7 @@ describe('HTTP', () => {
     ['get /v1/backups/{id}/{number}', ['/v1/backups/x/1'], 'root'],
     ['delete /v1/backups/{id}', ['/v1/backups/x'], 'root'],
   ];
-  /** Open to all; see OPERATIONS.md. */
+  /** Open to all; see docs/operating/access.md. */
   const OPEN =
     /^get \/(?:livez|readyz|metrics|openapi\.json|v1\/(?:status|members(?:\/\{id\}\/status)?|access))$/;
   const methods = new Map(CASES.map(([name, request]) => [request, name.split(' ')[0] as string]));

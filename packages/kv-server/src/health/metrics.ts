@@ -35,7 +35,7 @@ const EVENT_LOOP_RESOLUTION_MS = 20;
 const MS_PER_SECOND = 1000;
 const NS_PER_MS = 1e6;
 
-/** Metrics that cost nothing until they are asked for; METRICS.md lists them. */
+/** Metrics that cost nothing until they are asked for; docs/reference/metrics.md lists them. */
 export class Metrics {
   readonly #registry: AnyRegistry = new Registry<RegistryContentType>();
   readonly #loop: IntervalHistogram;

@@ -47,7 +47,7 @@ import { guardWatch } from './watch/guard-watch.ts';
 import { StallDetector } from './watch/stall-detector.ts';
 import { Watches, type OnChanges, type OpenWatch } from './watch/watches.ts';
 
-const DEFAULT_MAX_IN_FLIGHT = 131_072;
+export const DEFAULT_MAX_IN_FLIGHT = 131_072;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
 
 /** Carries out encoded commands. Every door leads here, so that every request is read, limited and authorised alike. */

@@ -1,7 +1,7 @@
 import { factsOf } from '../config/option-reader.ts';
 import { configurationSchema } from '../config/schema.ts';
 
-/** The table of options as the README has it. */
+/** The table of options as docs/reference/configuration.md has it. */
 export function referenceTable(): string {
   return Object.entries(configurationSchema.shape)
     .map(([name, schema]) => {

@@ -14,7 +14,7 @@ type Get = Extract<Action, { do: 'get' }>;
 type Got = Extract<Outcome, { did: 'get' }>;
 
 /** Answers are one message, and take memory until they are sent. */
-const MAX_ANSWER_BYTES = 512 * 1_048_576;
+export const MAX_ANSWER_BYTES: number = 512 * 1_048_576;
 /** Encoding an answer takes so many times its bytes again, and objects for each key. */
 const ENCODING_FACTOR = 3;
 const ENCODING_BYTES_EACH = 400;

@@ -30,7 +30,7 @@ import { checkRange, RangePlan } from './range.ts';
 import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
 
 /** In each list of a transaction. */
-const MAX_OPERATIONS = 128;
+export const MAX_OPERATIONS = 128;
 /** What the ranges of a transaction may return beyond twice the store. Only ranges that overlap many times get there. */
 const MAX_REPEATED_BYTES = 64 * 1_048_576;
 /** About what the numbers of a key take in an answer. */

@@ -23,7 +23,7 @@ const RETRY_MS = 500;
 /** After so many refusals in a row the stream fails, so that its client goes on at another server. */
 const MAX_RETRIES = 20;
 /** Of one stream. */
-const MAX_WATCHERS = 16_384;
+export const MAX_WATCHERS = 16_384;
 /** What a watch has that nobody numbered. */
 const NO_ID = -1;
 

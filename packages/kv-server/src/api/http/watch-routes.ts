@@ -19,7 +19,7 @@ import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';
 /** Who takes nothing for so long is given up, and can go on later where it was. */
-const SLOW_READER_MS = 30_000;
+export const SLOW_READER_MS = 30_000;
 const HEADERS = {
   'content-type': EVENTS,
   'cache-control': 'no-store',

@@ -27,7 +27,7 @@ const LIGHT_CLIENT_REQUESTS = 32;
 const SMALL_BYTES = 16_384;
 const MAX_ID_CHARACTERS = 64;
 /** Who takes nothing for so long is given up. */
-const SLOW_READER_MS = 30_000;
+export const SLOW_READER_MS = 30_000;
 /** For so long a client may take its last answer, and send what nobody wants. */
 const LINGER_MS = 1_000;
 const OPENING_BRACE = 0x7b;

@@ -42,6 +42,8 @@ export interface LineClient {
 /** An operation that people ask for in a line. */
 export interface LineOperation {
   readonly kind: Kind;
+  /** The schemas of its fields. */
+  readonly fields: z.ZodRawShape;
   /** Checks what was given with it, and returns what carries it out. Throws {@link ApiError}. */
   prepare(name: string, given: unknown, document: JsonDocument): (client: LineClient) => Promise<Members>;
 }
@@ -66,6 +68,7 @@ function operation<Shape extends z.ZodRawShape>(
   const schema = z.strictObject(shape);
   return {
     kind,
+    fields: shape,
     prepare: (name, given, document) => {
       const members = checked(schema, given, name);
       return (client) => run(members, client, document);

@@ -67,9 +67,9 @@ export interface ClientListenerOptions {
   readonly tls?: ListenerTls | undefined;
 }
 
-const HEADERS_TIMEOUT_MS = 10_000;
-const REQUEST_TIMEOUT_MS = 60_000;
-const MAX_HEADER_BYTES = 32_768;
+export const HEADERS_TIMEOUT_MS = 10_000;
+export const REQUEST_TIMEOUT_MS = 60_000;
+export const MAX_HEADER_BYTES = 32_768;
 
 /** Where clients come in. */
 export interface ClientApis {

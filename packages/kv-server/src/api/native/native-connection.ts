@@ -44,14 +44,14 @@ export const CLOSE = {
 } as const;
 
 /** Beyond so many bytes that a client did not take, nothing more is read from it. */
-const PAUSE_BYTES = 4_194_304;
+export const PAUSE_BYTES = 4_194_304;
 const RESUME_BYTES = 1_048_576;
 /** Beyond so many, reads are refused; the answers to writes that are under way still come on top. */
-const BUSY_BYTES = 16_777_216;
+export const BUSY_BYTES = 16_777_216;
 /** Beyond so many, the connection is given up. */
-const ABANDON_BYTES = 67_108_864;
-const SLOW_READER_MS = 30_000;
-const SILENCE_MS = 45_000;
+export const ABANDON_BYTES = 67_108_864;
+export const SLOW_READER_MS = 30_000;
+export const SILENCE_MS = 45_000;
 const CLOSE_MS = 2000;
 /** Of an idle client whose place somebody else has already. */
 const EVICTED_CLOSE_MS = 100;

@@ -8,8 +8,8 @@ const SMALL_BYTES = 16_384;
 /** Longer strings are keys and values, of which a schema has no more to say than that they are strings. */
 const SHORT_BYTES = 64;
 /** More than the largest transaction has. */
-const MAX_VALUES = 16_384;
-const MAX_DEPTH = 32;
+export const MAX_VALUES = 16_384;
+export const MAX_DEPTH = 32;
 const VALUES_PER_TICK = 1_024;
 /** Begins what stands for a long string in {@link JsonDocument.root}: half a character, which no text has. */
 const ASIDE = '\ud800';

@@ -5,9 +5,9 @@ import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
 import { Deadlines } from './deadlines.ts';
 
 /** Leases that end with one entry of the log. Replicas of all releases must agree on it, so it never changes. */
-const MAX_OVER = 1_000;
+export const MAX_OVER = 1_000;
 /** From feature level 5 on, no further lease ends with that entry once so many keys have. */
-const MAX_OVER_KEYS = 10_000;
+export const MAX_OVER_KEYS = 10_000;
 
 /** Ended leases whose aliases are still known: what the history of keys tells names them. */
 const MAX_ENDED_ALIASES = 10_000;

@@ -32,7 +32,7 @@ export const MAX_KEYS = 10_000;
 const ANSWER_BYTES = 1_048_576;
 /** What goes beyond that by so much, value by value, is refused. */
 const MAX_EXCESS_BYTES = 4_194_304;
-const MAX_KEYS_OF_LEASE = 10_000;
+export const MAX_KEYS_OF_LEASE = 10_000;
 
 /** What all replicas have agreed on. */
 interface Rules {

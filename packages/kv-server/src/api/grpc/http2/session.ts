@@ -45,8 +45,8 @@ const MAX_IDLE_FRAMES = 10_000;
 const STREAMS_PER_FRAME = 16;
 const HANDSHAKE_MS = 10_000;
 /** A client that says nothing for so long is asked whether it is still there, and how long it may take to answer. */
-const SILENCE_MS = 60_000;
-const ANSWER_MS = 20_000;
+export const SILENCE_MS = 60_000;
+export const ANSWER_MS = 20_000;
 /** How long a client that broke a rule may take to hear which. */
 const LINGER_MS = 1_000;
 /** What a client may leave unread before nothing more of it is read, or untaken before it may send no more bodies. */

@@ -1,0 +1,99 @@
+import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH } from '@seaworthy/client/wire';
+import { ManualPage } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
+
+import { MAX_WATCHERS } from '../../admission/watch-limiter.ts';
+import { MAX_ANSWER_BYTES } from '../../api/etcd/range.ts';
+import { MAX_OPERATIONS } from '../../api/etcd/txn.ts';
+import * as etcdWatch from '../../api/etcd/watch.ts';
+import * as http2 from '../../api/grpc/http2/session.ts';
+import { MAX_MESSAGE_BYTES } from '../../api/grpc/message-reader.ts';
+import { MAX_REQUEST_FIELDS } from '../../api/grpc/message-type.ts';
+import * as events from '../../api/http/watch-routes.ts';
+import * as lines from '../../api/lines/line-connection.ts';
+import * as listener from '../../api/listener/client-listener.ts';
+import { MAX_UNREAD_BYTES, MAX_VIEWERS } from '../../api/live/live-feed.ts';
+import * as native from '../../api/native/native-connection.ts';
+import * as json from '../../api/shared/json-document.ts';
+import { factsOf } from '../../config/option-reader.ts';
+import { configurationSchema, type OptionName } from '../../config/schema.ts';
+import { INITIAL_HISTORY, INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
+import { MAX_VERSION } from '../../machine/keys/record-page.ts';
+import { MAX_OVER, MAX_OVER_KEYS } from '../../machine/leases/leases.ts';
+import { MAX_REVISION_BYTES } from '../../machine/transactions/changes.ts';
+import { MAX_COPIED_BYTES, MAX_LEASES, MAX_VERSIONS } from '../../machine/transactions/limits.ts';
+import { MAX_KEYS, MAX_KEYS_OF_LEASE } from '../../machine/transactions/transactions.ts';
+import { DEFAULT_MAX_IN_FLIGHT } from '../../service/kv-service.ts';
+
+const UNITS: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1_048_576, s: 1000 };
+
+/** The quantities in a text, in bytes and milliseconds. */
+function quantitiesIn(text: string): number[] {
+  return [...text.matchAll(/2\^(\d+) − 1|(\d[\d,]*)(?: (KiB|MiB|s)\b)?/g)].map(
+    ([, power, digits = '', unit = '']) =>
+      power === undefined ? Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1) : 2 ** Number(power) - 1,
+  );
+}
+
+const flag = (name: OptionName): number => Number(factsOf(configurationSchema.shape[name]).default);
+
+/** The quantities of each row of the page. Null: the row describes a heuristic, not a constant. */
+const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
+  key: [DEFAULT_LIMITS.keyBytes],
+  value: [flag('max-value-bytes')],
+  'all keys and values': [],
+  'age of history': [INITIAL_HISTORY.historyMs],
+  'size of history': [INITIAL_HISTORY.historyBytes],
+  leases: [MAX_LEASES],
+  'keys of one lease': [MAX_KEYS_OF_LEASE],
+  'leases that expire at once': [MAX_OVER, MAX_OVER_KEYS],
+  'version of a key': [MAX_VERSION],
+  'other numbers': [0, Number.MAX_SAFE_INTEGER],
+  'conditions and actions': [MAX_ACTIONS],
+  'nested transactions': [MAX_DEPTH],
+  'keys in conditions and deletions': [MAX_KEYS],
+  'stored values that a transaction appends to or keeps': [MAX_COPIED_BYTES],
+  'later versions skipped to read old revisions': [MAX_VERSIONS],
+  'one revision in a watch, with previous values': [MAX_REVISION_BYTES],
+  'HTTP and line watches of a node': [MAX_WATCHERS],
+  'HTTP body, WebSocket frame, line': [flag('max-frame-bytes')],
+  'request headers': [listener.MAX_HEADER_BYTES, listener.HEADERS_TIMEOUT_MS],
+  'complete HTTP request': [listener.REQUEST_TIMEOUT_MS],
+  JSON: [json.MAX_VALUES, json.MAX_DEPTH],
+  'open requests of a connection': [flag('max-in-flight')],
+  'open requests of a node': [DEFAULT_MAX_IN_FLIGHT],
+  'request memory': [flag('max-request-memory-bytes')],
+  'writes waiting for replication': null,
+  'ranges and watches that catch up': null,
+  connections: [flag('max-connections')],
+  'unread WebSocket replies': [
+    native.PAUSE_BYTES,
+    native.BUSY_BYTES,
+    native.ABANDON_BYTES,
+    native.SLOW_READER_MS,
+  ],
+  'unread server-sent events': [events.SLOW_READER_MS],
+  'unread lines': [lines.SLOW_READER_MS],
+  'unanswered WebSocket ping': [native.SILENCE_MS],
+  'unanswered gRPC ping': [http2.ANSWER_MS, http2.SILENCE_MS, 2 * http2.SILENCE_MS],
+  'open web pages of a node': [MAX_VIEWERS, MAX_UNREAD_BYTES],
+  sessions: [flag('max-sessions')],
+  'idle time of a session': [flag('session-ttl-ms')],
+  'unacknowledged responses of a session': [
+    INITIAL_SETTINGS.maxSessionAnswers,
+    INITIAL_SETTINGS.maxSessionAnswerBytes,
+  ],
+  'unacknowledged responses of all sessions': [],
+  'gRPC message, also after decompression': [MAX_MESSAGE_BYTES],
+  'fields of a message, including nested ones and list items': [MAX_REQUEST_FIELDS],
+  'entries in each list of a transaction': [MAX_OPERATIONS],
+  'response to a range': [MAX_ANSWER_BYTES],
+  'watches of one stream': [etcdWatch.MAX_WATCHERS],
+};
+
+it('the page of limits gives the constants of the code', () => {
+  const listed = ManualPage.read('reference/limits.md')
+    .rows()
+    .map(([what = '', limit = '']) => [what, LIMITS[what] === null ? null : quantitiesIn(limit)]);
+  expect(Object.fromEntries(listed)).toEqual(LIMITS);
+});

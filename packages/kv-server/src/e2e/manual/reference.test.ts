@@ -1,0 +1,118 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+import type { ClientErrorCode } from '@seaworthy/client';
+import { ERROR_CODES, MEMBER_ERROR_CODES } from '@seaworthy/client/wire';
+import { codeSpans, ManualPage, programArgs } from '@seaworthy/test-support';
+import { describe, expect, it } from 'vitest';
+import { safeParse } from 'zod';
+
+import { HttpError } from '../../api/http/http-error.ts';
+import { LINE_OPERATIONS } from '../../api/lines/line-operations.ts';
+import { API_ERROR_CODES } from '../../api/shared/api-error.ts';
+import { EXIT } from '../../commands/exit-codes.ts';
+import { startSingleNode } from '../../testing/single-node.ts';
+
+const sorted = (values: Iterable<string>): string[] => [...new Set(values)].sort();
+
+describe('the page of errors', () => {
+  const page = ManualPage.read('reference/errors.md');
+
+  it('gives the status of every server code, and whether it is retryable', () => {
+    const listed = page.rows('code').map((row) => row.slice(0, 3).join(' '));
+    const actual = [...ERROR_CODES, ...MEMBER_ERROR_CODES, ...API_ERROR_CODES].map((code) => {
+      const { status, retryable } = new HttpError(code, '');
+      return `\`${code}\` ${status} ${retryable ? 'yes' : ''}`;
+    });
+    expect(listed.sort()).toEqual(sorted(actual));
+  });
+
+  it('lists every code of the client', () => {
+    // The codes exist only as a type; the compiler keeps this list complete.
+    const codes: Record<ClientErrorCode, 0> = {
+      timeout: 0,
+      unavailable: 0,
+      aborted: 0,
+      closed: 0,
+      invalid_argument: 0,
+      protocol: 0,
+      cluster_changed: 0,
+      unsupported: 0,
+    };
+    const listed = page.rows('client code').flatMap(([code]) => codeSpans(code));
+    expect(listed.sort()).toEqual(sorted(Object.keys(codes)));
+  });
+});
+
+interface OpenApi {
+  readonly paths: Record<string, Record<string, { parameters?: { name: string; in: string }[] }>>;
+}
+
+it('the page of the HTTP API lists every route with its query parameters', async () => {
+  await using node = await startSingleNode();
+  const { paths } = (await (await fetch(`http://${node.host}/openapi.json`)).json()) as OpenApi;
+  const actual = Object.entries(paths).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, { parameters = [] }]) => {
+      const query = parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name);
+      return `${method.toUpperCase()} ${path} ${sorted(query).join()}`;
+    }),
+  );
+  const listed = ManualPage.read('reference/http.md')
+    .rows('route')
+    .flatMap(([routes, , query]) =>
+      codeSpans(routes).map((route) => `${route} ${sorted(codeSpans(query)).join()}`),
+    );
+  expect(listed.sort()).toEqual(actual.sort());
+});
+
+it('the page of monitoring lists every condition', async () => {
+  await using node = await startSingleNode();
+  const response = await fetch(`http://${node.host}/readyz?verbose`);
+  const { conditions } = (await response.json()) as { conditions: { name: string }[] };
+  const rows = ManualPage.read('operating/monitoring.md').rows('condition');
+  expect(rows.flatMap(([name]) => codeSpans(name))).toEqual(conditions.map(({ name }) => name));
+});
+
+it('the page of the line protocol lists every operation with its fields', () => {
+  const listed = ManualPage.read('reference/lines.md')
+    .rows('`op`')
+    .map((row) => row.map((cell) => sorted(codeSpans(cell))));
+  const actual = [...LINE_OPERATIONS].map(([op, { fields }]) => {
+    // The page explains the encodings once, above the table.
+    const own = Object.entries(fields).filter(([name]) => !['encoding', 'keyEncoding'].includes(name));
+    const names = (isOptional: boolean): string[] =>
+      sorted(
+        own.filter(([, type]) => safeParse(type, undefined).success === isOptional).map(([name]) => name),
+      );
+    return [[op], names(false), names(true)];
+  });
+  expect(listed).toEqual(actual);
+});
+
+describe('the page of seaworthy-server', () => {
+  const page = ManualPage.read('reference/server-cli.md');
+  const program = programArgs(new URL('../../cli.ts', import.meta.url));
+  const outputOf = async (...args: string[]): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [...program, ...args])).stdout;
+
+  it('lists every command with its flags', async () => {
+    const rows = page.rows('command').map(([usage, , flags]) => ({
+      command: codeSpans(usage)[0]?.split(' ')[0] ?? '',
+      flags: sorted(codeSpans(flags)),
+    }));
+    const commands = [...(await outputOf('help')).matchAll(/seaworthy-server \[?([a-z]+)/g)];
+    expect(rows.map(({ command }) => command)).toEqual(commands.map(([, name]) => name));
+    // The flags of `run` have their own page and test.
+    for (const { command, flags } of rows.filter((row) => row.command !== 'run')) {
+      // A flag is defined in the usage line or at the start of an indented line; the prose also names flags of `run`.
+      const defined = (await outputOf(command, '--help')).match(/^Usage:.*|^ +--[a-z-]+/gm) ?? [];
+      const actual = defined.join(' ').match(/--(?!help)[a-z-]+/g) ?? [];
+      expect([command, flags]).toEqual([command, sorted(actual)]);
+    }
+  });
+
+  it('lists every exit code', () => {
+    const listed = page.rows('exit code').map(([code]) => code);
+    expect(listed).toEqual([...Object.values(EXIT).map(String), '130, 143']);
+  });
+});
