@@ -17,7 +17,40 @@ const MAY_IMPORT = {
 };
 
 /** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
-const LAYERS = {};
+const LAYERS = {
+  'kv-server': [
+    ['cli.ts', 'index.ts'],
+    'deprecated.ts',
+    'commands',
+    'config',
+    'server',
+    'page',
+    'api/listener',
+    ['api/etcd', 'api/live', 'api/native'],
+    ['api/grpc', 'api/http', 'api/lines'],
+    'api/shared',
+    'health',
+    ['service', 'members'],
+    'admission',
+    ['tls', 'tracing'],
+    'machine',
+    ['util', 'version.ts'],
+  ],
+  client: [
+    'cli.ts',
+    'cli',
+    'bench',
+    'index.ts',
+    'client.ts',
+    'admin',
+    ['keys', 'connection', 'backup'],
+    'options.ts',
+    'system',
+    'errors.ts',
+    'wire',
+    'util',
+  ],
+};
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**', '**/*.teeth.ts'];
 
@@ -95,7 +128,7 @@ const onNode = [
     name: 'kv-server',
     files: [
       'packages/kv-server/src/{machine,service,admission,api/{shared,http,native,lines}}/**/*.ts',
-      'packages/kv-server/src/{api/listener/http-api,health/status}.ts',
+      'packages/kv-server/src/{api/listener/http-api,health/status,util/reply-callback}.ts',
     ],
     modules: ['ws', 'node:http', 'node:net'],
   },

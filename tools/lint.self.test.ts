@@ -56,10 +56,25 @@ describe('lint guards the shape', () => {
   it('code on a node reaches time and disk through ports', async () => {
     const code = `import { readFileSync } from 'node:fs';
       export const f = (): string => readFileSync(String(performance.now()), 'utf8');`;
-    for (const path of ['storage-fs/src/wal', 'core/src/node', 'transport-ws/src']) {
+    for (const path of [
+      'storage-fs/src/wal',
+      'core/src/node',
+      'transport-ws/src',
+      'kv-server/src/admission',
+      'kv-server/src/api/shared',
+    ]) {
       const rules = await broken(`packages/${path}/lint-probe.ts`, code);
       expect(rules).toEqual(['no-restricted-globals', 'no-restricted-imports']);
     }
+  });
+
+  it.each([
+    ['admission', '../service/kv-service.ts', ['seaworthy/layers']],
+    ['api/lines', '../http/http-error.ts', ['seaworthy/layers']],
+    ['service', '../admission/tick-queue.ts', []],
+  ])('a folder imports only from lower layers: %s from %s', async (folder, imported, rules) => {
+    const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+    expect(await broken(`packages/kv-server/src/${folder}/lint-probe.ts`, code)).toEqual(rules);
   });
 
   it('no promise floats, and a switch names every case', async () => {
