@@ -1,7 +1,7 @@
 // Released names that have a successor. They keep working.
 import type { ClientApis } from './api/listener/client-listener.ts';
 import { createHttpApi, type HttpApiOptions } from './api/listener/http-api.ts';
-import { NativeApi, type NativeApiOptions, type ProtocolViolation } from './api/native/native-api.ts';
+import { type NativeApiOptions, type ProtocolViolation } from './api/native/native-api.ts';
 import type { NodeProbe, NodeReport } from './health/node-report.ts';
 import type { StartRefusal } from './members/errors.ts';
 import type { ReplyCallback } from './util/reply-callback.ts';
@@ -30,11 +30,10 @@ export type Settle = ReplyCallback;
 /** @internal @deprecated Use {@link NodeProbe}. */
 export type Sight = NodeProbe;
 
-/** @deprecated Use {@link NativeApi}. */
-export type NativeDoor = NativeApi;
-
-/** @deprecated Use {@link NativeApi}. */
-export const NativeDoor: typeof NativeApi = NativeApi;
+export {
+  /** @deprecated Use `NativeApi`. */
+  NativeApi as NativeDoor,
+} from './api/native/native-api.ts';
 
 /** @deprecated Use {@link createHttpApi}. */
 export const createHttpDoor: typeof createHttpApi = createHttpApi;

@@ -38,7 +38,7 @@ export const EXPLAINED: readonly Explained[] = [
     why: 'The additional round writes no bytes, and neither syncs nor rests.',
   },
   {
-    id: 'kv-server/http/encode-in-turns:order:bbdb2578',
+    id: 'kv-server/api/shared/encode-in-steps:order:72446485',
     why: 'Both write to the same header, but to different bytes of it.',
   },
   {

@@ -2,14 +2,14 @@ import type { IncomingMessage } from 'node:http';
 
 import { ConnectionLimiter } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
-import { NO_MEMORY } from '../admission/request-memory.ts';
 import { WatchLimiter } from '../admission/watch-limiter.ts';
 import { etcdMethods } from '../api/etcd/etcd-api.ts';
 import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
 import { whyBrowserRefused } from '../api/http/browsers.ts';
-import { HttpError } from '../api/http/http-error.ts';
+import type { HttpError } from '../api/http/http-error.ts';
 import type { ChangeMembers } from '../api/http/member-routes.ts';
+import { whyUnread } from '../api/http/why-unread.ts';
 import { LineApi } from '../api/lines/line-api.ts';
 import { listenForClients, type ClientApis, type ClientListener } from '../api/listener/client-listener.ts';
 import { createHttpApi } from '../api/listener/http-api.ts';
@@ -22,7 +22,6 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/auth/accounts.ts';
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
-import { refusal, tooFast } from '../service/refusals.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
@@ -168,25 +167,6 @@ class ListenerWithLines implements ClientApis {
     this.#first.closeNow();
     this.#lines.closeNow();
   }
-}
-
-/** What is found out about a request before anything is done for it; hundreds may come at a time. */
-export function whyUnread(
-  { headers, socket, url = '' }: IncomingMessage,
-  service: KvService,
-): HttpError | null {
-  const { memory, limits, rates } = service;
-  const length = Number(headers['content-length'] ?? 0);
-  // Whoever looks after the server does so at other paths.
-  const waitMs = /^\/v[13]/.test(url) ? (rates?.take(socket.remoteAddress ?? '', length) ?? 0) : 0;
-  if (waitMs > 0) {
-    const { code, message, retryAfterMs } = service.refused(tooFast(waitMs));
-    const seconds = String(Math.ceil(retryAfterMs / 1_000));
-    return new HttpError(code, message, { headers: { 'retry-after': seconds }, details: { retryAfterMs } });
-  }
-  if (length > limits.frameBytes || memory.hasCapacity(length)) return null;
-  const { code, message } = service.refused(refusal('busy', NO_MEMORY));
-  return new HttpError(code, message);
 }
 
 /** Disk and peers have their descriptors before any client gets one. */

@@ -6,6 +6,7 @@ import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 
 import { WatchLimiter } from '../admission/watch-limiter.ts';
+import { whyUnread } from '../api/http/why-unread.ts';
 import {
   listenForClients,
   type ClientListener,
@@ -15,7 +16,6 @@ import { createHttpApi } from '../api/listener/http-api.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { whyUnread } from '../server/open-apis.ts';
 import { KvService } from '../service/kv-service.ts';
 import type { KvServiceOptions } from '../service/service-options.ts';
 import { FakeNode } from './fake-node.ts';

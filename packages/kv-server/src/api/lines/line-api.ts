@@ -15,6 +15,7 @@ import {
   type ListenerTls,
 } from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
+import { listenAt } from '../../util/listen.ts';
 import { ApiError } from '../shared/api-error.ts';
 import { LineConnection } from './line-connection.ts';
 
@@ -69,13 +70,7 @@ export class LineApi {
   /** Fails as `net.Server` does, such as with `EADDRINUSE`. */
   static async open(options: LineApiOptions): Promise<LineApi> {
     const api = new LineApi(options);
-    await new Promise<void>((resolve, reject) => {
-      api.#server.once('error', reject);
-      api.#server.listen(options.listen, () => {
-        api.#server.off('error', reject);
-        resolve();
-      });
-    });
+    await listenAt(api.#server, options.listen);
     return api;
   }
 

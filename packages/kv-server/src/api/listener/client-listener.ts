@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream';
 import type { Server as TlsServer, TLSSocket } from 'node:tls';
 
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
-import { systemClock, type Clock } from '@seaworthy/core';
+import { type Clock, systemClock } from '@seaworthy/core';
 import { acceptPlainToo } from '@seaworthy/transport-ws';
 
 import type { Scheduler } from '../../admission/bulk-throttle.ts';
@@ -28,12 +28,13 @@ import {
   type ListenerTls,
 } from '../../tls/client-port.ts';
 import type { Address } from '../../util/address.ts';
+import { listenAt } from '../../util/listen.ts';
 import type { GrpcApi } from '../grpc/grpc-api.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
 import type { LiveSockets } from '../live/live-sockets.ts';
 import type { NativeApi } from '../native/native-api.ts';
-import { MAX_REJECTING, Acceptor } from './acceptor.ts';
+import { Acceptor, MAX_REJECTING } from './acceptor.ts';
 import { ClientRequest } from './client-request.ts';
 import { createHealthServer } from './health-server.ts';
 import { handToHttp, sniffProtocol } from './protocol-sniffer.ts';
@@ -232,16 +233,6 @@ function createServerFor(tls: ListenerTls | undefined, options: ServerOptions): 
   const ALPNCallback = ({ protocols }: { readonly protocols: readonly string[] }): string | undefined =>
     ['http/1.1', 'h2'].find((protocol) => protocols.includes(protocol));
   return createTlsServer({ ...options, ...serverTls(tls), ALPNCallback });
-}
-
-async function listenAt(server: Server, { host, port }: Address): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host, port }, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
 }
 
 interface AcceptOptions {

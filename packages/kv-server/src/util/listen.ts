@@ -1,0 +1,14 @@
+import type { Server } from 'node:net';
+
+import type { Address } from './address.ts';
+
+/** Resolves when the server listens. Fails as `net.Server` does, such as with `EADDRINUSE`. */
+export async function listenAt(server: Server, { host, port }: Address): Promise<void> {
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject);
+    server.listen({ host, port }, () => {
+      server.off('error', reject);
+      resolve();
+    });
+  });
+}
