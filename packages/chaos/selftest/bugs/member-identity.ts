@@ -145,8 +145,8 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'kv-server/src/members/incarnation-history.ts',
-        find: '  return recent[place] === seen.start;',
-        replace: '  return recent[place] !== null;',
+        find: '  return recent[index] === seen.start;',
+        replace: '  return recent[index] !== null;',
       },
       {
         file: MEMBERSHIP,

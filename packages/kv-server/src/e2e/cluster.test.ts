@@ -19,12 +19,12 @@ afterEach(async () => {
   await cluster.close();
 });
 
-interface Told {
+interface JsonResponse {
   status: number;
   body: Record<string, unknown>;
 }
 
-async function ask(server: KvServer, method: string, path: string, body?: unknown): Promise<Told> {
+async function ask(server: KvServer, method: string, path: string, body?: unknown): Promise<JsonResponse> {
   const response = await fetch(server.clientUrl + path, {
     method,
     ...(body === undefined
@@ -35,7 +35,12 @@ async function ask(server: KvServer, method: string, path: string, body?: unknow
 }
 
 /** Asks until somebody leads; a write whose outcome is unknown is not asked again. */
-async function persist(server: KvServer, method: string, path: string, body?: unknown): Promise<Told> {
+async function persist(
+  server: KvServer,
+  method: string,
+  path: string,
+  body?: unknown,
+): Promise<JsonResponse> {
   return await until(`an answer to ${method} ${path}`, async () => {
     const told = await ask(server, method, path, body);
     return told.status === 503 ? undefined : told;

@@ -3,9 +3,15 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, findLeader, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
+import {
+  cluster,
+  findLeader,
+  ProcessCluster,
+  untilVoters,
+  type Machine,
+} from '../testing/process-cluster.ts';
 
-let site: Site;
+let site: ProcessCluster;
 let copy: string;
 let newest: string;
 /** A cluster that each test leaves as it found it, but for the last one. */
@@ -16,7 +22,7 @@ let writer: Writer;
 let node: Machine;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
   copy = join(site.directory, 'copy');
   newest = join(site.directory, 'newest');
   nodes = await site.machines('n1', 'n2', 'n3');

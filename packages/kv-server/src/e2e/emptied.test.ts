@@ -1,16 +1,22 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, findLeader, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
+import {
+  cluster,
+  findLeader,
+  ProcessCluster,
+  untilVoters,
+  type Machine,
+} from '../testing/process-cluster.ts';
 
-let site: Site;
+let site: ProcessCluster;
 /** A cluster that the tests leave as they found it. */
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
   nodes = await site.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   writer = new Writer(...nodes);

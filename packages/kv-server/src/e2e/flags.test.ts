@@ -1,12 +1,12 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, Site } from '../testing/process-cluster.ts';
+import { cluster, ProcessCluster } from '../testing/process-cluster.ts';
 
-let site: Site;
+let site: ProcessCluster;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
 });
 afterEach(() => site.clear());
 afterAll(() => site.close());

@@ -5,15 +5,15 @@ import {
   change,
   cluster,
   membersOf,
-  Site,
+  ProcessCluster,
   untilWhileRunning,
   untilVoters,
 } from '../testing/process-cluster.ts';
 
-let site: Site;
+let site: ProcessCluster;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
 });
 afterEach(() => site.clear());
 afterAll(() => site.close());

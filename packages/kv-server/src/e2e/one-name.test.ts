@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { ask, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
+import { ask, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 const BY_NAME = ['--cluster', '_peers._tcp.seaworthy.invalid', '--expect', '3'];
 const FIVE = ['n1', 'n2', 'n3', 'n4', 'n5'] as const;
@@ -19,10 +19,10 @@ dns.resolveSrv = async () => JSON.parse(await readFile(new URL('records.json', i
 syncBuiltinESMExports();
 `;
 
-let site: Site;
+let site: ProcessCluster;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
   await writeFile(join(site.directory, 'resolver.mjs'), RESOLVER);
 });
 afterEach(() => site.clear());

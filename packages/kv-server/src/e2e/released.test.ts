@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, Site, untilVoters, type Machine } from '../testing/process-cluster.ts';
+import { cluster, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 /**
  * What release 0fd5ceb stored, by paths: n1 led and took old-0 to old-9, was killed, n2 and n3 took the rest, led by n3. No log
@@ -14,12 +14,12 @@ import { cluster, Site, untilVoters, type Machine } from '../testing/process-clu
 const DATA = new URL('released-0fd5ceb.test.json.gz', import.meta.url);
 const KEYS = 20;
 
-let site: Site;
+let site: ProcessCluster;
 let nodes: readonly [Machine, Machine, Machine];
 let writer: Writer;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
 });
 beforeEach(async () => {
   nodes = await site.machines('n1', 'n2', 'n3');

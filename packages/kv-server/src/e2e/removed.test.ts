@@ -6,18 +6,18 @@ import {
   cluster,
   findLeader,
   membersOf,
-  Site,
+  ProcessCluster,
   untilVoters,
   type Machine,
 } from '../testing/process-cluster.ts';
 
-let site: Site;
+let site: ProcessCluster;
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
   nodes = await site.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   writer = new Writer(...nodes);

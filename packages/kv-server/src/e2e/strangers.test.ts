@@ -1,12 +1,12 @@
 import { afterAll, afterEach, beforeAll, describe, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
-import { cluster, Site, untilVoters } from '../testing/process-cluster.ts';
+import { cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
 
-let site: Site;
+let site: ProcessCluster;
 
 beforeAll(async () => {
-  site = await Site.open();
+  site = await ProcessCluster.open();
 });
 afterEach(() => site.clear());
 afterAll(() => site.close());

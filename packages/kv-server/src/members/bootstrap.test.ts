@@ -19,7 +19,7 @@ class Neighbourhood {
   readonly clock = new VirtualClock();
   readonly random = new SeededRandom(1);
   readonly searches = new Map<string, Bootstrap>();
-  readonly places = new Map<string, MemberIdentity | null>();
+  readonly candidates = new Map<string, MemberIdentity | null>();
   readonly errors = new Map<string, unknown>();
   readonly said: string[] = [];
   /** Answers of nodes that do not search. */
@@ -39,7 +39,7 @@ class Neighbourhood {
     });
     this.searches.set(`${name}:1`, bootstrap);
     bootstrap.run().then(
-      (place) => this.places.set(name, place),
+      (place) => this.candidates.set(name, place),
       (error: unknown) => this.errors.set(name, error),
     );
   }
@@ -56,7 +56,7 @@ class Neighbourhood {
   }
 
   who(name: string, bootstrap: Bootstrap): PeerInfo {
-    const place = this.places.get(name) ?? null;
+    const place = this.candidates.get(name) ?? null;
     return {
       name: name as PeerInfo['name'],
       life: RANDOM_ID(name),
@@ -103,16 +103,16 @@ describe('nodes without data', () => {
     await here.pass();
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.places.size, 'a majority is not enough: the third could have data').toBe(0);
+    expect(here.candidates.size, 'a majority is not enough: the third could have data').toBe(0);
     expect(here.said.at(-1)).toMatch(
       /waits for all initial members \(a, b, c\).*a:1 does not respond: refused/,
     );
     here.begin('a', list('a', 'b', 'c'));
     await here.pass();
-    const places = ['a', 'b', 'c'].map((name) => here.places.get(name));
-    expect(places).toMatchObject([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
-    expect(new Set(places.map((place) => place?.identity)).size).toBe(1);
-    expect(places[0]?.founders).toEqual({ a: RANDOM_ID('a'), b: RANDOM_ID('b'), c: RANDOM_ID('c') });
+    const candidates = ['a', 'b', 'c'].map((name) => here.candidates.get(name));
+    expect(candidates).toMatchObject([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
+    expect(new Set(candidates.map((place) => place?.identity)).size).toBe(1);
+    expect(candidates[0]?.founders).toEqual({ a: RANDOM_ID('a'), b: RANDOM_ID('b'), c: RANDOM_ID('c') });
   });
 
   it('take over the birth from any who knows of it, when the one that decided is gone', async () => {
@@ -125,7 +125,7 @@ describe('nodes without data', () => {
     here.down.clear();
     here.down.add('a');
     await here.pass();
-    expect(here.places.get('c')?.identity).toBe(here.places.get('b')?.identity);
+    expect(here.candidates.get('c')?.identity).toBe(here.candidates.get('b')?.identity);
   });
 
   it('do not begin one with lists that differ, and say which', async () => {
@@ -134,7 +134,7 @@ describe('nodes without data', () => {
     here.begin('b', list('a', 'b', 'c'));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said.some((line) => /a, b, c there, a, b here/.test(line))).toBe(true);
   });
 
@@ -144,11 +144,11 @@ describe('nodes without data', () => {
     const party: BootstrapMode = { kind: 'expected', count: 3, find: () => Promise.resolve(found) };
     for (const name of ['a', 'b', 'c']) here.begin(name, party);
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     found = ['a:1', 'b:1', 'c:1'];
     await here.pass(10);
-    expect([...here.places.keys()].sort()).toEqual(['a', 'b', 'c']);
-    expect(here.places.get('a')?.addresses).toEqual({ a: 'a:1', b: 'b:1', c: 'c:1' });
+    expect([...here.candidates.keys()].sort()).toEqual(['a', 'b', 'c']);
+    expect(here.candidates.get('a')?.addresses).toEqual({ a: 'a:1', b: 'b:1', c: 'c:1' });
   });
 
   it('begin none beside a removed member on their list', async () => {
@@ -156,7 +156,7 @@ describe('nodes without data', () => {
     here.others.set('b', () => ({ ...withData('b', true), party: ['a', 'b'] }));
     here.begin('a', list('a', 'b'));
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/b at b:1 has data of a cluster that removed it/);
   });
 });
@@ -177,9 +177,9 @@ describe('nodes without data under one name', () => {
         expecting(3, () => FIVE),
       );
     await here.pass();
-    const places = FIVE.map((name) => here.places.get(name));
-    expect(places).toMatchObject(FIVE.map((id) => ({ id, names: FIVE })));
-    expect(new Set(places.map((place) => place?.identity)).size).toBe(1);
+    const candidates = FIVE.map((name) => here.candidates.get(name));
+    expect(candidates).toMatchObject(FIVE.map((id) => ({ id, names: FIVE })));
+    expect(new Set(candidates.map((place) => place?.identity)).size).toBe(1);
   });
 
   it('begin none while an address is silent, and one when it has left the name', async () => {
@@ -191,11 +191,11 @@ describe('nodes without data under one name', () => {
         expecting(3, () => names),
       );
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/d:1 does not respond: refused.*remove its address from the name/);
     names = ['a', 'b', 'c'];
     await here.pass();
-    expect(here.places.size).toBe(3);
+    expect(here.candidates.size).toBe(3);
   });
 
   it('begin none while others still read their data', async () => {
@@ -208,7 +208,7 @@ describe('nodes without data under one name', () => {
         expecting(3, () => FIVE),
       );
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/d:1 is not ready: d is still reading its data/);
   });
 
@@ -224,7 +224,7 @@ describe('nodes without data under one name', () => {
       expecting(3, () => FIVE),
     );
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
   });
 
   it('begin none after they have met a member, even if its address leaves the name', async () => {
@@ -241,7 +241,7 @@ describe('nodes without data under one name', () => {
     await here.pass();
     names = ['a', 'b', 'c'];
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/cluster of d at d:1.*restart this node/);
   });
 
@@ -249,7 +249,7 @@ describe('nodes without data under one name', () => {
     const here = new Neighbourhood();
     here.begin('a', { kind: 'expected', count: 1, find: () => Promise.reject(new Error('EAI_AGAIN')) });
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said).toEqual(['a waits because the DNS lookup of the other nodes failed: EAI_AGAIN']);
   });
 
@@ -264,7 +264,7 @@ describe('nodes without data under one name', () => {
       expecting(2, () => ['a', 'b']),
     );
     await here.pass();
-    expect(here.places.size).toBe(0);
+    expect(here.candidates.size).toBe(0);
     expect(here.said.join()).toContain('2 nodes there, 1 node here');
   });
 });
@@ -303,7 +303,7 @@ describe('a node without data that finds a cluster', () => {
     here.others.set('a', member(RANDOM_ID('c'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.places.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: RANDOM_ID('c') } });
+    expect(here.candidates.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: RANDOM_ID('c') } });
   });
 
   it('comes back under a new id if its disk was emptied', async () => {
@@ -311,7 +311,7 @@ describe('a node without data that finds a cluster', () => {
     here.others.set('a', member(RANDOM_ID('what c was'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.places.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
+    expect(here.candidates.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
   });
 
   it('does not take a newcomer that knows nobody yet for a cluster without it', async () => {
@@ -324,7 +324,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.said.at(-1)).toContain('waits for a member that knows the others: a');
     here.others.set('a', member(RANDOM_ID('what c was'), ['a', 'c']));
     await here.pass();
-    expect(here.places.get('c')).toMatchObject({ id: 'c..12345678' });
+    expect(here.candidates.get('c')).toMatchObject({ id: 'c..12345678' });
   });
 
   it('does not enter by a list that the cluster does not know, and says how it can', async () => {

@@ -254,8 +254,8 @@ export class Bootstrap {
         `${found}; ${other.who.name} at ${other.address} was started differently: ` +
           `${describeMode(other.who.party)} there, ${describeMode(count)} here. Give all the same --cluster and --expect`,
       );
-    const sight = sorted(this.#sees);
-    if (others.some(({ who }) => sorted(who.sees) !== sight))
+    const ownView = sorted(this.#sees);
+    if (others.some(({ who }) => sorted(who.sees) !== ownView))
       return this.#wait(
         `${found}; not all of them have found each other yet; if this lasts, their logs say what they wait for`,
       );

@@ -27,10 +27,10 @@ export function begin({ count, recent }: IncarnationHistory, start: string): Inc
 
 /** Whether data with this lineage descend from those of which `seen` was a start. */
 export function descends({ count, recent }: IncarnationHistory, seen: Incarnation): boolean {
-  const place = recent.length - 1 - (count - seen.count);
+  const index = recent.length - 1 - (count - seen.count);
   // It began longer ago than is remembered.
-  if (place < 0 && count > seen.count) return true;
-  return recent[place] === seen.start;
+  if (index < 0 && count > seen.count) return true;
+  return recent[index] === seen.start;
 }
 
 export function latestIncarnation({ count, recent }: IncarnationHistory): Incarnation {

@@ -11,8 +11,8 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
   const clock = new VirtualClock();
   const members = { ...configuration(['n1', 'n2', 'n3'].map(nodeId)), learners: [nodeId('n2..1id4rl21')] };
   const status = { ...new FakeNode(new KvStateMachine(), clock).status(), configuration: members };
-  const asked: MembershipChange[] = [];
-  const changeMembership = (changes: MembershipChange[]) => Promise.resolve(asked.push(...changes));
+  const received: MembershipChange[] = [];
+  const changeMembership = (changes: MembershipChange[]) => Promise.resolve(received.push(...changes));
   const changes = new MemberChanges({
     clock,
     node: { id: status.id, status: () => status, changeMembership },
@@ -21,7 +21,7 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
     factsOf: () => ({}),
   } as unknown as MemberChangesOptions);
   await changes.execute({ type: 'promote', id: 'n2', replaces: null });
-  expect(asked).toEqual([]);
+  expect(received).toEqual([]);
 });
 
 it('brings no member back that is removed while its promotion waits', async () => {

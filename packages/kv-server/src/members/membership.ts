@@ -84,7 +84,7 @@ export class Membership implements PeerHooks {
   /** Whether it is known by now if this node has a place. */
   #isDecided = false;
   /** At this start. */
-  #standing: LogState | undefined;
+  #logState: LogState | undefined;
   readonly #peerAddresses: PeerAddresses;
   /** Members of some cluster that take this node for one of theirs, although it is alone. */
   readonly #unknownPeers = new Set<string>();
@@ -117,7 +117,7 @@ export class Membership implements PeerHooks {
   readonly facts = (): PeerFacts => {
     const { clientUrl, address } = this.#options;
     const { place, starts } = this.#record;
-    const standing = this.#standing;
+    const standing = this.#logState;
     return {
       clientUrl: clientUrl(),
       peerAddress: address(),
@@ -163,9 +163,9 @@ export class Membership implements PeerHooks {
     this.#options.onRefused(outdated(peer));
   };
 
-  readonly answer = async (asked: unknown): Promise<unknown> => {
+  readonly answer = async (received: unknown): Promise<unknown> => {
     try {
-      return await this.#answer(parsePeerRequest(asked));
+      return await this.#answer(parsePeerRequest(received));
     } catch (error) {
       if (error instanceof MembershipError) return encodeRefusal(refusalCode(error), error.message);
       throw error;
@@ -179,7 +179,7 @@ export class Membership implements PeerHooks {
 
   /** The place that the data directory tells. Null where it has none yet. Fails with a {@link MembershipError}. */
   async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
-    this.#standing = stored.standing;
+    this.#logState = stored.standing;
     const place = await this.#loadIdentity(stored);
     this.#isDecided = true;
     return place;
@@ -244,7 +244,7 @@ export class Membership implements PeerHooks {
       identity,
       directoryId: this.#record.directoryId,
       starts: this.#record.starts,
-      standing: this.#standing,
+      standing: this.#logState,
       others: this.#everybody(members.filter((member) => member !== id).flatMap(whereIs), addresses),
       own: whereIs(id),
       send,
@@ -352,18 +352,18 @@ export class Membership implements PeerHooks {
       onProgress: onWaiting,
       onRemoved,
     });
-    const asking = {
+    const shared = {
       node,
       identity: () => this.#record.place?.identity ?? '',
       clock,
       send: (where: string, request: PeerRequest) => this.#send(where, request),
     };
     this.#splitBrainGuard = new SplitBrainGuard({
-      ...asking,
+      ...shared,
       addressOf: (member) => network.addressOf(member),
     });
     this.#unstartedMembers = new UnstartedMemberMonitor({
-      ...asking,
+      ...shared,
       execute: (change) => changes.execute(change),
     });
   }

@@ -3,9 +3,13 @@ import type { NodeId, RaftError } from '@seaworthy/core';
 import { MembershipError } from './errors.ts';
 
 /** Throws unless a majority of the voters answers without `id`. */
-export function assertDispensable(id: NodeId, voters: readonly NodeId[], unheard: readonly NodeId[]): void {
+export function assertDispensable(
+  id: NodeId,
+  voters: readonly NodeId[],
+  unresponsive: readonly NodeId[],
+): void {
   const left = voters.filter((voter) => voter !== id);
-  const silent = left.filter((voter) => unheard.includes(voter));
+  const silent = left.filter((voter) => unresponsive.includes(voter));
   if (voters.includes(id) && silent.length > 0 && 2 * silent.length >= left.length)
     throw new MembershipError(
       'quorum_at_risk',

@@ -11,7 +11,7 @@ const [A, B] = [nodeId('a'), nodeId('b')];
 describe('a leader', () => {
   it('claims the members that are silent, and only while it leads', async () => {
     const clock = new VirtualClock();
-    const asked: unknown[] = [];
+    const received: unknown[] = [];
     let role = 'leader';
     const peers = [
       { id: B, recentlyActive: false },
@@ -21,17 +21,17 @@ describe('a leader', () => {
       node: { id: A, status: () => ({ role, peers }) as never },
       identity: () => 'x',
       clock,
-      send: async (address, request) => void asked.push([address, parsePeerRequest(request)]),
+      send: async (address, request) => void received.push([address, parsePeerRequest(request)]),
       addressOf: (id: NodeId) => `${id}:1`,
     });
     clock.advance(2000);
-    expect(asked).toEqual([['b:1', { ask: 'claim', id: B, by: A, identity: 'x' }]]);
+    expect(received).toEqual([['b:1', { ask: 'claim', id: B, by: A, identity: 'x' }]]);
     role = 'follower';
     clock.advance(2000);
     role = 'leader';
     claims.stop();
     clock.advance(4000);
-    expect(asked).toHaveLength(1);
+    expect(received).toHaveLength(1);
   });
 });
 

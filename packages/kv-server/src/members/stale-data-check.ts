@@ -41,9 +41,9 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
   const answers = await Promise.all(others.map((address) => remember(options, address)));
   const records = answers.filter((memory): memory is PeerRecord => memory?.identity === identity);
   const reported = records.flatMap(({ address }) => (address === null ? [] : [address]));
-  const places = [...new Set([...own, ...reported])];
-  const running = await Promise.all(places.map((address) => runsAt(options, address)));
-  const twin = places.find((_, position) => running[position]);
+  const candidates = [...new Set([...own, ...reported])];
+  const running = await Promise.all(candidates.map((address) => runsAt(options, address)));
+  const twin = candidates.find((_, position) => running[position]);
   if (twin !== undefined)
     throw new MembershipError(
       'contradiction',

@@ -18,14 +18,14 @@ export class MessageLog {
   add(from: string, messages: readonly SeenMessage[]): void {
     // After a break, what is known may be told again.
     const newest = this.#newest.get(from);
-    const news = messages.filter(
+    const updates = messages.filter(
       ({ at, number }) => newest === undefined || number > newest.number || at > newest.at,
     );
-    const last = news.at(-1);
+    const last = updates.at(-1);
     if (last === undefined) return;
     this.#newest.set(from, last);
     // Clocks may have been set back.
-    const all = [...(this.#sent.get(from) ?? []), ...news.map((message) => ({ ...message, from }))].sort(
+    const all = [...(this.#sent.get(from) ?? []), ...updates.map((message) => ({ ...message, from }))].sort(
       (a, b) => a.at - b.at,
     );
     this.#sent.set(from, all.length > MAX_PER_NODE ? forget(all) : all);

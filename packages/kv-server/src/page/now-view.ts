@@ -14,7 +14,7 @@ import { moment, play, shown, speed } from './state.ts';
 
 /** What the words in the list mean, for those who learn. */
 const MEANINGS: Readonly<Record<string, string>> = {
-  deed: 'This was done to the cluster on purpose.',
+  note: 'This was done to the cluster on purpose.',
   role: 'One node leads and orders all writes. When the others do not hear from it for a while, they ask whether anybody does, and elect another one in a new term.',
   voted:
     'A node has one vote in each term, and gives it only to somebody whose log is at least as new as its own. So whoever wins has everything that was ever promised.',

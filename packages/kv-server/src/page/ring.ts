@@ -19,7 +19,7 @@ interface Point {
 /** The nodes in a circle: their shapes say what they are, their colours in which term. Arrows are what they just told each other. */
 export function ring(frame: Frame, messages: readonly Sent[]): VNode {
   const names = [...frame.nodes.keys()].sort();
-  const places = new Map(
+  const points = new Map(
     names.map((name, position): [string, Point] => {
       const angle = (2 * Math.PI * position) / names.length - Math.PI / 2;
       const radius = names.length === 1 ? 0 : RADIUS;
@@ -30,27 +30,27 @@ export function ring(frame: Frame, messages: readonly Sent[]): VNode {
   return h(
     'svg',
     { class: 'ring', viewBox: `0 0 ${SIZE} ${SIZE}`, role: 'img', 'aria-label': inWords(frame) },
-    ...(leader === null ? [] : links(frame, leader, places)),
+    ...(leader === null ? [] : links(frame, leader, points)),
     ...names.map((name) =>
       drawNode(
         name,
         frame.nodes.get(name) as NodeSample,
-        places.get(name) as Point,
+        points.get(name) as Point,
         frame.at,
         name === leader,
       ),
     ),
-    ...messages.map((message) => arrow(message, places)),
+    ...messages.map((message) => arrow(message, points)),
   );
 }
 
 /** From the leader to those who answer it, and broken to those who do not. */
-function links(frame: Frame, leader: string, places: ReadonlyMap<string, Point>): VNode[] {
-  const from = places.get(leader);
+function links(frame: Frame, leader: string, points: ReadonlyMap<string, Point>): VNode[] {
+  const from = points.get(leader);
   const peers = frame.nodes.get(leader)?.look?.status.peers ?? [];
   if (from === undefined) return [];
   return peers.flatMap(({ id, recentlyActive }) => {
-    const to = places.get(id);
+    const to = points.get(id);
     if (to === undefined) return [];
     return h('line', {
       key: id,
@@ -64,8 +64,8 @@ function links(frame: Frame, leader: string, places: ReadonlyMap<string, Point>)
 }
 
 /** From the edge of one node to that of another; what goes back has a way of its own. */
-function arrow(message: Sent, places: ReadonlyMap<string, Point>): VNode | null {
-  const [from, to] = [places.get(message.from), places.get(message.to)];
+function arrow(message: Sent, points: ReadonlyMap<string, Point>): VNode | null {
+  const [from, to] = [points.get(message.from), points.get(message.to)];
   if (from === undefined || to === undefined) return null;
   const length = Math.hypot(to.x - from.x, to.y - from.y) - 2 * NODE;
   const angle = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;

@@ -9,7 +9,7 @@ export const view = signal('Now');
 /** The moment that is shown; null: now. */
 export const moment = signal<number | null>(null);
 /** Counts what came, so that what is shown of it is drawn again. */
-const news = signal(0);
+const updates = signal(0);
 /** Since when the server does not answer, by the clock of this computer. */
 export const lostSince = signal<number | null>(null);
 /** Whether a file is shown, and not a cluster. */
@@ -22,7 +22,7 @@ export const shown = computed<{
   readonly frame: Frame | null;
   readonly at: number;
 }>(() => {
-  void news.value;
+  void updates.value;
   const at = moment.value ?? recording.to;
   return { recording, frame: moment.value === null ? recording.frameAt(at) : recording.stillAt(at), at };
 });
@@ -34,14 +34,14 @@ const MAX_FRAME_MS = 50;
 
 /** Lets the past go by from a moment on; 1 is as fast as it was. */
 export function play(from: number, wanted: number): void {
-  const isUnderWay = speed.value > 0;
+  const isPending = speed.value > 0;
   moment.value = from;
   speed.value = wanted;
   drawnAt = performance.now();
-  if (!isUnderWay && wanted > 0) window.requestAnimationFrame(goOn);
+  if (!isPending && wanted > 0) window.requestAnimationFrame(resume);
 }
 
-function goOn(now: number): void {
+function resume(now: number): void {
   if (moment.value === null) speed.value = 0;
   if (speed.value === 0 || moment.value === null) return;
   // A browser that is late shows everything all the same, only later.
@@ -50,7 +50,7 @@ function goOn(now: number): void {
   drawnAt = now;
   if (next < recording.to) {
     moment.value = next;
-    window.requestAnimationFrame(goOn);
+    window.requestAnimationFrame(resume);
     return;
   }
   speed.value = 0;
@@ -72,7 +72,7 @@ export async function follow(): Promise<void> {
         recording.add(line as LiveLine);
         lostSince.value = null;
         // All that came in a moment is drawn at once.
-        if ((line as LiveLine).kind === 'tick' && !document.hidden) news.value++;
+        if ((line as LiveLine).kind === 'tick' && !document.hidden) updates.value++;
       }
     } catch {
       // It is tried again below.
@@ -81,7 +81,7 @@ export async function follow(): Promise<void> {
     lostSince.value ??= Date.now();
     await new Promise((resolve) => window.setTimeout(resolve, RETRY_MS));
     // The picture grows older, and the page says how old it is.
-    news.value++;
+    updates.value++;
   }
 }
 
@@ -104,7 +104,7 @@ export async function open(file: Blob): Promise<void> {
   isFile.value = true;
   lostSince.value = null;
   moment.value = next.from;
-  news.value++;
+  updates.value++;
 }
 
 /** Shows the cluster again. */

@@ -35,7 +35,7 @@ export function tape(): VNode {
   const { recording, at } = shown.value;
   const { from, to, frames, formatted } = recording;
   const span = Math.max(1, to - from);
-  const place = (time: number): number => (WIDTH * (time - from)) / span;
+  const position = (time: number): number => (WIDTH * (time - from)) / span;
   const isNow = moment.value === null;
   return h(
     'footer',
@@ -72,9 +72,9 @@ export function tape(): VNode {
             'rect',
             {
               class: leader === null ? 'nobody' : `term${term % 6}`,
-              x: place(begin),
+              x: position(begin),
               y: 0,
-              width: Math.max(1, place(end) - place(begin)),
+              width: Math.max(1, position(end) - position(begin)),
               height: HEIGHT,
             },
             h('title', null, leader === null ? 'nobody leads' : `${leader} leads term ${term}`),
@@ -89,7 +89,7 @@ export function tape(): VNode {
           .map((each) =>
             h('rect', {
               class: each.type === 'deed' ? 'event deed' : 'event',
-              x: place(each.at),
+              x: position(each.at),
               y: HEIGHT + 1,
               width: 1.5,
               height: MARKS - 1,

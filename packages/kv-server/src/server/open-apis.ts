@@ -172,9 +172,9 @@ class ListenerWithLines implements ClientApis {
 /** Disk and peers have their descriptors before any client gets one. */
 function withinDescriptors({ maxConnections, onWarning }: CompleteOptions): number {
   const limit = descriptorLimit();
-  const room = connectionsWithin(limit);
-  if (room >= maxConnections) return maxConnections;
-  const message = `the limit of ${limit} file descriptors (ulimit -n) allows ${room} client connections, not ${maxConnections}`;
+  const allowed = connectionsWithin(limit);
+  if (allowed >= maxConnections) return maxConnections;
+  const message = `the limit of ${limit} file descriptors (ulimit -n) allows ${allowed} client connections, not ${maxConnections}`;
   onWarning({ component: 'clients', code: 'few_descriptors', message });
-  return room;
+  return allowed;
 }

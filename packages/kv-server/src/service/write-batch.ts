@@ -82,8 +82,8 @@ export class WriteBatch {
   /** Gives all commands in what {@link encode} made a log time. They stand at its end. */
   stamp(entry: Uint8Array, time: number): void {
     let end = entry.length;
-    for (let place = this.#commands.length - 1; place >= 0; place--) {
-      const start = end - (this.#commands[place] as Uint8Array).length;
+    for (let index = this.#commands.length - 1; index >= 0; index--) {
+      const start = end - (this.#commands[index] as Uint8Array).length;
       if (!isSender(entry, start)) stampTime(entry, time, start);
       end = start - LENGTH_BYTES;
     }

@@ -15,7 +15,7 @@ const PACE = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment
 const LOG_CHARACTERS = 5000;
 
 /** Where an operator works: machines, the program that they run, and the commands that start it. */
-export class Site {
+export class ProcessCluster {
   readonly directory: string;
   readonly program: string;
   readonly #machines: Machine[] = [];
@@ -26,8 +26,8 @@ export class Site {
     this.program = join(directory, 'seaworthy-server.mjs');
   }
 
-  static async open(): Promise<Site> {
-    const site = new Site(await mkdtemp(join(tmpdir(), 'seaworthy-mistakes-')));
+  static async open(): Promise<ProcessCluster> {
+    const site = new ProcessCluster(await mkdtemp(join(tmpdir(), 'seaworthy-mistakes-')));
     await (bundleServer as (outfile: string) => Promise<void>)(site.program);
     return site;
   }
@@ -187,7 +187,7 @@ export function cluster(...machines: readonly Machine[]): string[] {
   return ['--cluster', machines.map(({ name, peers }) => `${name}=${peers}`).join(',')];
 }
 
-export interface Told {
+export interface JsonResponse {
   readonly status: number;
   readonly body: Record<string, unknown>;
 }
@@ -199,7 +199,7 @@ export async function ask(
   path: string,
   body?: unknown,
   timeoutMs = 20_000,
-): Promise<Told | null> {
+): Promise<JsonResponse | null> {
   try {
     const response = await fetch(url + path, {
       method,
@@ -268,7 +268,12 @@ export async function findLeader(
 }
 
 /** Asks a machine to change the members, once more as long as nobody leads, or nobody knows what came of it. */
-export async function change(machine: Machine, method: string, path: string, body?: unknown): Promise<Told> {
+export async function change(
+  machine: Machine,
+  method: string,
+  path: string,
+  body?: unknown,
+): Promise<JsonResponse> {
   let isUnsure = false;
   return await untilWhileRunning(
     `${machine.name} to answer ${method} ${path}`,

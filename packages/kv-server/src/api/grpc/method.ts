@@ -62,14 +62,14 @@ export interface StreamMethod {
 
 export type Method = UnaryMethod | StreamMethod;
 
-export function unary<Asked extends Fields, Answered extends Fields>(
-  request: MessageType<Asked>,
-  response: MessageType<Answered>,
+export function unary<RequestFields extends Fields, ResponseFields extends Fields>(
+  request: MessageType<RequestFields>,
+  response: MessageType<ResponseFields>,
   answer: (
-    request: Message<Asked>,
+    request: Message<RequestFields>,
     context: CallContext,
     onGone: (listener: () => void) => void,
-  ) => Promise<Draft<Answered>>,
+  ) => Promise<Draft<ResponseFields>>,
   isLongRunning = false,
 ): Method {
   return {
@@ -81,10 +81,10 @@ export function unary<Asked extends Fields, Answered extends Fields>(
   };
 }
 
-export function stream<Asked extends Fields, Answered extends Fields>(
-  request: MessageType<Asked>,
-  response: MessageType<Answered>,
-  open: (outgoing: Outgoing<Draft<Answered>>, context: CallContext) => Incoming<Message<Asked>>,
+export function stream<RequestFields extends Fields, ResponseFields extends Fields>(
+  request: MessageType<RequestFields>,
+  response: MessageType<ResponseFields>,
+  open: (outgoing: Outgoing<Draft<ResponseFields>>, context: CallContext) => Incoming<Message<RequestFields>>,
 ): Method {
   return {
     kind: 'stream',

@@ -113,10 +113,10 @@ function listHandler(service: KvService): Handler {
     if (given.count)
       return Response.json(await countKeys(executor, { range, revision, serializable }, throttle));
     const page = await readPage(executor, { range, limit, revision, reverse, keysOnly, serializable });
-    const goOn = (next: Uint8Array): string =>
+    const nextPageUrl = (next: Uint8Array): string =>
       withQuery(context, { [reverse ? 'to' : 'from']: next, revision: page.revision });
     const items = itemsText(page.items, { ...AS_TEXT, encoding }, !keysOnly);
-    const next = page.next === null ? null : goOn(page.next);
+    const next = page.next === null ? null : nextPageUrl(page.next);
     return jsonResponse({ revision: page.revision, items, next }, throttle);
   };
 }

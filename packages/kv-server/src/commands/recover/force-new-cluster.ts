@@ -67,8 +67,8 @@ export async function forceNewCluster(
     await logStore.reset(kept);
   }
 
-  const life = randomId(random);
-  const member = laterId(founder.name, life);
+  const directoryId = randomId(random);
+  const member = laterId(founder.name, directoryId);
   const identity = randomId(random);
   const index = logIndex(kept.index + 2);
   const place = {
@@ -82,7 +82,7 @@ export async function forceNewCluster(
     names: founder.names,
     removed: false,
   } as const;
-  await note.write(encodeRecord({ ...newRecord(life), place }));
+  await note.write(encodeRecord({ ...newRecord(directoryId), place }));
 
   // Of a later term than any in which entries were lost to damage, so that nobody is waited for to bring them.
   const next = term(Math.max(stored.hardState.term, kept.term) + 1);

@@ -49,13 +49,13 @@ export async function inspectSurvivor(directory: string, fileSystem: FileSystem)
   if (log?.lost) damage.push('lost entries to damage earlier and has not recovered them yet');
   const place = identityIn(inspection);
   const isHalfDone = place !== null && isHalfRecovered(place, position.index, inspection.configuration);
-  const isTold = !isHalfDone && !problems.some(({ code }) => code === 'corrupt_note');
+  const hasKnownIdentity = !isHalfDone && !problems.some(({ code }) => code === 'corrupt_note');
   return {
     directory,
     cluster: identity.clusterId,
     name: identity.nodeId,
     member: (isHalfDone ? place.replaces : place?.id) ?? nodeId(identity.nodeId),
-    identity: isTold ? (place?.identity ?? '') : null,
+    identity: hasKnownIdentity ? (place?.identity ?? '') : null,
     members: inspection.configuration ?? foundersIn(place),
     place,
     term: Math.max((log ?? watermark).hardState.term, position.term),

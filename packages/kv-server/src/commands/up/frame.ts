@@ -38,9 +38,9 @@ export function layOut(view: View, size: Size): readonly Line[] {
   const columns = Math.max(size.columns, NARROWEST);
   const hints = join(view.hints, columns).slice(0, height < SHORT ? 2 : 4);
   const note = wrap(view.note, columns).slice(0, height < SHORT ? 2 : 5);
-  const room = height - hints.length - note.length;
-  const table = layOutTable(view, columns, Math.max(2, height < SHORT ? room - 2 : room - 6));
-  const below = room - table.length;
+  const available = height - hints.length - note.length;
+  const table = layOutTable(view, columns, Math.max(2, height < SHORT ? available - 2 : available - 6));
+  const below = available - table.length;
   const title = below > 3 ? [styled('dim', `-- ${view.title} `.padEnd(columns, '-'))] : [];
   const lines = view.lines.slice(-height).flatMap((line) => wrap(line, columns));
   const left = Math.max(0, below - title.length);
@@ -64,7 +64,7 @@ export function layOutText(lines: readonly string[], { columns, rows }: Size): r
 }
 
 /** The table, or as many of its rows around the chosen one as there is room for. */
-function layOutTable({ rows, chosen }: View, columns: number, room: number): Line[] {
+function layOutTable({ rows, chosen }: View, columns: number, available: number): Line[] {
   const [headings = '', ...texts] = formatTable(rows, columns - MARK.length);
   const leader = leaderAmong(rows);
   const lines = texts.map((text, position): Line => {
@@ -74,8 +74,11 @@ function layOutTable({ rows, chosen }: View, columns: number, room: number): Lin
     return styled(leads ? 'bold' : 'plain', INDENT + text);
   });
   const position = rows.findIndex(({ id }) => id === chosen);
-  const first = Math.max(0, Math.min(position - Math.floor((room - 1) / 2), lines.length - (room - 1)));
-  return [styled('dim', INDENT + headings), ...lines.slice(first, first + room - 1)];
+  const first = Math.max(
+    0,
+    Math.min(position - Math.floor((available - 1) / 2), lines.length - (available - 1)),
+  );
+  return [styled('dim', INDENT + headings), ...lines.slice(first, first + available - 1)];
 }
 
 function styled(style: Line['style'], text: string): Line {

@@ -40,8 +40,8 @@ export function formatTable(rows: readonly Row[], width: number): string[] {
       ...rows.map((row) => (row.state.kind === 'status' ? String(cell(row.state.status, row, leader)) : '')),
     ]),
   );
-  let room = width - (names[0]?.length ?? 0);
-  const end = columns.findIndex(([heading = '']) => (room -= GAP.length + heading.length) < 0);
+  let available = width - (names[0]?.length ?? 0);
+  const end = columns.findIndex(([heading = '']) => (available -= GAP.length + heading.length) < 0);
   const shown = end === -1 ? columns : columns.slice(0, end);
   return names.map((name, line) => {
     const state = rows[line - 1]?.state;

@@ -55,7 +55,7 @@ describe('a site', () => {
 
 describe('planFor', () => {
   it('begins what was asked for where there is nothing', () => {
-    expect(planFor(null, { nodes: 5, basePort: 9000, asked: nothing })).toEqual({
+    expect(planFor(null, { nodes: 5, basePort: 9000, given: nothing })).toEqual({
       ok: true,
       topology: { nodes: 5, basePort: 9000, joined: [], removed: [] },
       missing: 0,
@@ -63,13 +63,13 @@ describe('planFor', () => {
   });
 
   it('takes what there is, unless somebody asked for more or for other ports', () => {
-    const asked = { nodes: true, basePort: true };
-    expect(planFor(topology, { nodes: 5, basePort: 9000, asked: nothing })).toEqual({
+    const given = { nodes: true, basePort: true };
+    expect(planFor(topology, { nodes: 5, basePort: 9000, given: nothing })).toEqual({
       ok: true,
       topology,
       missing: 0,
     });
-    expect(planFor(topology, { nodes: 5, basePort: 9000, asked })).toEqual({
+    expect(planFor(topology, { nodes: 5, basePort: 9000, given })).toEqual({
       ok: true,
       topology: { ...topology, basePort: 9000 },
       missing: 2,
@@ -80,7 +80,7 @@ describe('planFor', () => {
     const plan = planFor(withNode(topology, 'n4'), {
       nodes: 3,
       basePort: 7400,
-      asked: { ...nothing, nodes: true },
+      given: { ...nothing, nodes: true },
     });
     expect(plan).toMatchObject({
       ok: false,

@@ -104,12 +104,12 @@ export type Plan =
 /** Nodes that are missing can be added without harm. Nobody removes one who did not say which. */
 export function planFor(
   found: Topology | null,
-  { nodes, basePort, asked }: Pick<UpOptions, 'nodes' | 'basePort' | 'asked'>,
+  { nodes, basePort, given }: Pick<UpOptions, 'nodes' | 'basePort' | 'given'>,
 ): Plan {
   if (found === null) return { ok: true, topology: { nodes, basePort, joined: [], removed: [] }, missing: 0 };
   const there = namesAt(found);
-  const topology = asked.basePort ? { ...found, basePort } : found;
-  if (!asked.nodes) return { ok: true, topology, missing: 0 };
+  const topology = given.basePort ? { ...found, basePort } : found;
+  if (!given.nodes) return { ok: true, topology, missing: 0 };
   if (nodes >= there.length) return { ok: true, topology, missing: nodes - there.length };
   return {
     ok: false,

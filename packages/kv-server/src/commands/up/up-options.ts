@@ -41,7 +41,7 @@ export interface UpOptions {
   readonly nodes: number;
   readonly basePort: number;
   /** Whether somebody asked for the number of nodes, and for the port. What there is counts for more than a default. */
-  readonly asked: { readonly nodes: boolean; readonly basePort: boolean };
+  readonly given: { readonly nodes: boolean; readonly basePort: boolean };
   readonly dataDirectory: string;
   readonly ephemeral: boolean;
 }
@@ -73,6 +73,6 @@ export function readUpOptions(
     mistakes.push('data-dir: cannot be combined with --ephemeral (flag --data-dir)');
   if (mistakes.length > 0) return { ok: false, mistakes };
   const { nodes, ephemeral, 'data-dir': dataDirectory, 'base-port': basePort } = values as UpValues;
-  const asked = { nodes: flags.has('nodes'), basePort: flags.has('base-port') };
-  return { ok: true, options: { nodes, basePort, asked, dataDirectory, ephemeral } };
+  const given = { nodes: flags.has('nodes'), basePort: flags.has('base-port') };
+  return { ok: true, options: { nodes, basePort, given, dataDirectory, ephemeral } };
 }

@@ -95,8 +95,8 @@ function* needs(range: KeyRange, ...rights: readonly Right[]): Generator<Need, v
   for (const right of rights) yield { right, range };
 }
 
-function writing(range: KeyRange, tellsValue: boolean): Generator<Need, void, undefined> {
-  return tellsValue ? needs(range, 'read', 'write') : needs(range, 'write');
+function writing(range: KeyRange, revealsValue: boolean): Generator<Need, void, undefined> {
+  return revealsValue ? needs(range, 'read', 'write') : needs(range, 'write');
 }
 
 function single(key: Uint8Array): KeyRange {

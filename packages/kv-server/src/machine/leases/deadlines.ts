@@ -1,7 +1,7 @@
 interface Entry<Item> {
   readonly item: Item;
   at: number;
-  place: number;
+  index: number;
 }
 
 /** When each of many things is due, so that those that are can be found without a look at all others. */
@@ -22,7 +22,7 @@ export class Deadlines<Item> {
   set(item: Item, at: number): void {
     let entry = this.#entries.get(item);
     if (entry === undefined) {
-      entry = { item, at, place: this.#heap.length };
+      entry = { item, at, index: this.#heap.length };
       this.#entries.set(item, entry);
       this.#heap.push(entry);
     }
@@ -43,12 +43,12 @@ export class Deadlines<Item> {
   /** In no particular order. */
   dueBy(now: number): Item[] {
     const due: Item[] = [];
-    const visit = (place: number): void => {
-      const entry = this.#heap[place];
+    const visit = (index: number): void => {
+      const entry = this.#heap[index];
       if (entry === undefined || entry.at > now) return;
       due.push(entry.item);
-      visit(2 * place + 1);
-      visit(2 * place + 2);
+      visit(2 * index + 1);
+      visit(2 * index + 2);
     };
     visit(0);
     return due;
@@ -57,9 +57,9 @@ export class Deadlines<Item> {
   #settle(entry: Entry<Item>): void {
     const heap = this.#heap;
     for (;;) {
-      const parent = entry.place === 0 ? undefined : heap[(entry.place - 1) >> 1];
-      const left = heap[2 * entry.place + 1];
-      const right = heap[2 * entry.place + 2];
+      const parent = entry.index === 0 ? undefined : heap[(entry.index - 1) >> 1];
+      const left = heap[2 * entry.index + 1];
+      const right = heap[2 * entry.index + 2];
       const child = left !== undefined && right !== undefined && right.at < left.at ? right : left;
       if (parent !== undefined && entry.at < parent.at) this.#swap(entry, parent);
       else if (child !== undefined && child.at < entry.at) this.#swap(entry, child);
@@ -68,8 +68,8 @@ export class Deadlines<Item> {
   }
 
   #swap(a: Entry<Item>, b: Entry<Item>): void {
-    [a.place, b.place] = [b.place, a.place];
-    this.#heap[a.place] = a;
-    this.#heap[b.place] = b;
+    [a.index, b.index] = [b.index, a.index];
+    this.#heap[a.index] = a;
+    this.#heap[b.index] = b;
   }
 }

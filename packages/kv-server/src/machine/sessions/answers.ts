@@ -56,7 +56,7 @@ export class Answers {
   add(sequence: number, answer: Remembered): void {
     if (sequence < this.#floor || this.get(sequence) !== undefined)
       throw new RangeError(`sequence number ${sequence} was answered before`);
-    if (!this.#hasSlot(sequence)) this.#makeRoomFor(sequence);
+    if (!this.#hasSlot(sequence)) this.#growFor(sequence);
     if (this.#hasSlot(sequence)) this.#slots[this.#slotOf(sequence)] = answer;
     else (this.#far ??= new Map<number, Remembered>()).set(sequence, answer);
     this.#order.push(sequence);
@@ -103,7 +103,7 @@ export class Answers {
     return sequence & (this.#slots.length - 1);
   }
 
-  #makeRoomFor(sequence: number): void {
+  #growFor(sequence: number): void {
     const needed = sequence - this.#floor + 1;
     if (needed > SPARSEST * (this.#size + 1)) return;
     const before = this.#slots;

@@ -82,18 +82,18 @@ export class RecordWriter {
   }
 
   /** Adds the key, value and history that are on a page, without an object for each: there may be millions. */
-  addKey(type: number, page: RecordPage, place: number): void {
+  addKey(type: number, page: RecordPage, offset: number): void {
     const hasLease = type !== RECORD.key;
-    const bytes = page.contentBytesAt(place);
+    const bytes = page.contentBytesAt(offset);
     const numberBytes = (hasLease ? 5 : 4) * NUMBER_BYTES;
     const at = this.#begin(type, numberBytes + bytes);
     const view = this.#view;
-    view.setFloat64(at, page.createRevisionAt(place), true);
-    view.setFloat64(at + NUMBER_BYTES, page.modRevisionAt(place), true);
-    view.setFloat64(at + 2 * NUMBER_BYTES, page.versionAt(place), true);
-    view.setFloat64(at + 3 * NUMBER_BYTES, page.keyLengthAt(place), true);
-    if (hasLease) view.setFloat64(at + 4 * NUMBER_BYTES, page.leaseAt(place), true);
-    this.#chunk.set(page.contentAt(place), at + numberBytes);
+    view.setFloat64(at, page.createRevisionAt(offset), true);
+    view.setFloat64(at + NUMBER_BYTES, page.modRevisionAt(offset), true);
+    view.setFloat64(at + 2 * NUMBER_BYTES, page.versionAt(offset), true);
+    view.setFloat64(at + 3 * NUMBER_BYTES, page.keyLengthAt(offset), true);
+    if (hasLease) view.setFloat64(at + 4 * NUMBER_BYTES, page.leaseAt(offset), true);
+    this.#chunk.set(page.contentAt(offset), at + numberBytes);
     this.#at = at + numberBytes + bytes;
   }
 
@@ -101,7 +101,7 @@ export class RecordWriter {
   take(): Uint8Array {
     const taken = this.#chunk.subarray(0, this.#at);
     this.#checksum = crc32(taken, this.#checksum);
-    this.#goOnIn(Buffer.allocUnsafeSlow(this.#chunkBytes + LAST_RECORD_BYTES));
+    this.#continueIn(Buffer.allocUnsafeSlow(this.#chunkBytes + LAST_RECORD_BYTES));
     this.#at = 0;
     return taken;
   }
@@ -119,10 +119,10 @@ export class RecordWriter {
     if (needed <= this.#chunk.length) return;
     const larger = Buffer.allocUnsafeSlow(needed);
     larger.set(this.#chunk.subarray(0, this.#at));
-    this.#goOnIn(larger);
+    this.#continueIn(larger);
   }
 
-  #goOnIn(chunk: Buffer): void {
+  #continueIn(chunk: Buffer): void {
     this.#chunk = chunk;
     this.#view = new DataView(chunk.buffer);
   }
