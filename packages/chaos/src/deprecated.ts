@@ -8,7 +8,6 @@ import type { WatchEvent, WatchRevision } from './history/keys.ts';
 import type { AnalyzeOptions } from './run/analyze.ts';
 import type { StoredFailure } from './sim/failure-folder.ts';
 import type { FailureReport } from './sim/run-seeds.ts';
-import { SafetyChecker } from './sim/safety/safety-checker.ts';
 import type { ShrinkResult } from './sim/shrink.ts';
 import type { SeedNote } from './sim/tally.ts';
 import type { InvariantChecker } from './sim/world/world.ts';
@@ -46,11 +45,6 @@ export type Remark = SeedNote;
 /** @deprecated Use {@link RunCheckInput}. */
 export type RunMaterial = RunCheckInput;
 
-/** @deprecated Use {@link SafetyChecker}. */
-export type SafetyWatch = SafetyChecker;
-/** @deprecated Use {@link SafetyChecker}. */
-export const SafetyWatch: typeof SafetyChecker = SafetyChecker;
-
 /** @deprecated Use {@link ShrinkResult}. */
 export type Shrunk = ShrinkResult;
 
@@ -65,3 +59,8 @@ export type ToldRevision = WatchRevision;
 
 /** @deprecated Use {@link InvariantChecker}. */
 export type Watch = InvariantChecker;
+
+export {
+  /** @deprecated Use `SafetyChecker`. */
+  SafetyChecker as SafetyWatch,
+} from './sim/safety/safety-checker.ts';
