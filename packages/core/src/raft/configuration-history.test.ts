@@ -173,7 +173,7 @@ describe('any course of things', () => {
             expect(some.at(logIndex(index))).toEqual(plain.at(index));
         }
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 });

@@ -130,7 +130,7 @@ describe('a configuration', () => {
         expect(whyNoConfiguration(value)).toBeNull();
         expect(decodeConfiguration(encodeConfiguration(value))).toEqual(value);
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 
@@ -152,7 +152,7 @@ describe('a configuration', () => {
         // A name may have become another name; whatever comes out is either no configuration or a whole one.
         if (typeof decoded !== 'string') expect(whyNoConfiguration(decoded)).toBeNull();
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 });

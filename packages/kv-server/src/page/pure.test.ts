@@ -101,7 +101,7 @@ describe('two texts', () => {
           lines.flatMap((line) => (line.kind === kind ? [] : [line.text])).join('\n');
         expect([without('added'), without('removed')]).toEqual([before, after]);
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 });
@@ -113,7 +113,7 @@ describe('a line at the prompt', () => {
       fc.property(fc.string({ minLength: 1 }), fc.string({ minLength: 1 }), (key, value) => {
         expect(readLine(`put ${typed(key)} ${typed(value)}`)).toEqual(['put', key, value]);
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 

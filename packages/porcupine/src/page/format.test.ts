@@ -10,6 +10,6 @@ it('writes numbers as browsers do', () => {
     fc.property(fc.oneof(fc.maxSafeInteger(), thousandths), (number) => {
       expect(count(number)).toBe(format(number));
     }),
-    { seed: 1, numRuns: 2_000 },
+    { numRuns: 2_000 },
   );
 });

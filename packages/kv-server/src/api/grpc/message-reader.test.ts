@@ -53,7 +53,7 @@ it('gives the same messages in their order however they are cut, and all memory 
       expect(heard.map((each) => each.toString('hex'))).toEqual(sent.map((each) => each.toString('hex')));
       expect([memory.taken, reader.isWithin]).toEqual([0, false]);
     }),
-    { seed: 1, numRuns: 60 },
+    { numRuns: 60 },
   );
 });
 

@@ -56,7 +56,7 @@ describe('messages', () => {
         const fromText = fromJson(type, JSON.parse(JSON.stringify(toJson(type, draft))));
         expect({ ...fromText, data: Buffer.from(fromText.data) }).toEqual(draft);
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 
@@ -76,7 +76,7 @@ describe('messages', () => {
           expect(error).toBeInstanceOf(GrpcError);
         }
       }),
-      { seed: 2, numRuns: 3_000 },
+      { numRuns: 3_000 },
     );
   });
 

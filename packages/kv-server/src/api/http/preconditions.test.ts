@@ -49,7 +49,7 @@ describe('If-Match and If-None-Match', () => {
           expect(machine.revision).toBe(before + (holds && changes ? 1 : 0));
         },
       ),
-      { numRuns: 150, seed: 5 },
+      { numRuns: 150 },
     );
   });
 

@@ -44,6 +44,6 @@ it('gives the same bytes as if it was done in one piece', async () => {
       ).toBe(0);
       expect(bytesOf(each)).toBeLessThanOrEqual(body.length);
     }),
-    { numRuns: 30, seed: 11 },
+    { numRuns: 30 },
   );
 });

@@ -40,7 +40,7 @@ describe('a large document', () => {
           expect(Buffer.from(document.bytesOf('long', root.long, 'utf8')).toString()).toBe(long);
         }
       }),
-      { numRuns: 60, seed: 7 },
+      { numRuns: 60 },
     );
   });
 

@@ -19,7 +19,7 @@ it('is what JSON.stringify writes, however long the parts are', async () => {
       const expected = { items: texts.map((each) => ({ value: each, encoding: 'utf8' })), more: [null, 1] };
       expect(await response.text()).toBe(JSON.stringify(expected));
     }),
-    { numRuns: 30, seed: 3 },
+    { numRuns: 30 },
   );
 });
 

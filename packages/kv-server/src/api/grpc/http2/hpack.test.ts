@@ -74,7 +74,7 @@ describe('headers', () => {
       fc.property(fc.array(fc.record({ name: text, value: text })), (headers) => {
         expect(new HeaderDecoder(Infinity).decode(encodeHeaders(headers))).toEqual(headers);
       }),
-      { seed: 2, numRuns: 200 },
+      { numRuns: 200 },
     );
   });
 
@@ -87,7 +87,7 @@ describe('headers', () => {
           expect(error).toBeInstanceOf(Http2Error);
         }
       }),
-      { seed: 3, numRuns: 2_000 },
+      { numRuns: 2_000 },
     );
   });
 
