@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 
 import { until } from '@seaworthy/test-support';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { RateLimiter } from '../../admission/rate-limiter.ts';
 import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
@@ -29,6 +29,8 @@ import { systemClock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 
 const text = new MessageType({ text: bytes(1) });
+/** A copy, so that a test can stop the time of the API alone. */
+const clock = { ...systemClock };
 const violations: Http2Code[] = [];
 const internal: unknown[] = [];
 const UNWRITABLE = { text: null as unknown as Uint8Array };
@@ -112,7 +114,7 @@ beforeEach(async () => {
   apis = await openApis({ grpc });
   later.door = new GrpcApi({
     service: apis.service,
-    clock: systemClock,
+    clock,
     methods,
     onViolation: (_, { code }) => violations.push(code),
     onInternal: (error) => internal.push(error),
@@ -415,6 +417,9 @@ describe('whoever breaks a rule', () => {
       ),
     ],
   ])('with %s hears so and is disconnected', async (_, code, sent) => {
+    // The limit counts frames per second, and a busy machine takes longer than that to read them.
+    const stopped = vi.spyOn(clock, 'monotonicNow').mockReturnValue(systemClock.monotonicNow());
+    onTestFinished(() => stopped.mockRestore());
     const rude = new Rude();
     rude.socket.write(sent);
     await until('the connection to end', () => rude.isOver);
