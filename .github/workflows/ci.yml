@@ -1,13 +1,18 @@
+# The checks are listed once, in .ci/run, which also runs on a developer's machine.
 name: ci
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -18,15 +23,17 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      - run: npm ci
-      - run: npm run build
-      - run: npm run lint
-      - run: npm test
-      - run: bash tools/compose-check.sh
-      - run: npx nx run chaos:test --env docker
-      - run: npx nx run chaos:test --env docker --operators --nodes 3 --nemesis partition-one,kill,pause
+      # .ci/run takes the control plane of Kubernetes from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/run
+        env:
+          CI_SUDO: 1
+          CI_REQUIRE_PROGRAMS: 1
+          CI_LOGS: ${{ github.workspace }}/store/ci-logs
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: chaos-report-node-${{ matrix.node }}
+          name: reports-node-${{ matrix.node }}
           path: store
