@@ -43,8 +43,8 @@ export async function bundle({ packages, entry, outfile, bug }: BundleOptions): 
 function planting(packages: string, { id, edits }: Bug, planted: Set<string>): Plugin {
   return {
     name: `planted ${id}`,
-    setup: ({ onLoad }) => {
-      onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+    setup: (plugin) => {
+      plugin.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
         const here = edits.filter(({ file }) => path === join(packages, ...file.split('/')));
         const [first] = here;
         if (first === undefined) return undefined;

@@ -17,7 +17,10 @@ const IDS = 64;
 
 interface ManyWay {
   readonly name: string;
-  decide(spec: AnySpec, operations: readonly AnyOperation[]): Promise<CheckResult<unknown, unknown>>;
+  readonly decide: (
+    spec: AnySpec,
+    operations: readonly AnyOperation[],
+  ) => Promise<CheckResult<unknown, unknown>>;
 }
 
 const all = { explain: false, stopOnInvalid: false } as const;

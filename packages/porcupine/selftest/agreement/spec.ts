@@ -10,9 +10,9 @@ export interface Draw {
   /** A number from 0 to 1 that is the same for a whole history: clients have habits. */
   readonly habit: number;
   /** Something to write: in some histories always another number, in others one of a few. */
-  fresh(): number;
+  readonly fresh: () => number;
   /** Something that may have been written. */
-  seen(): number;
+  readonly seen: () => number;
 }
 
 /**

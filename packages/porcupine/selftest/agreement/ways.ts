@@ -44,7 +44,7 @@ function pick<S, I, O>(
   hints: ModelHints<S, I, O>,
   names: readonly (keyof ModelHints<never, never, never>)[],
 ): ModelHints<S, I, O> {
-  return Object.fromEntries(names.map((name) => [name, hints[name]]));
+  return Object.fromEntries(names.map((name) => [name, Reflect.get(hints, name)]));
 }
 
 export const ways: readonly Way[] = [

@@ -98,8 +98,8 @@ function planting(src: string, bug: Bug, planted: string[]): Plugin {
   const place = join(src, ...bug.edit.file.split('/'));
   return {
     name: `planted ${bug.id}`,
-    setup({ onLoad }) {
-      onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+    setup(plugin) {
+      plugin.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
         if (path !== place) return undefined;
         planted.push(path);
         return { contents: plant(await readFile(path, 'utf8'), bug), loader: 'ts' };
