@@ -1,10 +1,9 @@
-import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 
+import { TestProcess } from '@seaworthy/test-support';
 import { it } from 'vitest';
 
 import type { FaultKind, Results, Verdict } from '../index.ts';
@@ -14,6 +13,9 @@ interface Example {
   readonly verdicts: readonly Verdict[];
   readonly kinds: readonly FaultKind[];
 }
+
+/** A run takes about a minute, and may pass its limit by three on a busy machine. */
+const RUN_MS = 300_000;
 
 const COMMON: readonly FaultKind[] = [
   'partition-leader',
@@ -47,8 +49,9 @@ for (const { name, verdicts, kinds } of EXAMPLES) {
       const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-example-'));
       onTestFinished(() => rm(cwd, { recursive: true }));
       const example = fileURLToPath(new URL(`../../examples/${name}.mjs`, import.meta.url));
-      const { stdout, stderr } = spawn(process.execPath, [example], { cwd });
-      const [summary, errors] = await Promise.all([text(stdout), text(stderr)]);
+      const run = new TestProcess(process.execPath, [example], { cwd });
+      await run.exited({ timeoutMs: RUN_MS });
+      const { stdout: summary, stderr: errors } = run;
       skip(errors.includes('is missing. On Debian: apt-get install'), errors);
       expect(summary, errors).toContain('Report:');
 
@@ -60,5 +63,6 @@ for (const { name, verdicts, kinds } of EXAMPLES) {
         expect(fault?.evidence ?? 'none', `${kind}${summary}`).toMatch(evidenceOf(kind));
       }
     },
+    RUN_MS + 60_000,
   );
 }

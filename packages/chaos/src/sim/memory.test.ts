@@ -27,6 +27,5 @@ it('keeps no run in memory but the last', async () => {
   await until('both runs to be collected', kept, {
     accept: (each) => !each.includes(true),
     intervalMs: 50,
-    timeoutMs: 45_000,
   });
-}, 120_000);
+});

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { until } from '@seaworthy/test-support';
+import { until, withDeadline } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import type { ClockSetting } from '../environment.ts';
@@ -242,7 +242,7 @@ describe('a program with the shim preloaded', () => {
       env: { ...process.env, ...shimEnvironment(file, CLOCK_SHIM) },
       execArgv: [],
     });
-    await once(child, 'message');
+    await withDeadline('the program to start', once(child, 'message'));
   });
   afterEach(() => set(HOST_CLOCK));
   afterAll(async () => {
@@ -253,7 +253,7 @@ describe('a program with the shim preloaded', () => {
   const send = async <T>(question: string): Promise<T> => {
     const answer = once(child, 'message') as Promise<[T]>;
     child.send(question);
-    return (await answer)[0];
+    return (await withDeadline(`the answer to "${question}"`, answer))[0];
   };
   const offset = async (): Promise<number> => (await send<Shown>('clocks')).wall - Date.now();
   const set = async (setting: ClockSetting): Promise<void> => {

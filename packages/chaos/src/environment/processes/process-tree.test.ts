@@ -1,6 +1,4 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-
+import { TestProcess } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { parsePs } from './process-table.ts';
@@ -9,14 +7,13 @@ import { ProcessTree } from './process-tree.ts';
 it.skipIf(process.platform === 'win32')(
   'a process that reuses the id of a member is not signalled',
   async () => {
-    const outsider = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
-    onTestFinished(() => void outsider.kill('SIGKILL'));
-    const { members } = ProcessTree.of(outsider.pid as number).record;
+    const outsider = new TestProcess('sleep', ['600'], { detached: true, stdio: 'ignore' });
+    onTestFinished(() => void outsider.child.kill('SIGKILL'));
+    const { members } = ProcessTree.of(outsider.child.pid as number).record;
     expect(members).toHaveLength(1);
     const earlier = members.map(({ pid, started }) => ({ pid, started: started - 1 }));
     expect(new ProcessTree({ since: 0, members: earlier }).killNow()).toBe(false);
-    outsider.kill('SIGTERM');
-    expect(await once(outsider, 'exit')).toEqual([null, 'SIGTERM']);
+    expect([await outsider.stop('SIGTERM'), outsider.child.signalCode]).toEqual([null, 'SIGTERM']);
   },
 );
 

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { format } from 'node:util';
 import { compileFunction } from 'node:vm';
 
 import { connect } from '@seaworthy/client';
-import { freePort, ManualPage, programArgs, withDeadline } from '@seaworthy/test-support';
+import { freePort, ManualPage, programArgs, TestProcess } from '@seaworthy/test-support';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 
@@ -25,18 +25,16 @@ npx() { shift; node ${CLIENT.map((word) => `'${word}'`).join(' ')} "$@"; }`;
 /** Runs a command until it ends, or has printed as much as `expected`. */
 async function outputOf(command: string, expected: string, endpoint: string): Promise<string> {
   const script = `${PRELUDE}\n${command.replace(/^curl /, 'exec curl -s ')}`;
-  const shell = spawn('bash', ['-c', script], { env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint } });
-  let output = '';
-  shell.stdout.on('data', (piece: Buffer) => {
-    output += piece.toString();
-    // A watch has no end.
-    if (command.startsWith('curl -N') && output.trim().length >= expected.length) shell.kill();
+  const shell = new TestProcess('bash', ['-c', script], {
+    env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint },
   });
-  await withDeadline(
-    `the end of: ${command}`,
-    new Promise((resolve) => shell.once('close', resolve)),
-  ).finally(() => shell.kill());
-  return output.trim();
+  // A watch has no end.
+  if (command.startsWith('curl -N')) {
+    await shell
+      .until('the events', ({ stdout }) => stdout.trim().length >= expected.length)
+      .finally(() => shell.stop());
+  } else await shell.exited();
+  return shell.stdout.trim();
 }
 
 /** The time that a new lease has left can be rounded down. */
