@@ -5,7 +5,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 import { compiledCode } from './compiled-code.ts';
-import { alias, longTimeouts, timeouts } from './vitest.ts';
+import { alias, longTimeouts, setupFiles, timeouts } from './vitest.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const cores = availableParallelism();
@@ -27,7 +27,7 @@ function named(name: string): string[] {
 }
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {
-  return { root, plugins: [compiledCode()], resolve: { alias }, test };
+  return { root, plugins: [compiledCode()], resolve: { alias }, test: { setupFiles, ...test } };
 }
 
 /** All tests of the repository, run against the build: `x.test.ts` is in the first tier, `x.KIND.test.ts` in the second. */

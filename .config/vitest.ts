@@ -12,6 +12,8 @@ export const alias = [
   { find: /^fast-check$/, replacement: fileURLToPath(new URL('./seeded-fast-check.ts', import.meta.url)) },
 ];
 
+export const setupFiles = [fileURLToPath(new URL('./equal-bytes.ts', import.meta.url))];
+
 /**
  * Ends a test that hangs. It is longer than the deadline of `until`, whose message says more, and leaves a test of 25 seconds
  * enough time on a busy machine. A longer test names its own timeout.
@@ -26,6 +28,6 @@ export function vitestConfig(test: TestConfig = {}): ViteUserConfig {
   return defineConfig({
     resolve: { conditions, alias },
     ssr: { resolve: { conditions } },
-    test: { include: ['{src,selftest}/**/*.test.ts'], ...timeouts, ...test },
+    test: { include: ['{src,selftest}/**/*.test.ts'], setupFiles, ...timeouts, ...test },
   });
 }

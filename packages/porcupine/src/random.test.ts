@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable } from './brute-force.test.support.ts';
 import { randomHistory } from './random-history.test.support.ts';
@@ -11,7 +12,7 @@ import { register } from './models/register/register.ts';
 import type { CellInput, CellOutput, CellState } from './values/cell.ts';
 import type { Operation } from './operation.ts';
 
-const HISTORIES = 10_000;
+const HISTORIES = share(10_000);
 
 type CellModel = Model<CellState, CellInput, CellOutput>;
 
@@ -128,7 +129,7 @@ describe('random histories against every order there is', () => {
 describe('longer random histories', () => {
   it('come to the same with hints and without', () => {
     let valid = 0;
-    const histories = 400;
+    const histories = share(400);
     for (let seed = 1; seed <= histories; seed++) {
       const functions = ['read', 'read', 'write', 'append', 'delete', 'cas'] as const;
       const shape = { ...base, functions, operations: 100, crashes: 0.03, lies: 0.02 };

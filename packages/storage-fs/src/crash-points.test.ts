@@ -1,15 +1,16 @@
 import { writeSync } from 'node:fs';
 
+import { share } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { exploreCrashes } from './testing/crash-points.test.support.ts';
 
 /** How many states to try at least; the target `crash-points` asks for more. */
-const STATES = Number(process.env['SEAWORTHY_CRASH_STATES'] ?? 5_000);
+const STATES = Number(process.env['SEAWORTHY_CRASH_STATES'] ?? share(5_000));
 /** Up to so many subsets at one point, all of them are tried. */
 const SUBSETS = STATES > 5_000 ? 64 : 8;
 /** A state takes about 5 ms. */
-const TIMEOUT_MS = STATES * 60;
+const TIMEOUT_MS = 120_000 + STATES * 30;
 
 it(
   'keeps what it acknowledged and invents nothing, after whichever call the power goes, whatever of the rest survives',

@@ -1,3 +1,4 @@
+import { shareOf } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import type { Storage } from './storage.ts';
@@ -64,7 +65,7 @@ async function live(seed: number): Promise<HardLife> {
 }
 
 describe('storage under crashes', () => {
-  it.each(Array.from({ length: 20 }, (_, group) => group))(
+  it.each(shareOf(Array.from({ length: 20 }, (_, group) => group)))(
     'keeps what it acknowledged and invents nothing (seeds %i00 and on)',
     async (group) => {
       let ambiguous = 0;

@@ -1,6 +1,7 @@
 import { writeSync } from 'node:fs';
 
 import { SeededRandom } from '@seaworthy/core/testing';
+import { share, sweepStep } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { smallDirectory, Tally } from './testing/harmed-directory.test.support.ts';
@@ -39,7 +40,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
     async () => {
       const random = new SeededRandom(3);
       const sound = await smallDirectory(end);
-      const tally = await Tally.of(sound);
+      const tally = await Tally.of(sound, sweepStep());
       for (const path of sound.files()) {
         const { byteLength } = sound.contents(path);
         for (let at = 0; at < byteLength; at += ALL || at < 600 ? 1 : 1 + random.below(8)) {
@@ -49,12 +50,12 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
         }
       }
       report(`bits flipped, ${end}`, tally);
-      expect(tally.count('corrupt_log')).toBeGreaterThan(1000);
-      expect(tally.count('corrupt_snapshot')).toBeGreaterThan(500);
-      expect(tally.count('corrupt_identity')).toBeGreaterThan(30);
-      expect(tally.count('unknown_format')).toBeGreaterThan(2);
+      expect(tally.count('corrupt_log')).toBeGreaterThan(share(1000));
+      expect(tally.count('corrupt_snapshot')).toBeGreaterThan(share(500));
+      expect(tally.count('corrupt_identity')).toBeGreaterThan(share(30));
+      expect(tally.count('unknown_format')).toBeGreaterThan(share(2));
       // The unused ends of the segments, one of the two halves of the watermark, and the last mark.
-      expect(tally.count('harmless')).toBeGreaterThan(100);
+      expect(tally.count('harmless')).toBeGreaterThan(share(100));
     },
     TIMEOUT_MS,
   );
@@ -64,7 +65,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
     async () => {
       const random = new SeededRandom(4);
       const sound = await smallDirectory(end);
-      const tally = await Tally.of(sound);
+      const tally = await Tally.of(sound, sweepStep());
       for (const path of sound.files()) {
         await tally.try(`${path} removed`, (disk) => disk.remove(path));
         const bytes = sound.contents(path);
@@ -72,7 +73,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
           await tally.try(`${path} cut to ${length} bytes`, (disk) => disk.put(path, bytes.slice(0, length)));
       }
       report(`files removed and cut off, ${end}`, tally);
-      expect(tally.count('corrupt_log')).toBeGreaterThan(500);
+      expect(tally.count('corrupt_log')).toBeGreaterThan(share(500));
     },
     TIMEOUT_MS,
   );
@@ -81,7 +82,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
     'is found out, or none the worse, with any two sectors exchanged, one lost, or one put over another',
     async () => {
       const sound = await smallDirectory(end);
-      const tally = await Tally.of(sound);
+      const tally = await Tally.of(sound, sweepStep());
       const places = [...placesOf(sound)];
       for (const [index, [path, at]] of places.entries()) {
         await tally.try(`${at} of ${path} lost`, (disk) =>
@@ -99,7 +100,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
         }
       }
       report(`sectors exchanged, lost and doubled, ${end}`, tally);
-      expect(tally.count('corrupt_log')).toBeGreaterThan(500);
+      expect(tally.count('corrupt_log')).toBeGreaterThan(share(500));
     },
     TIMEOUT_MS,
   );

@@ -1,3 +1,4 @@
+import { shareOf } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import type { Plan } from './plan.ts';
@@ -215,7 +216,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
 ];
 
 describe('the simulation finds no more that', () => {
-  it.each(FOUND)('%s', async (_what, seed, plan) => {
+  it.each(shareOf(FOUND))('%s', async (_what, seed, plan) => {
     const { violation } = await simulate(choosePlan(seed, plan));
     expect(violation).toBeNull();
   });

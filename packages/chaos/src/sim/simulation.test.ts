@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { programArgs, TestProcess } from '@seaworthy/test-support';
+import { programArgs, share, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { WorkerPool } from './pool/worker-pool.ts';
@@ -14,7 +14,8 @@ import { simulate } from './world/simulate.ts';
 
 const PACKAGE = fileURLToPath(new URL('../..', import.meta.url));
 const CLI = programArgs(new URL('../cli.ts', import.meta.url));
-const SEEDS = [3, 4, 5, 6];
+/** At least two, so that two workers have a seed each. */
+const SEEDS = [3, 4, 5, 6].slice(0, Math.max(2, share(4)));
 const DURATION_MS = 8_000;
 
 let store: string;
@@ -37,7 +38,7 @@ async function seaworthyChaos(...args: string[]): Promise<{ code: number | null;
 describe('a simulation', { timeout: 400_000 }, () => {
   it('finds nothing wrong with the system, over a few dozen seeds', async () => {
     const results = await runSeeds({
-      what: { first: 1, last: 30 },
+      what: { first: 1, last: share(30) },
       overrides: { durationMs: 12_000 },
       folder: null,
       shrinkRuns: 0,

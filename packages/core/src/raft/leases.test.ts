@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { leaseMs } from '../node/settings.ts';
@@ -7,7 +8,7 @@ import { SeededRandom } from '../testing/seeded-random.ts';
 import { DriftingClocks } from './drifting-clocks.test.support.ts';
 import type { NodeId } from './types.ts';
 
-const SEEDS = Number(process.env['SEAWORTHY_LEASE_SEEDS'] ?? 40);
+const SEEDS = Number(process.env['SEAWORTHY_LEASE_SEEDS'] ?? share(40));
 const STEPS = 1_000;
 const STEP_MS = 0.1;
 const TICK_MS = 1;

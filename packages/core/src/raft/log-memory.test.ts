@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+
 import { describe, expect, it } from 'vitest';
 
 import { beat, ledByN1, peerOf } from '../testing/stage.ts';
@@ -104,10 +106,11 @@ function compareWithWhole(seed: number): void {
       whole.base,
       { index: whole.last.index, term: whole.last.term },
     ]);
+    // `expect` would take most of the time of this loop.
     for (let index = whole.base.index - 1; index <= whole.last.index + 1; index++) {
-      expect(tail.termAt(index), `seed ${seed}, entry ${index}`).toBe(whole.termAt(index));
+      assert.equal(tail.termAt(index), whole.termAt(index), `seed ${seed}, entry ${index}`);
       const limit = term(random.below(whole.last.term + 2));
-      expect(tail.lastIndexOfTermAtMost(index, limit)).toEqual(whole.lastIndexOfTermAtMost(index, limit));
+      assert.deepEqual(tail.lastIndexOfTermAtMost(index, limit), whole.lastIndexOfTermAtMost(index, limit));
     }
     const held = [...Array(whole.last.index - tail.lastOutOfMemory).keys()].map(
       (offset) => whole.slice(tail.lastOutOfMemory + 1 + offset, whole.last.index, 0)[0] as Entry,

@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { isJoint, membersOf } from './configuration.ts';
@@ -10,7 +11,7 @@ import type { ScriptedNode } from '../testing/scripted-node.ts';
 import { SeededRandom } from '../testing/seeded-random.ts';
 import { describeEffect } from '../testing/describe.ts';
 
-const SEEDS = Number(process.env['SEAWORTHY_SEEDS'] ?? 500);
+const SEEDS = Number(process.env['SEAWORTHY_SEEDS'] ?? share(500));
 const STEPS = 1_500;
 const ELECTION_TICKS = 4;
 const TICK_MS = 1;

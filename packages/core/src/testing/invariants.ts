@@ -1,10 +1,11 @@
-import { invariant } from '../raft/invariant.ts';
+import { invariant, InvariantError } from '../raft/invariant.ts';
 import type { Entry, NodeId, Term } from '../raft/types.ts';
 import type { ScriptedNode } from './scripted-node.ts';
 
 /**
  * Watches a scripted cluster for Raft's five properties (Raft figure 3), the order of its indices and their growth.
- * Every check throws `InvariantError` at the first step that breaks it.
+ * Every check throws `InvariantError` at the first step that breaks it. Loops over entries throw it themselves: building a
+ * message for `invariant` at every entry would take most of a test's time.
  */
 export class Invariants {
   readonly #leaders = new Map<Term, NodeId>();
@@ -86,9 +87,8 @@ export class Invariants {
       if (known === undefined) {
         this.#committed.push(entry);
         this.#committedIn.push(view.term);
-      } else
-        invariant(
-          known.term === entry.term && known.index === entry.index,
+      } else if (known.term !== entry.term || known.index !== entry.index)
+        throw new InvariantError(
           `state machine safety: ${id} applied ${entry.term}/${entry.index} where ${known.term}/${known.index} was applied`,
         );
     }
@@ -101,10 +101,10 @@ export class Invariants {
     for (const [offset, entry] of this.#committed.entries()) {
       const committedIn = this.#committedIn[offset] ?? view.term;
       if (committedIn >= view.term || entry.index < view.firstStored) continue;
-      invariant(
-        node.termAt(entry.index) === entry.term,
-        `leader completeness: ${node.id}, leader of term ${view.term}, lacks the committed entry ${entry.term}/${entry.index}`,
-      );
+      if (node.termAt(entry.index) !== entry.term)
+        throw new InvariantError(
+          `leader completeness: ${node.id}, leader of term ${view.term}, lacks the committed entry ${entry.term}/${entry.index}`,
+        );
     }
   }
 }
@@ -115,10 +115,10 @@ function logMatching(one: ScriptedNode, other: ScriptedNode): void {
   let agreed = false;
   for (let index = Math.min(one.view.last, other.view.last); index >= first; index--) {
     const same = one.termAt(index) === other.termAt(index);
-    invariant(
-      same || !agreed,
-      `log matching: ${one.id} and ${other.id} agree after index ${index}, not at it`,
-    );
+    if (agreed && !same)
+      throw new InvariantError(
+        `log matching: ${one.id} and ${other.id} agree after index ${index}, not at it`,
+      );
     agreed ||= same;
   }
 }

@@ -1,7 +1,7 @@
 import type { RaftConfig } from '../raft/config.ts';
 import type { Effect, GiveEntriesEffect, LoadEntriesEffect, PersistEffect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
-import { invariant } from '../raft/invariant.ts';
+import { invariant, InvariantError } from '../raft/invariant.ts';
 import { RaftLog } from '../raft/log.ts';
 import type { Message } from '../raft/message.ts';
 import { Raft, type RaftView } from '../raft/raft.ts';
@@ -91,7 +91,7 @@ export class ScriptedNode {
   }
 
   get #running(): Raft {
-    invariant(this.#raft !== null, `${this.id} is down`);
+    if (this.#raft === null) throw new InvariantError(`${this.id} is down`);
     return this.#raft;
   }
 

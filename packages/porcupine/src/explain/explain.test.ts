@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable, isOrderableWithFree } from '../brute-force.test.support.ts';
 import { randomHistory } from '../random-history.test.support.ts';
@@ -27,7 +28,7 @@ describe('explanations of random histories', () => {
     it(`are sound and minimal for ${name}`, () => {
       const sizes: number[] = [];
       const kinds = new Set<string>();
-      for (let seed = 1; seed <= 3_000; seed++) {
+      for (let seed = 1; seed <= share(3_000); seed++) {
         const operations = randomHistory(new Rng(seed), shape);
         const [partition] = check(operations, kv).partitions;
         if (partition?.verdict !== 'invalid') continue;
@@ -53,7 +54,7 @@ describe('explanations of random histories', () => {
         sizes.push(bound.length);
         kinds.add(explanation.kind);
       }
-      expect(sizes.length).toBeGreaterThan(500);
+      expect(sizes.length).toBeGreaterThan(share(500));
       expect(Math.max(...sizes)).toBeGreaterThan(2);
       expect(kinds.size).toBeGreaterThan(3);
     });
@@ -63,7 +64,7 @@ describe('explanations of random histories', () => {
 describe('the longest partial linearization', () => {
   it('is a legal order that ends where nothing can follow', () => {
     let seen = 0;
-    for (let seed = 1; seed <= 2_000; seed++) {
+    for (let seed = 1; seed <= share(2_000); seed++) {
       const operations = randomHistory(new Rng(seed), { ...base, functions: ['read', 'write', 'cas'] });
       const [partition] = check(operations, kv, { explain: false }).partitions;
       if (partition?.longestPartial === undefined) continue;
@@ -84,7 +85,7 @@ describe('the longest partial linearization', () => {
         expect(kv.step(state, input, output), `seed ${seed}: ${id}`).toBe(ILLEGAL);
       }
     }
-    expect(seen).toBeGreaterThan(300);
+    expect(seen).toBeGreaterThan(share(300));
   });
 });
 

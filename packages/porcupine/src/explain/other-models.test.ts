@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable, isOrderableWithFree } from '../brute-force.test.support.ts';
 import { Rng } from '../rng.test.support.ts';
@@ -19,7 +20,7 @@ const shape = { processes: 4, operations: 8, crashes: 0.1, lies: 0.15, shifts: 0
 function expectExplained<S, I, O>(subject: Subject<S, I, O>): void {
   const { model } = subject;
   let explained = 0;
-  for (let seed = 1; seed <= 1_500; seed++) {
+  for (let seed = 1; seed <= share(1_500); seed++) {
     const operations = randomOperations(new Rng(seed), subject, shape);
     const invalid = check(operations, model).partitions.find(({ verdict }) => verdict === 'invalid');
     if (invalid === undefined) continue;
@@ -56,7 +57,7 @@ function expectExplained<S, I, O>(subject: Subject<S, I, O>): void {
     expect(isLinearizable(model, truncate(model, invalid.operations, end)), `seed ${seed}`).toBe(false);
     explained += 1;
   }
-  expect(explained).toBeGreaterThan(300);
+  expect(explained).toBeGreaterThan(share(300));
 }
 
 describe('explanations of random histories are sound and minimal, with the longest prefix', () => {

@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { isLinearizable } from '../brute-force.test.support.ts';
 import { randomHistory } from '../random-history.test.support.ts';
@@ -12,7 +13,7 @@ const shape = { keys: 1, processes: 4, operations: 9, values: 3, crashes: 0.15, 
 describe('the longest linearizable prefix', () => {
   it('is linearizable, in the order that is told, and is not with one more return', () => {
     let seen = 0;
-    for (let seed = 1; seed <= 2_000; seed++) {
+    for (let seed = 1; seed <= share(2_000); seed++) {
       const functions = ['read', 'write', 'append', 'cas'] as const;
       const operations = randomHistory(new Rng(seed), { ...shape, functions });
       const [partition] = check(operations, kv).partitions;
@@ -37,6 +38,6 @@ describe('the longest linearizable prefix', () => {
       expect(returned.filter(({ id }) => rest.has(id))).toEqual([]);
       expect(prefix.state).toBe(kv.describeState?.(state));
     }
-    expect(seen).toBeGreaterThan(300);
+    expect(seen).toBeGreaterThan(share(300));
   });
 });

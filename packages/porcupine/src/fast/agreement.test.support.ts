@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+
 import { expect } from 'vitest';
 import { isLinearizable } from '../brute-force.test.support.ts';
 import { Rng } from '../rng.test.support.ts';
@@ -44,9 +46,9 @@ export function expectAgreementOn<S, I, O>(
     const found = finish(path.decide(operations));
     if (found === undefined) continue;
     const expected = isLinearizable(model, operations);
-    expect(found.verdict, `seed ${seed}`).toBe(expected ? 'valid' : 'invalid');
+    assert.equal(found.verdict, expected ? 'valid' : 'invalid', `seed ${seed}`);
     const searched = check(operations, model, { fastPaths: false, explain: false });
-    expect(searched.verdict, `search of seed ${seed}`).toBe(expected ? 'valid' : 'invalid');
+    assert.equal(searched.verdict, expected ? 'valid' : 'invalid', `search of seed ${seed}`);
     tally.decided += 1;
     if (found.verdict === 'valid') {
       tally.valid += 1;
@@ -66,8 +68,8 @@ function expectWitness<S, I, O>(
   seed: number,
 ): void {
   const ids = witness.map(({ id }) => id);
-  expect(new Set(ids).size, `seed ${seed}`).toBe(ids.length);
-  if (isCore !== true) expect(isLinearizable(model, witness), `witness of seed ${seed}`).toBe(false);
+  assert.equal(new Set(ids).size, ids.length, `seed ${seed}`);
+  if (isCore !== true) assert.equal(isLinearizable(model, witness), false, `witness of seed ${seed}`);
   if (seed % 10 !== 0) return;
   if (isCore === true) {
     expect(isOrderable(model, operations, ids), `core of seed ${seed}`).toBe(false);

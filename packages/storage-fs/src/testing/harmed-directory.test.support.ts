@@ -55,14 +55,18 @@ export class Tally {
   readonly #sound: SimulatedFileSystem;
   readonly #expected: string;
   readonly #outcomes = new Map<string, number>();
+  readonly #step: number;
+  #offered = 0;
 
-  private constructor(sound: SimulatedFileSystem, expected: string) {
+  private constructor(sound: SimulatedFileSystem, expected: string, step: number) {
+    this.#step = step;
     this.#sound = sound;
     this.#expected = expected;
   }
 
-  static async of(sound: SimulatedFileSystem): Promise<Tally> {
-    return new Tally(sound, await describeAll(sound.copy()));
+  /** Tries one harm in `step`. */
+  static async of(sound: SimulatedFileSystem, step = 1): Promise<Tally> {
+    return new Tally(sound, await describeAll(sound.copy()), step);
   }
 
   get total(): number {
@@ -80,6 +84,7 @@ export class Tally {
 
   /** Does harm to a copy; fails unless that is detected, with nothing changed, or does not matter. */
   async try(what: string, harm: (fileSystem: SimulatedFileSystem) => Promise<void> | void): Promise<void> {
+    if (this.#offered++ % this.#step !== 0) return;
     const harmed = this.#sound.copy();
     await harm(harmed);
     const before = harmed.copy();

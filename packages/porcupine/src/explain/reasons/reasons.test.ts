@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+
 import { describe, expect, it } from 'vitest';
 import { isLinearizable } from '../../brute-force.test.support.ts';
 import { Rng } from '../../rng.test.support.ts';
@@ -210,7 +212,7 @@ function expectProofs<S, I, O>(subject: Subject<S, I, O>, share: number): void {
             operations: part.operations,
             failed: [],
           };
-          expect(model.explain?.(violation), `seed ${seed}`).toBeUndefined();
+          assert.equal(model.explain?.(violation), undefined, `seed ${seed}`);
         }
       }
     } else {
