@@ -10,13 +10,18 @@ import { alias, longTimeouts, setupFiles, timeouts } from './vitest.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const cores = availableParallelism();
 
-/** Files that take longest, mostly by waiting for processes. Started last, they would keep the run waiting with idle cores. */
-const LONG =
-  /\/e2e\/|\/(?:cli|simulation|found|run-hostile|own-store|local-environment|balancer|conformance)\.test\./;
+/** The files of the first tier run in this order; those that match nothing come last. */
+const ORDER = [
+  // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
+  /\/packages\/(?:storage-fs|transport-ws|core|client|porcupine)\//,
+  // These wait for processes. Started late, they would end the run with idle cores.
+  /\/e2e\/|\/(?:cli|simulation|feature-run|run-hostile|own-store|local-environment|balancer|bench)\.test\./,
+];
 
-class LongFirst extends BaseSequencer {
+class OrderedSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (LONG.test(moduleId) ? 0 : 1);
+    const rank = ({ moduleId }: TestSpecification): number =>
+      [...ORDER, /./].findIndex((pattern) => pattern.test(moduleId));
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -34,7 +39,7 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
 export default defineConfig({
   root,
   test: {
-    sequence: { sequencer: LongFirst },
+    sequence: { sequencer: OrderedSequencer },
     projects: [
       project({
         name: 'quick',
