@@ -11,7 +11,7 @@ import {
   type Machine,
 } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 let copy: string;
 let newest: string;
 /** A cluster that each test leaves as it found it, but for the last one. */
@@ -22,10 +22,10 @@ let writer: Writer;
 let node: Machine;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
-  copy = join(site.directory, 'copy');
-  newest = join(site.directory, 'newest');
-  nodes = await site.machines('n1', 'n2', 'n3');
+  processCluster = await ProcessCluster.open();
+  copy = join(processCluster.directory, 'copy');
+  newest = join(processCluster.directory, 'newest');
+  nodes = await processCluster.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   for (const each of nodes) each.start(...list);
   writer = new Writer(...nodes);
@@ -34,7 +34,7 @@ beforeAll(async () => {
 beforeEach(async () => {
   node = (await findLeader(...nodes)).followers[0] as Machine;
 });
-afterAll(() => site.close());
+afterAll(() => processCluster.close());
 
 const OUTDATED = /old copy of the directory was restored, or another process uses a copy/;
 
@@ -80,7 +80,7 @@ describe('a copy of the data directory', () => {
   });
 
   it('does not start beside the original, which goes on', async () => {
-    const [twin] = await site.machines(node.name);
+    const [twin] = await processCluster.machines(node.name);
     // With the list as it is, and with one that was adapted.
     const adapted = cluster(...nodes.map((each) => (each === node ? twin : each)));
     for (const flags of [list, adapted, []]) {
@@ -98,7 +98,7 @@ describe('a copy of the data directory', () => {
   });
 
   it('of a node alone does not start beside it, either', async () => {
-    const [alone, twin] = await site.machines('n1', 'n1');
+    const [alone, twin] = await processCluster.machines('n1', 'n1');
     alone.start();
     const client = new Writer(alone, twin);
     await client.write();
@@ -111,7 +111,7 @@ describe('a copy of the data directory', () => {
 
   it('that ran in the place of the original is the node from then on', async () => {
     await node.stop();
-    const [twin] = await site.machines(node.name);
+    const [twin] = await processCluster.machines(node.name);
     await node.copyTo(twin.directory);
     const others = nodes.filter((each) => each !== node);
     twin.start(...cluster(...others, twin));

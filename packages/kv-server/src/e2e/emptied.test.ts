@@ -9,21 +9,21 @@ import {
   type Machine,
 } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 /** A cluster that the tests leave as they found it. */
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
-  nodes = await site.machines('n1', 'n2', 'n3');
+  processCluster = await ProcessCluster.open();
+  nodes = await processCluster.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   writer = new Writer(...nodes);
   for (const node of nodes) node.start(...list);
   await writer.write();
 });
-afterAll(() => site.close());
+afterAll(() => processCluster.close());
 
 describe('a node whose disk was emptied', () => {
   it('does not vote on what it forgot: the only other copy is waited for', async () => {
@@ -117,8 +117,8 @@ describe('a node whose disk was emptied', () => {
   });
 
   it('comes back with another one out of five', async () => {
-    await site.clear();
-    const nodes = await site.machines('n1', 'n2', 'n3', 'n4', 'n5');
+    await processCluster.clear();
+    const nodes = await processCluster.machines('n1', 'n2', 'n3', 'n4', 'n5');
     const [, n2, , n4] = nodes;
     const list = cluster(...nodes);
     for (const node of nodes) node.start(...list);

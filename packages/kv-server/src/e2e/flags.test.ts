@@ -3,17 +3,17 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Writer } from '../testing/background-writer.ts';
 import { cluster, ProcessCluster } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
+  processCluster = await ProcessCluster.open();
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 describe('a node that is started with the wrong --cluster', () => {
   it('goes on as a member when the list is forgotten', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [, , n3] = nodes;
     const list = cluster(...nodes);
     for (const node of nodes) node.start(...list);

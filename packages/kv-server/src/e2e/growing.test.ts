@@ -3,17 +3,17 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Writer } from '../testing/background-writer.ts';
 import { change, cluster, membersOf, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
+  processCluster = await ProcessCluster.open();
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 describe('a cluster that is to grow', () => {
   it('from one node to three by a longer list is told how', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
     n1.start();
@@ -44,7 +44,7 @@ describe('a cluster that is to grow', () => {
   });
 
   it('takes in nodes that are started after they were added', async () => {
-    const [n1, n2, n3, n4] = await site.machines('n1', 'n2', 'n3', 'n4');
+    const [n1, n2, n3, n4] = await processCluster.machines('n1', 'n2', 'n3', 'n4');
     n1.start();
     const writer = new Writer(n1);
     await writer.write();
@@ -79,7 +79,7 @@ describe('a cluster that is to grow', () => {
   });
 
   it('is told what is wrong with an address, and nothing has changed', async () => {
-    const [n1, n2, other] = await site.machines('n1', 'n2', 'n9');
+    const [n1, n2, other] = await processCluster.machines('n1', 'n2', 'n9');
     n1.start();
     const writer = new Writer(n1);
     await writer.write();
@@ -105,7 +105,7 @@ describe('a cluster that is to grow', () => {
     await writer.write();
     await writer.confirm(n1, n2);
     // The same from the other side: the wrong port behind --join.
-    const [n3] = await site.machines('n3');
+    const [n3] = await processCluster.machines('n3');
     n3.start('--join', n1.clients);
     expect(await n3.says(/waits for a member of the cluster/)).toContain(n1.clients);
     await n3.kill();
@@ -123,7 +123,7 @@ describe('a cluster that is to grow', () => {
   });
 
   it('goes on when a newcomer is killed while it catches up, and when it never comes back', async () => {
-    const [n1, n2, n3] = await site.machines('n1', 'n2', 'n3');
+    const [n1, n2, n3] = await processCluster.machines('n1', 'n2', 'n3');
     n1.start();
     const writer = new Writer(n1);
     await writer.write();

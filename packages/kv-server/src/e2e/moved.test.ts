@@ -10,17 +10,17 @@ import {
   untilVoters,
 } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
+  processCluster = await ProcessCluster.open();
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 describe('nodes whose addresses changed', () => {
   it('find each other, one of them with the old list of the others, and all of them with a new one', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
     for (const node of nodes) node.start(...old);
@@ -48,7 +48,7 @@ describe('nodes whose addresses changed', () => {
   });
 
   it('are expected where an operator of etcd says, while they are away', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, , n3] = nodes;
     for (const node of nodes) node.start(...cluster(...nodes));
     const writer = new Writer(...nodes);

@@ -19,28 +19,28 @@ dns.resolveSrv = async () => JSON.parse(await readFile(new URL('records.json', i
 syncBuiltinESMExports();
 `;
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
-  await writeFile(join(site.directory, 'resolver.mjs'), RESOLVER);
+  processCluster = await ProcessCluster.open();
+  await writeFile(join(processCluster.directory, 'resolver.mjs'), RESOLVER);
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 /** From now on the name leads to these machines. */
 async function publish(...machines: readonly Machine[]): Promise<void> {
   const records = machines.map(({ peers }) => ({ name: '127.0.0.1', port: Number(peers.split(':')[1]) }));
-  const file = join(site.directory, 'records.json');
+  const file = join(processCluster.directory, 'records.json');
   await writeFile(`${file}.new`, JSON.stringify(records));
   await rename(`${file}.new`, file);
-  const resolver = pathToFileURL(join(site.directory, 'resolver.mjs'));
+  const resolver = pathToFileURL(join(processCluster.directory, 'resolver.mjs'));
   for (const machine of machines) machine.env = { NODE_OPTIONS: `--import=${resolver.href}` };
 }
 
 describe('nodes under one DNS name, with --expect 3', () => {
   it('form one cluster when five start at once', async () => {
-    const nodes = await site.machines(...FIVE);
+    const nodes = await processCluster.machines(...FIVE);
     await publish(...nodes);
     for (const node of nodes) node.start(...BY_NAME);
     await untilVoters(nodes[0], ...FIVE);
@@ -50,7 +50,7 @@ describe('nodes under one DNS name, with --expect 3', () => {
   });
 
   it('form no second cluster when three of five have lost their disks', async () => {
-    const nodes = await site.machines(...FIVE);
+    const nodes = await processCluster.machines(...FIVE);
     const [first, later] = [nodes.slice(0, 3), nodes.slice(3)];
     await publish(...first);
     for (const node of first) node.start(...BY_NAME);

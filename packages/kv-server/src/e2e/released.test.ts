@@ -14,15 +14,15 @@ import { cluster, ProcessCluster, untilVoters, type Machine } from '../testing/p
 const DATA = new URL('released-0fd5ceb.test.json.gz', import.meta.url);
 const KEYS = 20;
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 let nodes: readonly [Machine, Machine, Machine];
 let writer: Writer;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
+  processCluster = await ProcessCluster.open();
 });
 beforeEach(async () => {
-  nodes = await site.machines('n1', 'n2', 'n3');
+  nodes = await processCluster.machines('n1', 'n2', 'n3');
   writer = new Writer(...nodes);
   for (let count = 0; count < KEYS; count++) writer.recall(`old-${count}`, `value ${count}`);
   const files = JSON.parse(gunzipSync(await readFile(DATA)).toString()) as Record<string, string>;
@@ -36,8 +36,8 @@ beforeEach(async () => {
     }
   }
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 describe('data of release 0fd5ceb', () => {
   it('is taken over with the list that it had, and keeps its members without one', async () => {
@@ -74,7 +74,7 @@ describe('data of release 0fd5ceb', () => {
   });
 
   it('is taken over with a list of one node too many, which then is one', async () => {
-    const [n4] = await site.machines('n4');
+    const [n4] = await processCluster.machines('n4');
     const list = cluster(...nodes, n4);
     for (const node of nodes) node.start(...list);
     await writer.write();

@@ -11,20 +11,20 @@ import {
   type Machine,
 } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
-  nodes = await site.machines('n1', 'n2', 'n3');
+  processCluster = await ProcessCluster.open();
+  nodes = await processCluster.machines('n1', 'n2', 'n3');
   list = cluster(...nodes);
   writer = new Writer(...nodes);
   for (const node of nodes) node.start(...list);
   await writer.write();
 });
-afterAll(() => site.close());
+afterAll(() => processCluster.close());
 
 describe('a member that is removed', () => {
   it('stops, and says so when it is started again, also if it led while clients wrote', async () => {

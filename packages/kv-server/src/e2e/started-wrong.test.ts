@@ -11,17 +11,17 @@ import {
   untilVoters,
 } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
+  processCluster = await ProcessCluster.open();
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 describe('nodes that are started', () => {
   it('without --cluster go on as the members that they are', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [, , n3] = nodes;
     const list = cluster(...nodes);
     for (const node of nodes) node.start(...list);
@@ -46,7 +46,7 @@ describe('nodes that are started', () => {
   });
 
   it('without --cluster from the beginning are clusters of their own, which nothing mixes up', async () => {
-    const nodes = await site.machines('n1', 'n2');
+    const nodes = await processCluster.machines('n1', 'n2');
     const [n1, n2] = nodes;
     const writers = nodes.map((node) => new Writer(node)) as [Writer, Writer];
     for (const node of nodes) node.start();
@@ -68,7 +68,7 @@ describe('nodes that are started', () => {
   });
 
   it('elsewhere than the list leads the others to say so', async () => {
-    const [n1, n2] = await site.machines('n1', 'n2');
+    const [n1, n2] = await processCluster.machines('n1', 'n2');
     n2.start('--cluster', `n1=${n1.peers},n2=127.0.0.1:1`);
     expect(await n2.says(/advertises 127\.0\.0\.1:1 to the other nodes, but listens on port/)).toContain(
       n2.peers.split(':')[1],
@@ -76,7 +76,7 @@ describe('nodes that are started', () => {
   });
 
   it('in the wrong order, far apart, begin one cluster once all are there', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
     n3.start(...list);
@@ -95,13 +95,13 @@ describe('nodes that are started', () => {
   });
 
   it('under one name: the second is refused, and the first keeps its place', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2] = nodes;
     const list = cluster(...nodes);
     for (const node of nodes) node.start(...list);
     const writer = new Writer(...nodes);
     await writer.write();
-    const [twin] = await site.machines('n2');
+    const [twin] = await processCluster.machines('n2');
     twin.start('--join', n1.peers);
     expect(await twin.refusal()).toMatch(
       /n2 is already a running member at .*; give the new node another --node-id/,
@@ -117,9 +117,9 @@ describe('nodes that are started', () => {
   });
 
   it('under one name before the cluster is born: it is not born before each has its own', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n2');
+    const nodes = await processCluster.machines('n1', 'n2', 'n2');
     const [n1, n2, twin] = nodes;
-    const [n3] = await site.machines('n3');
+    const [n3] = await processCluster.machines('n3');
     // The third was copied from the second, and its --node-id forgotten.
     const list = ['--cluster', `n1=${n1.peers},n2=${n2.peers},n3=${twin.peers}`];
     for (const node of nodes) node.start(...list);
@@ -135,13 +135,13 @@ describe('nodes that are started', () => {
   });
 
   it('half of them with the list from before the cluster grew', async () => {
-    const nodes = await site.machines('n1', 'n2', 'n3');
+    const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
     for (const node of nodes) node.start(...old);
     const writer = new Writer(...nodes);
     await writer.write();
-    const [n4, n5] = await site.machines('n4', 'n5');
+    const [n4, n5] = await processCluster.machines('n4', 'n5');
     for (const node of [n4, n5]) node.start('--join', n1.peers);
     await untilVoters(n4, 'n1', 'n2', 'n3', 'n4', 'n5');
     const all = [...nodes, n4, n5];

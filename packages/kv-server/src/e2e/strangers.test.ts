@@ -3,18 +3,18 @@ import { afterAll, afterEach, beforeAll, describe, it } from 'vitest';
 import { Writer } from '../testing/background-writer.ts';
 import { cluster, ProcessCluster, untilVoters } from '../testing/process-cluster.ts';
 
-let site: ProcessCluster;
+let processCluster: ProcessCluster;
 
 beforeAll(async () => {
-  site = await ProcessCluster.open();
+  processCluster = await ProcessCluster.open();
 });
-afterEach(() => site.clear());
-afterAll(() => site.close());
+afterEach(() => processCluster.clear());
+afterAll(() => processCluster.close());
 
 describe('two clusters that were born apart', () => {
   it('stay apart when a node of one takes the address of a node of the other', async () => {
-    const here = await site.machines('n1', 'n2', 'n3');
-    const there = await site.machines('n1', 'n2', 'n3');
+    const here = await processCluster.machines('n1', 'n2', 'n3');
+    const there = await processCluster.machines('n1', 'n2', 'n3');
     const [lists, writers] = [
       [cluster(...here), cluster(...there)],
       [new Writer(...here), new Writer(...there)],

@@ -40,7 +40,7 @@ export class NodeMonitor {
   /** Set while what is stored is read again now and then. */
   scrubber: Scrubber | null = null;
   /** Set where the node's place in its cluster is known from its data. */
-  membership: Pick<Membership, 'isCaughtUp' | 'waitsFor' | 'place' | 'requestReport'> | null = null;
+  membership: Pick<Membership, 'isCaughtUp' | 'waitsFor' | 'memberIdentity' | 'requestReport'> | null = null;
   /** Why the node failed and cannot continue. */
   failure: Error | null = null;
   stopping = false;
@@ -76,7 +76,7 @@ export class NodeMonitor {
 
   /** Which node this is, of which cluster, and in which term. */
   get location(): NodeLocation {
-    const identity = this.membership?.place?.identity ?? '';
+    const identity = this.membership?.memberIdentity?.identity ?? '';
     return {
       node: this.node?.id ?? '',
       cluster: `${this.#options.clusterId} ${identity}`,

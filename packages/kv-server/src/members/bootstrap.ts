@@ -111,8 +111,8 @@ export class Bootstrap {
   /** Resolves with the place, or with null when it was stopped. Fails with a {@link MembershipError} that names the way out. */
   async run(): Promise<MemberIdentity | null> {
     while (!this.#stopped) {
-      const place = await this.#round();
-      if (place !== null) return place;
+      const memberIdentity = await this.#round();
+      if (memberIdentity !== null) return memberIdentity;
       await this.#pause();
     }
     return null;
@@ -310,11 +310,13 @@ export class Bootstrap {
     }
     const known = settled.map(({ who }) => who.members).filter((members) => members !== null);
     const newest = known.sort((a, b) => b.index - a.index)[0] ?? null;
-    const place = settled.map(({ who }) => who.place).find((it) => it?.founders[name] === directoryId);
-    if (place && (newest === null || name in newest.addresses)) {
+    const memberIdentity = settled
+      .map(({ who }) => who.place)
+      .find((it) => it?.founders[name] === directoryId);
+    if (memberIdentity && (newest === null || name in newest.addresses)) {
       const reported = settled.flatMap(({ who }) => Object.entries(who.members?.addresses ?? {}));
       const addresses = reported.filter((entry): entry is [string, string] => entry[1] !== null);
-      return this.#found(place.identity, place.founders, Object.fromEntries(addresses));
+      return this.#found(memberIdentity.identity, memberIdentity.founders, Object.fromEntries(addresses));
     }
     const mode = this.#mode;
     const members = Object.keys(newest?.addresses ?? settled[0]?.who.place?.founders ?? {});

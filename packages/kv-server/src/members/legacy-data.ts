@@ -40,19 +40,19 @@ export function checkVote(name: string, votedFor: string | null): void {
 
 /** A list may be old. But whom it names beyond the members cannot be added by it. Fails with a {@link MembershipError}. */
 export function checkList(
-  place: MemberIdentity,
+  memberIdentity: MemberIdentity,
   configuration: Configuration | null,
   listed: ReadonlyMap<string, string>,
   address: string,
 ): void {
-  const members = configuration === null ? Object.keys(place.founders) : membersOf(configuration);
+  const members = configuration === null ? Object.keys(memberIdentity.founders) : membersOf(configuration);
   const strangers = [...listed.keys()].filter(
-    (name) => !place.names.includes(name) && !members.some((id) => isNamed(id, name)),
+    (name) => !memberIdentity.names.includes(name) && !members.some((id) => isNamed(id, name)),
   );
   if (strangers.length === 0 || members.length === 0) return;
   throw new MembershipError(
     'contradiction',
-    `this directory contains ${place.id} of a cluster with the members ${members.join(', ')}, but --cluster lists ${[...listed.keys()].join(', ')}. ` +
+    `this directory contains ${memberIdentity.id} of a cluster with the members ${members.join(', ')}, but --cluster lists ${[...listed.keys()].join(', ')}. ` +
       `--cluster cannot add ${strangers.join(', ')}. To add new nodes, remove them from this list and start each of them with --join ${address}. ` +
       'If they already form a cluster, this directory does not belong to it: start with an empty one to join them',
   );

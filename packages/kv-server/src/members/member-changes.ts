@@ -29,7 +29,7 @@ export interface MemberChangesOptions {
     RaftNode<unknown>,
     'id' | 'inspect' | 'status' | 'changeMembership' | 'transferLeadership'
   >;
-  readonly place: () => MemberIdentity;
+  readonly memberIdentity: () => MemberIdentity;
   readonly clock: Clock;
   readonly random: Random;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
@@ -95,11 +95,11 @@ export class MemberChanges {
   }
 
   #list(): MemberList {
-    const { clusterId, node, place, factsOf } = this.#options;
+    const { clusterId, node, memberIdentity, factsOf } = this.#options;
     const status = node.status();
     const leader = status.role === 'leader' ? node.id : null;
     const members = listMembers(status, leader, factsOf, (id) => this.#whereIs(id));
-    return { cluster: clusterId, identity: place().identity, leader, members };
+    return { cluster: clusterId, identity: memberIdentity().identity, leader, members };
   }
 
   /** Makes a node without data a learner. What stands in its way is found out before anything changes. */
@@ -152,10 +152,10 @@ export class MemberChanges {
       throw new MembershipError('change_in_progress', `${name} is being added already`);
     return {
       id,
-      identity: this.#options.place().identity,
+      identity: this.#options.memberIdentity().identity,
       index: this.#options.node.inspect().view.configurationIndex,
       addresses: this.#addresses(),
-      names: [...new Set([...this.#options.place().names, name])],
+      names: [...new Set([...this.#options.memberIdentity().names, name])],
       replaces: role === 'voter' ? replaced : null,
     };
   }
@@ -207,7 +207,7 @@ export class MemberChanges {
       throw error;
     });
     if (who === null) return await this.#expect(address, role);
-    const { identity } = this.#options.place();
+    const { identity } = this.#options.memberIdentity();
     if (who.place !== null)
       throw new MembershipError(
         'not_joinable',

@@ -69,11 +69,12 @@ export class MemberReconciler {
    * one node after the other waits for this. As long as the members before it count as well, the next loss could be one too many.
    */
   get isCaughtUp(): boolean {
-    const { place } = this.#options.record;
+    const { memberIdentity } = this.#options.record;
     const { configuration } = this.#options.node.status();
     this.#isSettled ||=
       this.#isCaughtUp &&
-      (place === null || (configuration.outgoing.length === 0 && !this.#lacksItsVote(configuration, place)));
+      (memberIdentity === null ||
+        (configuration.outgoing.length === 0 && !this.#lacksItsVote(configuration, memberIdentity)));
     return this.#isSettled;
   }
 
@@ -88,7 +89,7 @@ export class MemberReconciler {
    */
   #openCluster(tries: number): void {
     const { node, record, factsOf, clock } = this.#options;
-    const founders = Object.keys(record.place?.founders ?? {}).sort();
+    const founders = Object.keys(record.memberIdentity?.founders ?? {}).sort();
     const { term, leader } = node.status();
     if (founders.length < 2 || founders[0] !== node.id || term > 0 || leader !== null || this.#stopped)
       return;
@@ -108,32 +109,34 @@ export class MemberReconciler {
 
   #check(): void {
     const { node, record } = this.#options;
-    const { place } = record;
+    const { memberIdentity } = record;
     const view = node.inspect().view;
-    if (place !== null && view.configurationIndex <= view.commit) this.#onCommitted(view, place);
+    if (memberIdentity !== null && view.configurationIndex <= view.commit)
+      this.#onCommitted(view, memberIdentity);
     if (this.#stopped) return;
     this.#periodsWithoutLeader = view.leader === null ? this.#periodsWithoutLeader + 1 : 0;
     if (this.#periodsWithoutLeader >= LEADERLESS_PERIODS) void this.#requestMembers(view);
-    if (place === null) return;
-    if (!this.#isCaughtUp && place.since > 0 && ++this.#periods % PROGRESS === 0) void this.#showProgress();
+    if (memberIdentity === null) return;
+    if (!this.#isCaughtUp && memberIdentity.since > 0 && ++this.#periods % PROGRESS === 0)
+      void this.#showProgress();
     if (view.role === 'leader') void this.#correctAddresses(view.configuration);
     else if (
       this.#isCaughtUp &&
       view.configuration.target === null &&
-      this.#lacksItsVote(view.configuration, place)
+      this.#lacksItsVote(view.configuration, memberIdentity)
     )
-      void this.#requestPromotion(place);
+      void this.#requestPromotion(memberIdentity);
   }
 
-  #onCommitted({ configuration, configurationIndex }: RaftView, place: MemberIdentity): void {
+  #onCommitted({ configuration, configurationIndex }: RaftView, memberIdentity: MemberIdentity): void {
     const { node, record } = this.#options;
     const members = membersOf(configuration);
-    if (!members.includes(node.id) && configurationIndex > place.since && members.length > 0) {
+    if (!members.includes(node.id) && configurationIndex > memberIdentity.since && members.length > 0) {
       this.#leave();
       return;
     }
-    const names = new Set([...place.names, ...members.map(nameOf)]);
-    if (names.size > place.names.length) record.amend({ names: [...names] }).catch(() => undefined);
+    const names = new Set([...memberIdentity.names, ...members.map(nameOf)]);
+    if (names.size > memberIdentity.names.length) record.amend({ names: [...names] }).catch(() => undefined);
   }
 
   #leave(): void {
@@ -143,12 +146,14 @@ export class MemberReconciler {
     record.amend({ removed: true }).then(onRemoved, onRemoved);
   }
 
-  #lacksItsVote({ learners, voters }: Configuration, place: MemberIdentity): boolean {
+  #lacksItsVote({ learners, voters }: Configuration, memberIdentity: MemberIdentity): boolean {
     const { node } = this.#options;
-    if (place.wants !== 'voter') return false;
+    if (memberIdentity.wants !== 'voter') return false;
     if (learners.includes(node.id)) return true;
     // Whom it replaces leaves as soon as it votes, or right after.
-    return voters.some((id) => id === place.replaces || (id !== node.id && nameOf(id) === nameOf(node.id)));
+    return voters.some(
+      (id) => id === memberIdentity.replaces || (id !== node.id && nameOf(id) === nameOf(node.id)),
+    );
   }
 
   async #showProgress(): Promise<void> {
@@ -193,7 +198,7 @@ export class MemberReconciler {
     if (isKnown && !peers.some((peer) => peer.id === id && peer.recentlyActive)) return undefined;
     const reported = factsOf(id).peerAddress;
     if (reported !== undefined || isKnown) return reported;
-    return listed.get(nameOf(id)) ?? record.place?.addresses[id];
+    return listed.get(nameOf(id)) ?? record.memberIdentity?.addresses[id];
   }
 
   /** What did not work this time is tried again with the next look. */
@@ -217,24 +222,26 @@ export class MemberReconciler {
     const { node, network, record, listed, address: own } = this.#options;
     if (this.#isRequesting) return;
     this.#isRequesting = true;
-    const past = record.place?.addresses ?? Object.fromEntries(listed);
+    const past = record.memberIdentity?.addresses ?? Object.fromEntries(listed);
     const others = membersOf(configuration).filter((id) => id !== node.id);
     const now = others.map((id) => network.addressOf(id) ?? listed.get(nameOf(id)) ?? past[id]);
     // Who was removed before it had received anything knows only those who took it in.
     const addresses = new Set([...now, ...Object.values(past)].filter((address) => address !== own()));
     const answers = await Promise.all([...addresses].map((address) => this.#requestInfo(address)));
     this.#isRequesting = false;
-    const { place } = record;
-    const ours = answers.filter((who) => place === null || who?.place?.identity === place.identity);
+    const { memberIdentity } = record;
+    const ours = answers.filter(
+      (who) => memberIdentity === null || who?.place?.identity === memberIdentity.identity,
+    );
     const reported = ours.flatMap((who) => who?.members ?? []);
     const [newest] = reported.sort((a, b) => b.index - a.index);
     // What this node has at the same index may not have committed, as far as it knows; this has.
-    const known = Math.max(configurationIndex, place?.since ?? 0);
+    const known = Math.max(configurationIndex, memberIdentity?.since ?? 0);
     if (newest === undefined || newest.index < known || this.#stopped) return;
     // Where it may be added again, it must hear those who do.
     for (const [id, address] of Object.entries(newest.addresses))
       if (id !== node.id && address !== null) setPeerAddress(network, id as NodeId, address);
-    if (place !== null && !Object.hasOwn(newest.addresses, node.id)) this.#leave();
+    if (memberIdentity !== null && !Object.hasOwn(newest.addresses, node.id)) this.#leave();
   }
 
   async #requestInfo(address: string | undefined): Promise<PeerInfo | null> {

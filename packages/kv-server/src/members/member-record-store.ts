@@ -53,19 +53,19 @@ export class MemberRecordStore {
     return this.#record.starts;
   }
 
-  get place(): MemberIdentity | null {
+  get memberIdentity(): MemberIdentity | null {
     return this.#record.place;
   }
 
   /** Takes a place in a cluster, for good. */
-  async saveIdentity(place: MemberIdentity): Promise<void> {
-    await this.#save({ place });
+  async saveIdentity(memberIdentity: MemberIdentity): Promise<void> {
+    await this.#save({ place: memberIdentity });
   }
 
   /** Changes what is known of the place. */
   async amend(changes: Partial<MemberIdentity>): Promise<void> {
-    const { place } = this.#record;
-    if (place !== null) await this.#save({ place: { ...place, ...changes } });
+    const { place: memberIdentity } = this.#record;
+    if (memberIdentity !== null) await this.#save({ place: { ...memberIdentity, ...changes } });
   }
 
   /**

@@ -97,11 +97,11 @@ export class Membership implements PeerHooks {
 
   /** The node's id, once it has a place. */
   get id(): NodeId | null {
-    return this.#record.place?.id ?? null;
+    return this.#record.memberIdentity?.id ?? null;
   }
 
-  get place(): MemberIdentity | null {
-    return this.#record.place;
+  get memberIdentity(): MemberIdentity | null {
+    return this.#record.memberIdentity;
   }
 
   /** What a node without data waits for; null when it does not look for its place. */
@@ -116,22 +116,22 @@ export class Membership implements PeerHooks {
   /** Told in every introduction. */
   readonly facts = (): PeerFacts => {
     const { clientUrl, address } = this.#options;
-    const { place, starts } = this.#record;
-    const standing = this.#logState;
+    const { memberIdentity, starts } = this.#record;
+    const logState = this.#logState;
     return {
       clientUrl: clientUrl(),
       peerAddress: address(),
       level: String(NEWEST_LEVEL),
-      ...(place === null ? {} : { identity: place.identity }),
+      ...(memberIdentity === null ? {} : { identity: memberIdentity.identity }),
       ...(starts.count === 0 ? {} : { starts: formatIncarnations(starts) }),
-      ...(standing && { reached: String(standing.lastIndex), standing: formatLogState(standing) }),
+      ...(logState && { reached: String(logState.lastIndex), standing: formatLogState(logState) }),
     };
   };
 
   /** Whether a peer belongs to the same cluster, and still has what it had. */
   readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
-    const { identity, starts, peerAddress, reached = Infinity, standing } = factsFrom(facts);
-    const own = this.#record.place?.identity;
+    const { identity, starts, peerAddress, reached = Infinity, standing: logState } = factsFrom(facts);
+    const own = this.#record.memberIdentity?.identity;
     // It waits for a program to add it; whoever knows it as a member wants it.
     const isUndecided = identity === undefined && peerAddress !== undefined;
     // A release that knows no identities works with clusters that have none.
@@ -152,7 +152,7 @@ export class Membership implements PeerHooks {
     const node = isNewIncarnation ? this.#node?.inspect() : undefined;
     const holdsAll =
       Number(reached) >= committedOn(peer, node) &&
-      !lacks(parseLogState(standing), acknowledgedBy(peer, node));
+      !lacks(parseLogState(logState), acknowledgedBy(peer, node));
     if (holdsAll && this.#record.recognises(peer, incarnations)) return null;
     return { code: 'outdated', message: `${peer} has lost data that it had before` };
   };
@@ -179,34 +179,34 @@ export class Membership implements PeerHooks {
 
   /** The place that the data directory tells. Null where it has none yet. Fails with a {@link MembershipError}. */
   async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
-    this.#logState = stored.standing;
-    const place = await this.#loadIdentity(stored);
+    this.#logState = stored.logState;
+    const memberIdentity = await this.#loadIdentity(stored);
     this.#isDecided = true;
-    return place;
+    return memberIdentity;
   }
 
   async #loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
-    const { place } = this.#record;
-    if (place === null) {
+    const { memberIdentity } = this.#record;
+    if (memberIdentity === null) {
       // Repair gives a term to an empty log, too. Taken for data of release 0.1.0, it would vote as the member that had its name.
       if (stored.isBlank || (stored.isRepairedToNothing && this.#record.hasWaited)) return null;
       return await this.#takeOver(stored);
     }
-    if (place.removed)
+    if (memberIdentity.removed)
       throw new MembershipError(
         'removed',
-        `this node, ${place.id}, was removed from its cluster. To add it again, start it with an empty directory and --join HOST:PORT`,
+        `this node, ${memberIdentity.id}, was removed from its cluster. To add it again, start it with an empty directory and --join HOST:PORT`,
       );
-    if (stored.standing && isHalfRecovered(place, stored.standing.lastIndex, stored.configuration))
+    if (stored.logState && isHalfRecovered(memberIdentity, stored.logState.lastIndex, stored.configuration))
       throw new MembershipError(
         'contradiction',
         'a recovery of this directory was interrupted. Complete it with seaworthy-server recover --yes and the path of the directory',
       );
-    checkList(place, stored.configuration, this.#options.listed, this.#options.address());
-    await this.#checkStaleData(place, stored.configuration);
-    const names = new Set([...place.names, ...this.#options.listed.keys()]);
-    if (names.size > place.names.length) await this.#record.amend({ names: [...names] });
-    return this.#record.place;
+    checkList(memberIdentity, stored.configuration, this.#options.listed, this.#options.address());
+    await this.#checkStaleData(memberIdentity, stored.configuration);
+    const names = new Set([...memberIdentity.names, ...this.#options.listed.keys()]);
+    if (names.size > memberIdentity.names.length) await this.#record.amend({ names: [...names] });
+    return this.#record.memberIdentity;
   }
 
   async #takeOver(stored: StoredState): Promise<MemberIdentity> {
@@ -215,10 +215,10 @@ export class Membership implements PeerHooks {
       checkVote(name, stored.votedFor);
       await this.#listen();
     }
-    const place = identityOfLegacyData(name, stored.configuration, listed, random);
-    checkList(place, stored.configuration, listed, address());
-    await this.#record.saveIdentity(place);
-    return place;
+    const memberIdentity = identityOfLegacyData(name, stored.configuration, listed, random);
+    checkList(memberIdentity, stored.configuration, listed, address());
+    await this.#record.saveIdentity(memberIdentity);
+    return memberIdentity;
   }
 
   /** Nobody has heard of this start yet, so it does no harm to give up. */
@@ -236,15 +236,14 @@ export class Membership implements PeerHooks {
       ];
       return known.filter((address) => address !== undefined);
     };
-    const send = (where: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> =>
-      this.#send(where, request, timeoutMs);
+    const send = this.#send.bind(this);
     if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send }, mode.addresses);
     await checkStaleData({
       id,
       identity,
       directoryId: this.#record.directoryId,
       starts: this.#record.starts,
-      standing: this.#logState,
+      logState: this.#logState,
       others: this.#everybody(members.filter((member) => member !== id).flatMap(whereIs), addresses),
       own: whereIs(id),
       send,
@@ -279,9 +278,9 @@ export class Membership implements PeerHooks {
       random,
       onWaiting,
     });
-    const place = await this.#bootstrap.run();
-    if (place !== null) await this.#record.saveIdentity(place);
-    return place;
+    const memberIdentity = await this.#bootstrap.run();
+    if (memberIdentity !== null) await this.#record.saveIdentity(memberIdentity);
+    return memberIdentity;
   }
 
   /** Members of a cluster call those that they lack at least every second. */
@@ -332,7 +331,7 @@ export class Membership implements PeerHooks {
     const changes = new MemberChanges({
       clusterId,
       node,
-      place: () => this.#record.place as MemberIdentity,
+      memberIdentity: () => this.#record.memberIdentity as MemberIdentity,
       clock,
       random,
       send: (where, request, timeoutMs) => this.#send(where, request, timeoutMs),
@@ -354,7 +353,7 @@ export class Membership implements PeerHooks {
     });
     const shared = {
       node,
-      identity: () => this.#record.place?.identity ?? '',
+      identity: () => this.#record.memberIdentity?.identity ?? '',
       clock,
       send: (where: string, request: PeerRequest) => this.#send(where, request),
     };
@@ -419,7 +418,7 @@ export class Membership implements PeerHooks {
   /** Takes up an invitation, and answers once this node has been taken in. */
   async #accept({ addresses, role, replaces }: Extract<PeerRequest, { ask: 'join' }>): Promise<unknown> {
     const { clock, name } = this.#options;
-    if (this.#record.place !== null || this.#bootstrap === null)
+    if (this.#record.memberIdentity !== null || this.#bootstrap === null)
       throw new MembershipError('not_joinable', `${name} has data already`);
     this.#bootstrap.invite({ kind: 'joining', addresses, role, replaces });
     for (let tries = 0; tries < INVITATION_TRIES; tries++) {
@@ -431,18 +430,22 @@ export class Membership implements PeerHooks {
 
   #onClaim(claim: Extract<PeerRequest, { ask: 'claim' }>): null {
     const configuration = this.#node?.status().configuration;
-    const mistake = checkClaim(claim, this.#record.place, configuration ? membersOf(configuration) : []);
+    const mistake = checkClaim(
+      claim,
+      this.#record.memberIdentity,
+      configuration ? membersOf(configuration) : [],
+    );
     if (mistake !== null) this.#options.onRefused(mistake);
     return null;
   }
 
   #remember(id: NodeId): PeerRecord {
-    const { name } = this.#options;
-    const { place } = this.#record;
-    if (place === null) throw new MembershipError('no_leader', `${name} belongs to no cluster yet`);
+    const { memberIdentity } = this.#record;
+    if (memberIdentity === null)
+      throw new MembershipError('no_leader', `${this.#options.name} belongs to no cluster yet`);
     return {
-      name: place.id,
-      identity: place.identity,
+      name: memberIdentity.id,
+      identity: memberIdentity.identity,
       seen: this.#record.lastIncarnationOf(id),
       committed: committedOn(id, this.#node?.inspect()),
       acknowledged: acknowledgedBy(id, this.#node?.inspect()),
@@ -451,14 +454,13 @@ export class Membership implements PeerHooks {
   }
 
   #peerInfo(): PeerInfo {
-    const place = this.#record.place;
-    const { directoryId } = this.#record;
+    const { memberIdentity, directoryId } = this.#record;
     const { name, address } = this.#options;
     return peerInfoOf({
       name,
       directoryId,
       address: address(),
-      place,
+      memberIdentity,
       view: this.#node?.inspect().view,
       bootstrap: this.#bootstrap,
       peerAddresses: this.#peerAddresses,

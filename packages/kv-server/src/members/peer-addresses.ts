@@ -36,10 +36,10 @@ export class PeerAddresses {
   /** Tells the network of everybody who may be a member, before the log tells anything. */
   giveAll(): void {
     const { listed, record } = this.#options;
-    const place = record.place;
+    const memberIdentity = record.memberIdentity;
     // Whoever waits for a program to add it must hear those that its options name.
-    if (place === null) this.#give([...listed.keys()]);
-    else this.#give([...Object.keys(place.founders), ...Object.keys(place.addresses)]);
+    if (memberIdentity === null) this.#give([...listed.keys()]);
+    else this.#give([...Object.keys(memberIdentity.founders), ...Object.keys(memberIdentity.addresses)]);
   }
 
   /** The members are these now; `current` tells them later on. */
@@ -47,7 +47,7 @@ export class PeerAddresses {
     this.#give(membersOf(configuration));
     this.#note(configuration);
     // Whom a program has added may be added again, and so must go on hearing all that its options name.
-    if (configuration.voters.length === 0 || this.#options.record.place === null) return;
+    if (configuration.voters.length === 0 || this.#options.record.memberIdentity === null) return;
     this.#options.clock.schedule(REMOVED_PEER_GRACE_MS, () => {
       const members = membersOf(current());
       for (const id of this.#given) {
@@ -67,7 +67,7 @@ export class PeerAddresses {
   /** A copy of this directory that is started once more asks the others, and so must know where they are. */
   #note({ addresses }: Configuration): void {
     const { record } = this.#options;
-    const known = record.place?.addresses;
+    const known = record.memberIdentity?.addresses;
     if (known === undefined || Object.entries(addresses).every(([id, address]) => known[id] === address))
       return;
     record.amend({ addresses: { ...known, ...addresses } }).catch(() => undefined);
@@ -75,11 +75,11 @@ export class PeerAddresses {
 
   #give(ids: readonly string[]): void {
     const { name, address: own, listed, record } = this.#options;
-    const place = record.place;
+    const memberIdentity = record.memberIdentity;
     for (const id of new Set(ids)) {
-      const address = listed.get(nameOf(id)) ?? place?.addresses[id];
+      const address = listed.get(nameOf(id)) ?? memberIdentity?.addresses[id];
       // Whoever was there before this node is gone.
-      if (address === undefined || address === own() || id === (place?.id ?? name)) continue;
+      if (address === undefined || address === own() || id === (memberIdentity?.id ?? name)) continue;
       this.#given.add(id as NodeId);
       if (this.#network !== null) setPeerAddress(this.#network, id as NodeId, address);
     }

@@ -11,7 +11,7 @@ export interface PeerInfoSources {
   readonly name: string;
   readonly directoryId: string;
   readonly address: string;
-  readonly place: MemberIdentity | null;
+  readonly memberIdentity: MemberIdentity | null;
   /** Undefined before Raft runs. */
   readonly view: RaftView | undefined;
   readonly bootstrap: Bootstrap | null;
@@ -23,7 +23,7 @@ export function peerInfoOf({
   name,
   directoryId,
   address,
-  place,
+  memberIdentity,
   view,
   bootstrap,
   peerAddresses,
@@ -36,9 +36,14 @@ export function peerInfoOf({
     release: VERSION,
     address,
     place:
-      place === null
+      memberIdentity === null
         ? null
-        : { id: place.id, identity: place.identity, founders: place.founders, removed: place.removed },
+        : {
+            id: memberIdentity.id,
+            identity: memberIdentity.identity,
+            founders: memberIdentity.founders,
+            removed: memberIdentity.removed,
+          },
     party: bootstrap?.party ?? null,
     sees: bootstrap?.sees ?? {},
     members:

@@ -53,13 +53,18 @@ export class SplitBrainGuard {
  */
 export function checkClaim(
   { id, by, identity }: Extract<PeerRequest, { ask: 'claim' }>,
-  place: MemberIdentity | null,
+  memberIdentity: MemberIdentity | null,
   members: readonly string[],
 ): MembershipError | null {
-  if (place?.id !== nameOf(id) || place.identity === identity || members.join() !== place.id) return null;
+  if (
+    memberIdentity?.id !== nameOf(id) ||
+    memberIdentity.identity === identity ||
+    members.join() !== memberIdentity.id
+  )
+    return null;
   return new MembershipError(
     'contradiction',
-    `this directory contains ${place.id} of a separate cluster, but ${by} leads another cluster that has ${id} as a member. ` +
+    `this directory contains ${memberIdentity.id} of a separate cluster, but ${by} leads another cluster that has ${id} as a member. ` +
       'To rejoin that cluster, move this directory away and start with an empty one and the --cluster list of the others. ' +
       'Writes accepted here meanwhile exist only in this directory; to read them, start it with another --listen-peers',
   );

@@ -32,7 +32,7 @@ async function call(
     identity: 'x',
     directoryId: RANDOM_ID,
     starts: { count: 2, recent: [FIRST, SECOND] },
-    standing: { term: 1, lastIndex: 10, lastTerm: 1 },
+    logState: { term: 1, lastIndex: 10, lastTerm: 1 },
     others: ['a:1', 'c:1'],
     own: ['b:1'],
     send: async (address: string, { ask: kind }: PeerRequest) => {
@@ -71,7 +71,7 @@ describe('a member that is about to start', () => {
     const further = { 'remember a:1': memory({ committed: 11 }) };
     await expect(call(further)).rejects.toMatchObject(outdated);
     // It knows that it lost some to damage, and gets it again.
-    await call(further, { standing: undefined });
+    await call(further, { logState: undefined });
     // Whoever belongs elsewhere remembers somebody else.
     await call({ 'remember a:1': memory({ identity: 'y', committed: 11 }) });
   });

@@ -18,7 +18,7 @@ export interface StaleDataCheckOptions {
   readonly directoryId: string;
   readonly starts: IncarnationHistory;
   /** Undefined where some of the log was lost to damage. */
-  readonly standing: LogState | undefined;
+  readonly logState: LogState | undefined;
   /** Where the other members may be. */
   readonly others: readonly string[];
   /** Where this one was reached until now. */
@@ -37,7 +37,7 @@ const RECORD_TIMEOUT_MS = 3000;
  * refuse the right one. Fails with a {@link MembershipError}.
  */
 export async function checkStaleData(options: StaleDataCheckOptions): Promise<void> {
-  const { id, identity, starts, standing, others, own } = options;
+  const { id, identity, starts, logState, others, own } = options;
   const answers = await Promise.all(others.map((address) => remember(options, address)));
   const records = answers.filter((memory): memory is PeerRecord => memory?.identity === identity);
   const reported = records.flatMap(({ address }) => (address === null ? [] : [address]));
@@ -51,7 +51,7 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
         'To add a member, start with an empty directory and another --node-id',
     );
   for (const { name, seen, committed, acknowledged } of records) {
-    const isBehind = committed > (standing?.lastIndex ?? Infinity) || lacks(standing, acknowledged);
+    const isBehind = committed > (logState?.lastIndex ?? Infinity) || lacks(logState, acknowledged);
     if (isBehind || (seen !== null && !descends(starts, seen))) throw outdated(name);
   }
 }

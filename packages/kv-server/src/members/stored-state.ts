@@ -19,7 +19,7 @@ export interface StoredState {
   readonly configuration: Configuration | null;
   readonly votedFor: NodeId | null;
   /** Undefined where some of the log was lost to damage, which the node knows and mends. */
-  readonly standing: LogState | undefined;
+  readonly logState: LogState | undefined;
 }
 
 /** Looks at what a data directory holds before a node is made of it. */
@@ -35,7 +35,7 @@ export async function readStoredState(
     .findLast((decoded): decoded is Configuration => typeof decoded !== 'string');
   const newest = found ?? snapshot?.configuration ?? null;
   const isEmpty = snapshot === null && base.index === 0 && entries.length === 0;
-  const standing = {
+  const logState = {
     term: Math.max(hardState.term, snapshot?.term ?? 0),
     lastIndex: Math.max(entries.at(-1)?.index ?? omitted?.through ?? base.index, snapshot?.index ?? 0),
     lastTerm: Math.max(entries.at(-1)?.term ?? base.term, snapshot?.term ?? 0),
@@ -45,6 +45,6 @@ export async function readStoredState(
     isRepairedToNothing: isEmpty && lost !== undefined,
     configuration: newest !== null && newest.voters.length > 0 ? newest : null,
     votedFor: hardState.votedFor,
-    standing: lost === undefined ? standing : undefined,
+    logState: lost === undefined ? logState : undefined,
   };
 }

@@ -48,9 +48,12 @@ export class UnstartedMemberMonitor {
     const address = addresses[id];
     const role = roleOfUnstarted(id);
     if (address === undefined || role === null) return;
-    const { place, party } = parsePeerInfo(unlessRefused(await send(address, { ask: 'who' })));
+    const { place: memberIdentity, party } = parsePeerInfo(
+      unlessRefused(await send(address, { ask: 'who' })),
+    );
     // It has found its way by itself, and called itself by another address.
-    if (place?.identity === identity()) await execute({ type: 'remove', id });
-    else if (place === null && party === null) await execute({ type: 'add', address, role, replaces: id });
+    if (memberIdentity?.identity === identity()) await execute({ type: 'remove', id });
+    else if (memberIdentity === null && party === null)
+      await execute({ type: 'add', address, role, replaces: id });
   }
 }

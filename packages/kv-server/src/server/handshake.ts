@@ -19,7 +19,7 @@ export function handshakeOf(
   { node, membership, stateMachine: { floor }, findUrl }: Parts,
 ): ReturnType<NativeApiOptions['welcome']> {
   const { leader = null, voters = [] } = node?.status() ?? {};
-  const identity = membership?.place?.identity ?? '';
+  const identity = membership?.memberIdentity?.identity ?? '';
   return {
     node: node?.id ?? id,
     cluster: clusterId,

@@ -37,7 +37,7 @@ import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
 import { given, RAFT_OPTIONS } from './engine-options.ts';
 import { handshakeOf } from './handshake.ts';
-import { membershipOptions, membersIn } from './membership-options.ts';
+import { isAlone, membershipOptions, membersIn } from './membership-options.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
 import { openDirectory } from './open-directory.ts';
@@ -117,7 +117,7 @@ export class KvServer {
           : (given) => fitToMembers(given, { stateMemory, others: others(), current: stateMachine.settings }),
       onInternal: (error) =>
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
-      isReplaying: () => (this.#node?.status().applied ?? 0) < (this.#membership?.place?.since ?? 0),
+      isReplaying: () => (this.#node?.status().applied ?? 0) < (this.#membership?.memberIdentity?.since ?? 0),
       findUrl,
       forwardWrites: options.forwardProposals,
       memberLevel: () => commonLevel(this.#node, this.#transport),
@@ -226,7 +226,7 @@ export class KvServer {
       certificates: this.#keep(await openClientCertificates(this.#options)),
     });
     this.#monitor.connections = () => this.#listener?.connections ?? 0;
-    this.#storage = await openDirectory(this.#options, !this.#isAlone);
+    this.#storage = await openDirectory(this.#options, !isAlone(this.#options));
     this.#monitor.disk = () => (this.#storage === null ? null : diskOf(this.#storage));
     this.#monitor.conditions = this.#startConditions();
     this.#monitor.log = new MonitoredLogStore(this.#storage.logStore, clock, this.#tracer);
@@ -253,21 +253,21 @@ export class KvServer {
     membership.attachNetwork(network);
     await network.open();
     const stored = await readStoredState((omitThrough) => log.preload(omitThrough), snapshotStore);
-    if (this.#options.waitToBeAdded && membership.place === null) {
+    if (this.#options.waitToBeAdded && membership.memberIdentity === null) {
       await membership.start();
       await this.#takePart(this.#options.id, []);
       return;
     }
-    const place = await membership.loadIdentity(stored);
-    if (place !== null) return await this.#startAs(membership, network, place);
+    const identity = await membership.loadIdentity(stored);
+    if (identity !== null) return await this.#startAs(membership, network, identity);
     const bootstrapping = this.#bootstrap(membership, network);
-    if (this.#isAlone) return await bootstrapping;
+    if (isAlone(this.#options)) return await bootstrapping;
     this.#bootstrapping = bootstrapping.catch((error: unknown) => this.#giveUp(error as Error));
   }
 
   async #bootstrap(membership: Membership, network: PeerNetwork): Promise<void> {
-    const place = await membership.bootstrap();
-    if (place !== null && this.#stopped === null) await this.#startAs(membership, network, place);
+    const identity = await membership.bootstrap();
+    if (identity !== null && this.#stopped === null) await this.#startAs(membership, network, identity);
   }
 
   async #startAs(
@@ -313,12 +313,6 @@ export class KvServer {
     // Why it ends is told below; what else fails now is of no use to anybody.
     this.#node?.stop().catch(() => undefined);
     this.#options.onFailure(error);
-  }
-
-  /** Whether no option tells of other nodes. */
-  get #isAlone(): boolean {
-    const { discover, join } = this.#options;
-    return this.#members.size < 2 && discover === undefined && join === undefined;
   }
 
   async #changeMembers(change: Change): Promise<unknown> {

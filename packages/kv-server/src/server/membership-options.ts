@@ -11,6 +11,11 @@ export function membersIn({ members, id, listenPeers }: CompleteOptions): Readon
   return new Map([...members].map(([name, address]) => [nodeId(name), address]));
 }
 
+/** Whether no option names other nodes. */
+export function isAlone({ members, discover, join }: CompleteOptions): boolean {
+  return (members?.size ?? 1) < 2 && discover === undefined && join === undefined;
+}
+
 /** What the node's place in a cluster depends on, as its options say it. `listening`: where it does listen for its peers. */
 export function membershipOptions(
   options: CompleteOptions,

@@ -14,8 +14,12 @@ export async function openDirectory(options: CompleteOptions, hasOthers: boolean
   const storage = await openWith(options, repair ?? hasOthers);
   if (repair !== undefined || hasOthers) return storage;
   const note = await storage.note.read();
-  const place = note === null ? null : decodeRecord(note).place;
-  if (place === null || (place.since === 0 && Object.keys(place.founders).length < 2)) return storage;
+  const memberIdentity = note === null ? null : decodeRecord(note).place;
+  if (
+    memberIdentity === null ||
+    (memberIdentity.since === 0 && Object.keys(memberIdentity.founders).length < 2)
+  )
+    return storage;
   await storage.close();
   return await openWith(options, true);
 }

@@ -27,10 +27,10 @@ import type { ReplyCallback } from '../util/reply-callback.ts';
 import { isAdvertised } from './advertised-address.ts';
 import { AccessGuard } from './auth/access-guard.ts';
 import { Audit } from './auth/audit.ts';
-import type { Caller } from './auth/caller.ts';
 import { Passwords } from './auth/passwords.ts';
 import { Privileges } from './auth/privileges.ts';
 import { whyTooLong } from './command-length.ts';
+import { DeprecatedMethods } from './deprecated-methods.ts';
 import type { KvNode } from './kv-node.ts';
 import { FeatureLevelMonitor } from './leader/feature-level-monitor.ts';
 import { LogTimeTicker } from './leader/log-time-ticker.ts';
@@ -51,7 +51,7 @@ export const DEFAULT_MAX_IN_FLIGHT = 131_072;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
 
 /** Carries out encoded commands. Every door leads here, so that every request is read, limited and authorised alike. */
-export class KvService {
+export class KvService extends DeprecatedMethods {
   readonly limits: Limits;
   /** Doors take what requests need from it. */
   readonly memory: RequestMemory;
@@ -83,6 +83,7 @@ export class KvService {
   #stopping = false;
 
   constructor(options: KvServiceOptions) {
+    super();
     this.limits = options.limits;
     this.#options = options;
     const memoryBytes = options.maxRequestMemoryBytes ?? DEFAULT_REQUEST_MEMORY_BYTES;
@@ -143,11 +144,6 @@ export class KvService {
       writeTime: (done) =>
         this.#write('close-session', encodeCommand({ op: 'close-session' }), done, TRUSTED),
     });
-  }
-
-  /** @deprecated Use {@link KvService.bulkThrottle}. */
-  get rightOfWay(): BulkThrottle {
-    return this.bulkThrottle;
   }
 
   /** Requests that wait for their answers. */
@@ -225,14 +221,9 @@ export class KvService {
     const op = this.#admit(encoded, respond);
     if (op === null) return;
     const { isLightClient = true } = context;
-    if (client?.credit !== undefined)
-      respond = this.bulkThrottle.follow(
-        client.credit,
-        this.#request,
-        encoded.length,
-        isLightClient,
-        respond,
-      );
+    const credit = client?.credit;
+    if (credit !== undefined)
+      respond = this.bulkThrottle.follow(credit, this.#request, encoded.length, isLightClient, respond);
     switch (op) {
       case 'get': {
         const { key, isSerializable } = this.#request;
@@ -249,28 +240,6 @@ export class KvService {
       default:
         this.#takeWrite(op, encoded, respond, context);
     }
-  }
-
-  /** @deprecated Use {@link KvService.execute}. Here a missing `caller` may do everything. */
-  handle(
-    encoded: Uint8Array,
-    respond: ReplyCallback,
-    forwardWrites = false,
-    isLightClient = true,
-    whenWritable: WhenWritable = alwaysWritable,
-    caller: Caller | 'trusted' = 'trusted',
-  ): void {
-    this.execute(encoded, respond, { caller, forwardWrites, isLightClient, whenWritable });
-  }
-
-  /** @deprecated Use {@link KvService.openWatch}. Here a missing `caller` may do everything. */
-  watch(
-    encoded: Uint8Array,
-    onChanges: OnChanges,
-    whenWritable: WhenWritable,
-    caller: Caller | 'trusted' = 'trusted',
-  ): OpenWatch | null {
-    return this.openWatch(encoded, onChanges, { caller, whenWritable });
   }
 
   /**

@@ -97,7 +97,7 @@ async function open(options: Partial<KvServiceOptions> & { limiter?: number; wat
   });
   await until('the newest feature level', () => machine.level === NEWEST_LEVEL);
   const client = (): Client => new Client(api.address.port);
-  return { machine, node, service, limiter, door: api, client };
+  return { machine, node, service, limiter, api, client };
 }
 
 describe('a line', () => {
@@ -290,7 +290,7 @@ describe('a connection', () => {
   });
 
   it('has a place among all, and hears if there is none', async () => {
-    const { client, door: api } = await open({ limiter: 1 });
+    const { client, api } = await open({ limiter: 1 });
     await client().ask({ op: 'count' });
     expect(await client().end()).toMatchObject([{ code: 'busy', retryable: true }]);
     expect(api.turnedAway).toBe(1);
@@ -307,7 +307,7 @@ describe('a connection', () => {
   });
 
   it('ends with the server, and writes pass a follower', async () => {
-    const { client, door: api, node, service } = await open();
+    const { client, api, node, service } = await open();
     node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     const peer = client();
     expect(await peer.ask({ op: 'put', key: 'a', value: '' }, { op: 'watch' })).toMatchObject([

@@ -1,6 +1,6 @@
 /*
  * What RFC 9113 and RFC 7541 require of a server, by section. Unless a test says otherwise, the client has opened stream 1.
- * The requirements of gRPC are in `grpc/grpc-door.test.ts`.
+ * The requirements of gRPC are in `../grpc-api.test.ts`.
  */
 import { describe, expect, it, vi } from 'vitest';
 

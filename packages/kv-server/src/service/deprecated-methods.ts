@@ -1,0 +1,40 @@
+import type { BulkThrottle } from '../admission/bulk-throttle.ts';
+import { alwaysWritable, type WhenWritable } from '../admission/when-writable.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
+import type { Caller } from './auth/caller.ts';
+import type { RequestContext } from './request-context.ts';
+import type { OnChanges, OpenWatch } from './watch/watches.ts';
+
+/** The released members of `KvService` that have a successor. They keep working. */
+export abstract class DeprecatedMethods {
+  abstract readonly bulkThrottle: BulkThrottle;
+  abstract execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void;
+  abstract openWatch(encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null;
+
+  /** @deprecated Use `bulkThrottle`. */
+  get rightOfWay(): BulkThrottle {
+    return this.bulkThrottle;
+  }
+
+  /** @deprecated Use `execute`. Here a missing `caller` may do everything. */
+  handle(
+    encoded: Uint8Array,
+    respond: ReplyCallback,
+    forwardWrites = false,
+    isLightClient = true,
+    whenWritable: WhenWritable = alwaysWritable,
+    caller: Caller | 'trusted' = 'trusted',
+  ): void {
+    this.execute(encoded, respond, { caller, forwardWrites, isLightClient, whenWritable });
+  }
+
+  /** @deprecated Use `openWatch`. Here a missing `caller` may do everything. */
+  watch(
+    encoded: Uint8Array,
+    onChanges: OnChanges,
+    whenWritable: WhenWritable,
+    caller: Caller | 'trusted' = 'trusted',
+  ): OpenWatch | null {
+    return this.openWatch(encoded, onChanges, { caller, whenWritable });
+  }
+}
