@@ -20,7 +20,7 @@ const PRELUDE = `exec 2>&1
 nc() { node -e '
   const socket = require("net").connect(+process.argv[1], "127.0.0.1");
   process.stdin.pipe(socket).pipe(process.stdout);' "$3"; }
-npx() { shift; node ${CLIENT.map((word) => `'${word}'`).join(' ')} "$@"; }`;
+npx() { shift; node ${CLIENT.map((word) => `'${word}'`).join(' ')} --timeout 60s "$@"; }`;
 
 /** Runs a command until it ends, or has printed as much as `expected`. */
 async function outputOf(command: string, expected: string, endpoint: string): Promise<string> {
