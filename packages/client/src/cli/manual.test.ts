@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { codeSpans, ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import type { ClientErrorCode } from '../index.ts';
 import { runProgram } from './run-program.test.support.ts';
 
 const page = ManualPage.read('reference/cli.md');
@@ -58,5 +59,23 @@ describe('the manual', () => {
       for (const [flag] of words.matchAll(/--[a-z-]+/g))
         expect([...(flags ?? []), ...(commands.get('') ?? [])], line).toContain(flag);
     }
+  });
+
+  it('lists every error code of the client', () => {
+    // The codes exist only as a type; the compiler keeps this list complete.
+    const codes: Record<ClientErrorCode, 0> = {
+      timeout: 0,
+      unavailable: 0,
+      aborted: 0,
+      closed: 0,
+      invalid_argument: 0,
+      protocol: 0,
+      cluster_changed: 0,
+      unsupported: 0,
+    };
+    const listed = ManualPage.read('reference/errors.md')
+      .rows('client code')
+      .flatMap(([code]) => codeSpans(code));
+    expect(listed.sort()).toEqual(Object.keys(codes).sort());
   });
 });

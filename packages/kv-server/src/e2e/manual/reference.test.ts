@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-import type { ClientErrorCode } from '@seaworthy/client';
 import { ERROR_CODES, MEMBER_ERROR_CODES } from '@seaworthy/client/wire';
 import { codeSpans, ManualPage, programArgs } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
@@ -25,22 +24,6 @@ describe('the page of errors', () => {
       return `\`${code}\` ${status} ${retryable ? 'yes' : ''}`;
     });
     expect(listed.sort()).toEqual(sorted(actual));
-  });
-
-  it('lists every code of the client', () => {
-    // The codes exist only as a type; the compiler keeps this list complete.
-    const codes: Record<ClientErrorCode, 0> = {
-      timeout: 0,
-      unavailable: 0,
-      aborted: 0,
-      closed: 0,
-      invalid_argument: 0,
-      protocol: 0,
-      cluster_changed: 0,
-      unsupported: 0,
-    };
-    const listed = page.rows('client code').flatMap(([code]) => codeSpans(code));
-    expect(listed.sort()).toEqual(sorted(Object.keys(codes)));
   });
 });
 

@@ -6,14 +6,12 @@ import { format } from 'node:util';
 import { compileFunction } from 'node:vm';
 
 import { connect } from '@seaworthy/client';
-import { freePort, ManualPage, programArgs, TestProcess } from '@seaworthy/test-support';
+import { startServer, type KvServerOptions } from '@seaworthy/kv-server';
+import { freePort, ManualPage, programArgs, TestProcess, until } from '@seaworthy/test-support';
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
 
-import { startServer } from '../../index.ts';
-import { startSingleNode } from '../../testing/single-node.ts';
-
-const CLIENT = programArgs(new URL('../../../../client/src/cli.ts', import.meta.url));
+const CLIENT = programArgs(new URL('../packages/client/src/cli.ts', import.meta.url));
 
 /** Stand-ins for two commands: not every machine has `nc`, and `npx` would look for `seaworthy` in a registry. */
 const PRELUDE = `exec 2>&1
@@ -21,6 +19,22 @@ nc() { node -e '
   const socket = require("net").connect(+process.argv[1], "127.0.0.1");
   process.stdin.pipe(socket).pipe(process.stdout);' "$3"; }
 npx() { shift; node ${CLIENT.map((word) => `'${word}'`).join(' ')} --timeout 60s "$@"; }`;
+
+/** Starts a server, and waits until it offers every operation. `host` is `host:port`. */
+async function startEmptyStore(
+  options: Partial<KvServerOptions> = {},
+): Promise<AsyncDisposable & { host: string }> {
+  const dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-manual-'));
+  const server = await startServer({ nodeId: 'n1', dataDirectory, ...options });
+  await until('the newest feature level', async () => (await fetch(`${server.clientUrl}/v1/kv`)).ok);
+  return {
+    host: new URL(server.clientUrl).host,
+    async [Symbol.asyncDispose]() {
+      await server.stop();
+      await rm(dataDirectory, { recursive: true });
+    },
+  };
+}
 
 /** Runs a command until it ends, or has printed as much as `expected`. */
 async function outputOf(command: string, expected: string, endpoint: string): Promise<string> {
@@ -53,7 +67,7 @@ describe('the shell sessions of the manual print what they show', () => {
       'reference/errors.md',
     ])('%s', async (path) => {
     const port = await freePort();
-    await using node = await startSingleNode({ listenLines: { host: '127.0.0.1', port } });
+    await using node = await startEmptyStore({ listenLines: { host: '127.0.0.1', port } });
     const steps = ManualPage.read(path)
       .blocks('console')
       .flatMap((block) => block.split(/^\$ /m).slice(1));
@@ -88,7 +102,7 @@ describe('the programs of the manual print what the comments after console.log s
     'guides/embed-the-server.md',
     'reference/client.md',
   ])('%s', async (path) => {
-    await using node = await startSingleNode();
+    await using node = await startEmptyStore();
     await using kv = await connect({ endpoints: node.host, timeoutMs: 60_000 });
     const examples = ManualPage.read(path).blocks('ts');
     expect(examples).not.toEqual([]);
