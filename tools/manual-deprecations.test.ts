@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-/** A `@deprecated` comment with the name that it links to, and the name of the declaration below it. */
+/** A `@deprecated` comment with the successor that it names, and the name of the declaration below it. */
 const DEPRECATION =
-  /@deprecated Use \{@link (?:\w+\.)?(\w+)\}.*\n\s*(?:export \w+ |readonly |get |async )?(\w+)/g;
+  /@deprecated Use (?:\{@link |`)(?:\w+\.)?(\w+).*\n\s*(?:export \w+ |readonly |get |async |\w+ as )?(\w+)/g;
 
 it('the page on stability lists every deprecated name with its successor', () => {
   const packages = new URL('../packages/', import.meta.url);
