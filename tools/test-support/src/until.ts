@@ -49,8 +49,8 @@ export async function until<Value>(
     while (!isOver) {
       try {
         const result = probe();
-        if (result instanceof Promise) maxIntervalMs = MAX_INTERVAL_MS.async;
-        const value = await result;
+        const value: Value = await result;
+        if (value !== result) maxIntervalMs = MAX_INTERVAL_MS.async;
         if (accept(value)) return value;
         describeLast = () => `last value: ${inspect(value, { depth: 4 })}`;
       } catch (error) {

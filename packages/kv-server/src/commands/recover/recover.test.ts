@@ -9,7 +9,6 @@ import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
 import { ServerCluster } from '../../testing/server-cluster.ts';
-import type { Address } from '../../util/address.ts';
 import { EXIT } from '../exit-codes.ts';
 import { recover } from './recover.ts';
 
@@ -126,7 +125,7 @@ describe('a cluster that lost two of its three nodes for good', () => {
     await cluster.stop('n2');
 
     await rm(join(directory, 'n2'), { recursive: true });
-    const { port } = alone.peerAddress as Address;
+    const { port } = alone.peerAddress;
     const joined = await start('n2', { join: [`127.0.0.1:${port}`] });
     await until('the new member to catch up', () => joined.status()?.revision === alone.status()?.revision);
     expect(await get(joined, 'newer')).toBe('life');
