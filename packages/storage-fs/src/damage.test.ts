@@ -1,5 +1,6 @@
 import { configuration } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
+import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { StorageError } from './errors.ts';
@@ -54,7 +55,7 @@ async function outcomes(
 ): Promise<{ readonly counts: ReadonlyMap<string, number>; readonly damaged: number }> {
   const counts = new Map<string, number>();
   let damaged = 0;
-  for (let seed = 1; seed <= 300; seed++) {
+  for (let seed = 1; seed <= share(300); seed++) {
     const fileSystem = await life(new SeededRandom(seed), harm);
     damaged += fileSystem.damage.length;
     const found = await outcome(fileSystem).catch((cause: unknown) => {
@@ -90,16 +91,16 @@ const HARMS: readonly [string, (fileSystem: SimulatedFileSystem, random: SeededR
 describe('a disk that says it did what it was told', () => {
   it.each(HARMS)('is found out when it %s, or has done no harm', async (_, harm, least) => {
     const { counts, damaged } = await outcomes(harm);
-    expect(damaged).toBe(300);
+    expect(damaged).toBe(share(300));
     for (const found of counts.keys()) expect(NOTICED).toContain(found);
-    expect(counts.get('corrupt_log')).toBeGreaterThan(least);
+    expect(counts.get('corrupt_log')).toBeGreaterThan(share(least));
     // What nothing was written behind cannot be told from a torn tail: at most the very last write is lost in silence.
     expect(counts.get('shorter') ?? 0).toBeLessThan(20);
   });
 
   it.each(HARMS)('leaves no repaired log that understates where it ended when it %s', async (_, harm) => {
     const ends = new Set<number | undefined>();
-    for (let seed = 1; seed <= 100; seed++) {
+    for (let seed = 1; seed <= share(100); seed++) {
       const random = new SeededRandom(seed);
       const fileSystem = new SimulatedFileSystem();
       // Mostly empty, so that a misdirected write is likely to land behind the end of the log.

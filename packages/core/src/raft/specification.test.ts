@@ -1,3 +1,4 @@
+import { share } from '@seaworthy/test-support';
 import { beforeAll, describe, expect, it } from 'vitest';
 
 import { RandomWalk } from '../testing/random-walk.ts';
@@ -13,7 +14,7 @@ import {
 } from '../testing/specification.ts';
 import { term, type NodeId, type Role } from './types.ts';
 
-const RUNS = 40;
+const RUNS = share(40);
 const STEPS = 700;
 
 function wander(seed: number, look: (name: PropertyName, tried: number | null, where: string) => void): void {
