@@ -9,8 +9,7 @@ import { freeBasePort, until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-// @ts-expect-error: a plain script without types
-import { bundleServer } from '../bundle.mjs';
+import { writeServerBundle } from './testing/server-bundle.ts';
 import { fetchWhenAvailable } from './testing/fetch-when-available.ts';
 import { ServerProcess } from './testing/server-process.ts';
 import { VERSION } from './version.ts';
@@ -24,7 +23,7 @@ const programs = new Set<ServerProcess>();
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'seaworthy-bundle-'));
   bundle = join(home, 'seaworthy-server.mjs');
-  await (bundleServer as (outfile: string) => Promise<void>)(bundle);
+  await writeServerBundle(bundle);
 });
 
 afterAll(async () => {

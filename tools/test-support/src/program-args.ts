@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 
 /** Set by `npm test` and `npm run test:all`, which build first. */
-const IS_BUILT = process.env['SEAWORTHY_TEST_COMPILED'] === '1';
+export const IS_BUILT = process.env['SEAWORTHY_TEST_COMPILED'] === '1';
 
 /** The flags with which a child Node process loads the packages as this test does: compiled, or from the sources. */
 export const NODE_FLAGS: readonly string[] = IS_BUILT

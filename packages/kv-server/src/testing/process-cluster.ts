@@ -4,8 +4,7 @@ import { join } from 'node:path';
 
 import { freePorts, until } from '@seaworthy/test-support';
 
-// @ts-expect-error: a plain script without types
-import { bundleServer } from '../../bundle.mjs';
+import { writeServerBundle } from './server-bundle.ts';
 import type { ServerStatus } from '../health/status.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
 import { ServerProcess } from './server-process.ts';
@@ -28,7 +27,7 @@ export class ProcessCluster {
 
   static async open(): Promise<ProcessCluster> {
     const site = new ProcessCluster(await mkdtemp(join(tmpdir(), 'seaworthy-mistakes-')));
-    await (bundleServer as (outfile: string) => Promise<void>)(site.program);
+    await writeServerBundle(site.program);
     return site;
   }
 

@@ -6,8 +6,7 @@ import { systemClock } from '@seaworthy/core';
 import { freeBasePort, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
-// @ts-expect-error: a plain script without types
-import { bundleServer } from '../../../bundle.mjs';
+import { writeServerBundle } from '../../testing/server-bundle.ts';
 import type { ChildNode } from './child-node.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { formatTable, leaderAmong, type Row } from './table.ts';
@@ -22,7 +21,7 @@ const started: string[] = [];
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'seaworthy-local-'));
   program = join(directory, 'server.mjs');
-  await (bundleServer as (outfile: string) => Promise<void>)(program);
+  await writeServerBundle(program);
   const basePort = await freeBasePort(4, PEER_PORT_OFFSET);
   cluster = new LocalCluster({
     topology: { nodes: 3, basePort, joined: [], removed: [] },

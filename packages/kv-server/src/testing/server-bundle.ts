@@ -1,0 +1,12 @@
+import { copyFile } from 'node:fs/promises';
+
+import { IS_BUILT } from '@seaworthy/test-support';
+
+// @ts-expect-error: a plain script without types
+import { bundleServer } from '../../bundle.mjs';
+
+/** Writes the server as one file: a copy of the bundle where that was just built, and otherwise a new bundle of the sources. */
+export async function writeServerBundle(file: string): Promise<void> {
+  if (IS_BUILT) await copyFile(new URL('../../bundle/seaworthy-server.mjs', import.meta.url), file);
+  else await (bundleServer as (outfile: string) => Promise<void>)(file);
+}
