@@ -1,7 +1,7 @@
 import type { NodeId, PeerFacts } from '@seaworthy/core';
 
 /** Why a node will not have another one as its peer. */
-export interface Objection {
+export interface PeerRejection {
   readonly code: 'wrong_cluster' | 'outdated';
   /** For people. About 120 bytes of it reach the other side. */
   readonly message: string;
@@ -15,9 +15,9 @@ export interface PeerHooks {
    * Judges a node that has proven who it is by the facts it tells, on both sides of a connection, before anything else is
    * exchanged. Null admits it.
    */
-  readonly judge: (peer: NodeId, facts: PeerFacts) => Objection | null;
+  readonly judge: (peer: NodeId, facts: PeerFacts) => PeerRejection | null;
   /** The other side's judge refused this node, after both had proven who they are. */
-  readonly onObjection: (peer: NodeId, objection: Objection) => void;
+  readonly onObjection: (peer: NodeId, objection: PeerRejection) => void;
   /**
    * Answers a question (JSON value) of any node that speaks for this cluster name and holds the secret, peer or not. A
    * rejection travels as its message.

@@ -7,8 +7,9 @@ export { formatAddress, isAddress, parseAddress, type HostAndPort } from './addr
 export { decodeMessage, encodedMessageSize, encodeMessage, MESSAGE_VERSION } from './codec/message.ts';
 export { PROTOCOL_VERSION } from './codec/frame.ts';
 export { acceptPlainToo, type TransportTls } from './connection/tls.ts';
+export type { Objection } from './deprecated.ts';
 export { TransportError, type TransportErrorCode } from './errors.ts';
-export type { Objection, PeerHooks } from './hooks.ts';
+export type { PeerHooks, PeerRejection } from './hooks.ts';
 export { DEFAULT_TRANSPORT_LIMITS, type TransportLimits } from './limits.ts';
 export type { LinkStatus } from './messages/link-status.ts';
 export type { PeerAddresses, WebSocketTransportOptions } from './options.ts';

@@ -15,7 +15,7 @@ import { WebSocket } from 'ws';
 import { turnClock } from '../turn-clock.test.support.ts';
 import { formatAddress } from '../address.ts';
 import type { TransportError } from '../errors.ts';
-import type { Objection } from '../hooks.ts';
+import type { PeerRejection } from '../hooks.ts';
 import type { WebSocketTransportOptions } from '../options.ts';
 import { mutualTls } from '../testing/certificate.test.support.ts';
 import { A, B, C, SocketWorld } from '../testing/socket-world.test.support.ts';
@@ -28,16 +28,16 @@ const OFFER = {
   meta: { index: logIndex(1), term: term(1), id: 's1', configuration: configuration([A, B]) },
 };
 const LIMITS = { minBackoffMs: 5, maxBackoffMs: 20 };
-const APART: Objection = { code: 'wrong_cluster', message: 'born apart' };
-const OLD: Objection = { code: 'outdated', message: 'an older copy of you was here after you' };
+const APART: PeerRejection = { code: 'wrong_cluster', message: 'born apart' };
+const OLD: PeerRejection = { code: 'outdated', message: 'an older copy of you was here after you' };
 
 interface TestNode {
   readonly transport: WebSocketTransport;
   readonly warnings: TransportError[];
   readonly heard: string[];
   readonly judged: [NodeId, PeerFacts][];
-  readonly objections: [NodeId, Objection][];
-  verdict: Objection | null;
+  readonly objections: [NodeId, PeerRejection][];
+  verdict: PeerRejection | null;
 }
 
 const tls = mutualTls();

@@ -1,7 +1,7 @@
 import type { NodeId, PeerFacts } from '@seaworthy/core';
 
 import { TransportError } from '../errors.ts';
-import type { Objection, PeerHooks } from '../hooks.ts';
+import type { PeerHooks, PeerRejection } from '../hooks.ts';
 import type { Connection, Farewell } from './connection.ts';
 
 /** What a program says about peers that have proven who they are. */
@@ -28,7 +28,7 @@ export function admit(
   return reason;
 }
 
-function objectionIn(farewell: Farewell | null): Objection | null {
+function objectionIn(farewell: Farewell | null): PeerRejection | null {
   if (farewell === null) return null;
   const { code, message } = farewell;
   return code === 'wrong_cluster' || code === 'outdated' ? { code, message } : null;

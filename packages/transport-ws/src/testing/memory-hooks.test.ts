@@ -11,7 +11,7 @@ import {
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
-import type { Objection } from '../hooks.ts';
+import type { PeerRejection } from '../hooks.ts';
 import { MemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts';
 import type { MemoryTransport, MemoryTransportOptions } from './memory-transport.ts';
 
@@ -24,7 +24,7 @@ const OFFER = {
 interface Told {
   readonly id: NodeId;
   readonly peer: NodeId;
-  readonly objection: Objection;
+  readonly objection: PeerRejection;
 }
 
 class World {
@@ -86,7 +86,7 @@ async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
 const echo = (question: unknown, from: NodeId): Promise<unknown> => Promise.resolve({ question, from });
 
 /** Objects to whoever tells another `home` than `home()`. */
-function sameHome(home: () => string): (peer: NodeId, facts: PeerFacts) => Objection | null {
+function sameHome(home: () => string): (peer: NodeId, facts: PeerFacts) => PeerRejection | null {
   return (peer, facts) =>
     facts['home'] === home() ? null : { code: 'wrong_cluster', message: `${peer} is not from ${home()}` };
 }
@@ -273,7 +273,7 @@ describe('judges in memory', () => {
 describe('two processes of one id in memory', () => {
   const newest = { starts: 1 };
   /** As a server's judge: whoever shows an earlier start than one that was seen is refused. */
-  const judge = (_peer: NodeId, { start }: PeerFacts): Objection | null => {
+  const judge = (_peer: NodeId, { start }: PeerFacts): PeerRejection | null => {
     if (Number(start) < newest.starts) return { code: 'outdated', message: 'an earlier start' };
     newest.starts = Number(start);
     return null;

@@ -10,7 +10,7 @@ import {
 } from '@seaworthy/core';
 
 import { TransportError } from '../errors.ts';
-import type { Objection, PeerHooks } from '../hooks.ts';
+import type { PeerHooks, PeerRejection } from '../hooks.ts';
 
 /** What a transport with an address and with hooks is made of. */
 export interface MemoryTransportOptions extends Partial<Omit<PeerHooks, 'facts'>> {
@@ -58,7 +58,7 @@ export class MemoryTransport implements Transport {
   #told: ReadonlyMap<NodeId, string | null> = new Map();
   readonly #known = new Map<NodeId, { readonly facts: PeerFacts; readonly address: string | null }>();
   /** What the judge said about each that was introduced. */
-  readonly #verdicts = new WeakMap<MemoryTransport, Objection | null>();
+  readonly #verdicts = new WeakMap<MemoryTransport, PeerRejection | null>();
   /** Who was admitted last, by ids. */
   readonly #admitted = new Map<NodeId, MemoryTransport>();
   #handler: TransportHandler | null = null;
@@ -119,7 +119,7 @@ export class MemoryTransport implements Transport {
   }
 
   /** @internal `peer` introduces itself. Gives what the judge has against it. */
-  meet(peer: MemoryTransport): Objection | null {
+  meet(peer: MemoryTransport): PeerRejection | null {
     const { id, facts, address } = peer;
     const objection = this.#judge?.(id, facts) ?? null;
     this.#verdicts.set(peer, objection);
@@ -142,7 +142,7 @@ export class MemoryTransport implements Transport {
   }
 
   /** @internal What was said against `peer`: null for nothing, `undefined` when it has yet to introduce itself. */
-  objectionTo(peer: MemoryTransport): Objection | null | undefined {
+  objectionTo(peer: MemoryTransport): PeerRejection | null | undefined {
     return this.#verdicts.get(peer);
   }
 
@@ -152,7 +152,7 @@ export class MemoryTransport implements Transport {
   }
 
   /** @internal The judge of `peer` refused this node. */
-  hearObjection(peer: NodeId, objection: Objection): void {
+  hearObjection(peer: NodeId, objection: PeerRejection): void {
     if (this.handler !== null) this.#onObjection(peer, objection);
   }
 
