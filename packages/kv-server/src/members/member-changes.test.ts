@@ -16,7 +16,7 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
   const changes = new MemberChanges({
     clock,
     node: { id: status.id, status: () => status, changeMembership },
-    place: () => ({ identity: 'a' }),
+    memberIdentity: () => ({ identity: 'a' }),
     addressOf: () => null,
     factsOf: () => ({}),
   } as unknown as MemberChangesOptions);

@@ -455,11 +455,10 @@ export class Membership implements PeerHooks {
 
   #peerInfo(): PeerInfo {
     const { memberIdentity, directoryId } = this.#record;
-    const { name, address } = this.#options;
     return peerInfoOf({
-      name,
+      name: this.#options.name,
       directoryId,
-      address: address(),
+      address: this.#options.address(),
       memberIdentity,
       view: this.#node?.inspect().view,
       bootstrap: this.#bootstrap,
