@@ -50,6 +50,23 @@ const LAYERS = {
     'wire',
     'util',
   ],
+  chaos: [
+    ['index.ts', 'cli.ts'],
+    'deprecated.ts',
+    'cli',
+    'scenarios',
+    'sim',
+    'systems/naive',
+    'systems/seaworthy',
+    'run',
+    'report',
+    'check',
+    ['nemesis', 'workload'],
+    'clients',
+    ['environment', 'history'],
+    'util',
+    ['errors.ts', 'version.ts'],
+  ],
 };
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**', '**/*.teeth.ts'];
@@ -99,6 +116,13 @@ const perPackage = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({
   files: [`packages/${name}/src/**/*.ts`],
   rules: boundaries(name, allowed),
 }));
+
+/** The general runner of chaos tests any system; what knows Seaworthy's server is in `systems/seaworthy` or above. */
+const generalRunner = {
+  files: ['packages/chaos/src/{run,report,check,nemesis,workload,clients,environment,history,util}/**/*.ts'],
+  ignores: TESTS,
+  rules: boundaries('chaos', ['core', 'porcupine']),
+};
 
 const layered = Object.entries(LAYERS).map(([name, layers]) => ({
   files: [`packages/${name}/src/**/*.ts`],
@@ -183,11 +207,12 @@ export default tseslint.config(
     },
   },
   ...perPackage,
+  generalRunner,
   { plugins: { seaworthy: { rules: { layers: layersRule } } } },
   ...layered,
   // Its script is bundled, with what it is made of.
   {
-    files: ['packages/kv-server/src/page/**/*.ts', 'packages/chaos/src/live/page/**/*.ts'],
+    files: ['packages/kv-server/src/page/**/*.ts', 'packages/chaos/src/scenarios/live/page/**/*.ts'],
     rules: { 'no-restricted-imports': 'off' },
   },
   ...onNode,

@@ -53,6 +53,15 @@ describe('lint guards the shape', () => {
     expect(await broken(`packages/${name}/src/lint-probe.ts`, code)).toContain('no-restricted-imports');
   });
 
+  it.each([
+    ['@seaworthy/kv-server', 'no-restricted-imports'],
+    ['@seaworthy/client/wire', 'no-restricted-imports'],
+    ['../systems/seaworthy/server.ts', 'seaworthy/layers'],
+  ])('the general runner of chaos may not import %s', async (imported, rule) => {
+    const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+    expect(await broken('packages/chaos/src/run/lint-probe.ts', code)).toEqual([rule]);
+  });
+
   it('code on a node reaches time and disk through ports', async () => {
     const code = `import { readFileSync } from 'node:fs';
       export const f = (): string => readFileSync(String(performance.now()), 'utf8');`;
