@@ -11,12 +11,12 @@ export abstract class DeprecatedMethods {
   abstract execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void;
   abstract openWatch(encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null;
 
-  /** @deprecated Use `bulkThrottle`. */
+  /** @deprecated Use {@link KvService.bulkThrottle}. */
   get rightOfWay(): BulkThrottle {
     return this.bulkThrottle;
   }
 
-  /** @deprecated Use `execute`. Here a missing `caller` may do everything. */
+  /** @deprecated Use {@link KvService.execute}. Here a missing `caller` may do everything. */
   handle(
     encoded: Uint8Array,
     respond: ReplyCallback,
@@ -28,7 +28,7 @@ export abstract class DeprecatedMethods {
     this.execute(encoded, respond, { caller, forwardWrites, isLightClient, whenWritable });
   }
 
-  /** @deprecated Use `openWatch`. Here a missing `caller` may do everything. */
+  /** @deprecated Use {@link KvService.openWatch}. Here a missing `caller` may do everything. */
   watch(
     encoded: Uint8Array,
     onChanges: OnChanges,
