@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { runCli } from './cli/program.ts';
 
-// What is printed to a pipe that its reader has closed is of no use to anybody; the run goes on, unless whoever began it is gone, too.
+// A closed output pipe does not end the run, unless the parent process has exited too.
 const parent = process.ppid;
 process.stdout.on('error', () => {
   const poll = (): void => void (process.ppid !== parent && process.kill(process.pid, 'SIGHUP'));
@@ -23,5 +23,5 @@ const exitCode = await runCli(process.argv.slice(2), {
     process.stderr.write(`${text}\n`);
   },
 });
-// Not left to the event loop: a half-closed socket somewhere shall not keep the process, nor spin in its tear-down.
+// Exit explicitly: a half-closed socket must not keep the process alive, or spin during its tear-down.
 stdout.write('', () => process.exit(exitCode));

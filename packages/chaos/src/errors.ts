@@ -1,18 +1,20 @@
 /**
- * What can go wrong with a run.
+ * The error codes of a run.
  *
- * - `bad_arguments`: a flag, an experiment file or an option is not what it must be.
+ * - `bad_arguments`: a flag, an experiment file or an option is invalid.
  * - `unreadable_file`: a file that was named cannot be read.
- * - `bad_history`: a history does not have the form it must have; see {@link HistoryFormatError}.
- * - `bad_run_folder`: a folder is not one that a run has left behind.
- * - `bad_client`: the client of the test lacks a method, or returned what cannot be recorded. It says nothing about the system.
- * - `no_leader`: the cluster came up, but nobody led it within the time allowed.
+ * - `bad_history`: a history is malformed; see {@link HistoryFormatError}.
+ * - `bad_run_folder`: a folder is not that of a finished run.
+ * - `bad_client`: the test's client lacks a method, or returned a value that cannot be recorded. This says
+ * nothing about the system.
+ * - `no_leader`: the cluster started, but elected no leader in time.
  * - `no_answer`: a function of the test, which the message names, did not return within its deadline.
- * - `interrupted`: somebody asked for an end.
- * - `environment_unavailable`: there is no such place to run a cluster here, such as no Docker engine that answers.
- * - `environment_failed`: the place would not do what it was asked to: a process did not start, a container did not stop.
+ * - `interrupted`: the run was aborted, or has already ended.
+ * - `environment_unavailable`: the environment cannot be used here, for example without a Docker engine.
+ * - `environment_failed`: an action of the environment failed: a process did not start, a container did not
+ * stop.
  * - `fault_unsupported`: this fault cannot be injected here.
- * - `fault_refused`: the system under test would not have it, as it would have cost too much, or came at a wrong moment.
+ * - `fault_refused`: the system under test rejected the change as unsafe or ill-timed.
  */
 export type ChaosErrorCode =
   | 'bad_arguments'
@@ -48,7 +50,7 @@ export class ChaosError extends Error {
 export class HistoryFormatError extends ChaosError {
   override readonly name = 'HistoryFormatError';
   readonly line: number;
-  /** What would have been right, in words. */
+  /** A description of the expected input. */
   readonly expected: string;
 
   constructor(line: number, expected: string, found: string, options: { cause?: unknown } = {}) {
@@ -58,7 +60,7 @@ export class HistoryFormatError extends ChaosError {
   }
 }
 
-/** The words of whatever was thrown. */
+/** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error && thrown.message !== '' ? thrown.message : String(thrown);
 }

@@ -1,6 +1,6 @@
 /**
- * Tests of distributed systems in Jepsen's way: start a cluster, use it, hurt it, write down what clients saw, and
- * judge whether that could have come from one correct store.
+ * Jepsen-style tests of distributed systems: start a cluster, run a workload, inject faults, record the
+ * history of the clients, and check it against a model.
  *
  * @packageDocumentation
  */

@@ -17,20 +17,20 @@ export interface RunCheckInput {
   readonly demands: RunRequirements;
   /** Whether the nodes log the events of Raft; otherwise nothing is concluded from their silence. */
   readonly hasRaftLogs: boolean;
-  /** Why the run did not go as it should have, if so. */
+  /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
   /** How the cluster was left, where that is known. */
   readonly ending?: FinalState | undefined;
 }
 
-/** Judges a run by everything that is left of it. */
+/** Runs all checkers on the records of a run and combines their verdicts. */
 export function checkRun(material: RunCheckInput, options: LinearizabilityOptions = {}): Results {
   const { history, logs, clocks, model, demands, hasRaftLogs, troubles, ending } = material;
   const linearizability = checkLinearizability(history, model, options);
   const invariants = checkInvariants(logs, ending);
   const faults = findFaults(history);
   const reigns = findLeaderTerms(history);
-  // By default, servers keep the past for five minutes.
+  // By default, servers compact revisions older than five minutes.
   const isForgetful = (history.at(-1)?.time ?? 0) > 240e9;
   const keys = checkKeys({ history, clocks: clocksIn(faults), isForgetful });
   const facts = {
@@ -53,12 +53,12 @@ export function checkRun(material: RunCheckInput, options: LinearizabilityOption
   };
 }
 
-/** Whoever watches, and some who read ranges, are answered by any node that is up. */
+/** Watches and some range reads are served by any live node, so they do not show recovery. */
 function needsMajority({ f }: HistoryEvent): boolean {
   return f !== 'watch' && f !== 'range';
 }
 
-/** A fault is recorded when it has been seen to work. */
+/** A fault is recorded only once its effect is observed, so it may have begun this much earlier. */
 const NOTICED_NS = 5e9;
 
 /** How far the clocks of a run can be trusted. */

@@ -3,11 +3,11 @@ import { expandGroup, FAULT_NAMES } from '../nemesis/schedule.ts';
 import { nearestName } from '../util/unknown-names.ts';
 import type { Results } from './results.ts';
 
-/** What a run was meant to do to the cluster, at the least. */
+/** The minimum of faults and operations that makes a run conclusive. */
 export interface RunRequirements {
   /** Kinds of faults, or groups of them, each of which must have taken effect. `clock` is met by `clock-jump`, too. */
   readonly nemeses: readonly string[];
-  /** So many operations must have succeeded; one at the least. */
+  /** This many operations must have succeeded, and at least one. */
   readonly minOperations: number;
 }
 
@@ -18,8 +18,8 @@ const LEADER_FAULTS = /leader/;
 const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
 
 /**
- * Why a run proves nothing although nothing was found: a cluster that was never hurt, or hardly used, may have any
- * bug. Empty if it proves something.
+ * Why a run without anomalies is still inconclusive: a cluster that felt no fault, or was hardly used, may
+ * have any bug. Empty if the run is conclusive.
  */
 export function findInconclusiveReasons(
   { operations, faults, reigns, elections }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
@@ -27,7 +27,7 @@ export function findInconclusiveReasons(
   history: readonly HistoryEvent[],
 ): string[] {
   const reasons: string[] = [];
-  // A watch is answered also where nothing is done.
+  // Watch polls succeed even if the cluster makes no progress.
   const succeeded = operations.ok - (operations.byFunction['watch']?.ok ?? 0);
   if (succeeded === 0) reasons.push('no operation succeeded');
   else if (succeeded < minOperations)

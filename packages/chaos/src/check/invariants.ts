@@ -3,8 +3,8 @@ import type { FinalState, InvariantViolation, Results } from './results.ts';
 import { checkTransitions } from './transitions.ts';
 
 /**
- * Checks what the nodes logged against Raft's promises about terms, votes, leaders and members, and what they held in the end
- * against each other. Without a single event there is nothing to judge: the verdict is `unknown`.
+ * Checks the nodes' logs against Raft's invariants about terms, votes, leaders and members, and compares
+ * their final states. Without a single event the verdict is `unknown`.
  */
 export function checkInvariants(logs: readonly NodeLog[], ending?: FinalState): Results['invariants'] {
   const directories = logs.flatMap(splitByDirectory);
@@ -21,7 +21,10 @@ export function checkInvariants(logs: readonly NodeLog[], ending?: FinalState): 
   return { verdict: anything ? 'valid' : 'unknown', violations };
 }
 
-/** A node whose data were deleted has promised nothing: it must be somebody else to the others, and is so here. */
+/**
+ * Splits a log at each wipe: a node whose data were deleted must rejoin as a new member, and is checked as
+ * one.
+ */
 function splitByDirectory({ node, events }: NodeLog): NodeLog[] {
   const ends = events.flatMap((event, position) => (event.type === 'emptied' ? [position] : []));
   return [...ends, events.length].map((end, number) => ({
@@ -30,7 +33,7 @@ function splitByDirectory({ node, events }: NodeLog): NodeLog[] {
   }));
 }
 
-/** Election safety (Raft figure 3): at most one leader in a term, by its own word or that of its followers. */
+/** Election safety (Raft figure 3): at most one leader per term, as logged by the leader or its followers. */
 function checkLeaders(logs: readonly NodeLog[]): InvariantViolation[] {
   const leaders = new Map<number, Set<string>>();
   for (const { node, events } of logs) {
@@ -98,7 +101,7 @@ function configurationsOf(events: readonly RaftEvent[]): ReadonlyMap<number, str
     for (const index of held.keys()) if (index <= after || index > through) held.delete(index);
   };
   for (const event of events) {
-    // A crash may have taken the end of the log along. Of what a snapshot stands for, nobody knows whether it was the same.
+    // A crash may have lost the tail of the log. Entries covered by a snapshot can no longer be compared.
     if (event.type === 'started') keep(event.snapshot, event.last);
     if (event.type === 'snapshot-installed') held.clear();
     if (event.type === 'truncated') keep(0, event.from - 1);
@@ -109,7 +112,7 @@ function configurationsOf(events: readonly RaftEvent[]): ReadonlyMap<number, str
   return held;
 }
 
-/** Whoever has applied the same log holds the same (state machine safety, Raft figure 3). */
+/** Nodes that applied the same index have the same state (state machine safety, Raft figure 3). */
 function checkStates({ states }: FinalState): InvariantViolation[] {
   return states.flatMap((state, position) => {
     const other = states.slice(0, position).find(({ applied }) => applied === state.applied);
@@ -121,9 +124,10 @@ function checkStates({ states }: FinalState): InvariantViolation[] {
 }
 
 /**
- * What a node must not forget: its term and its vote (Raft figure 2, persistent state). A node logs an event in the
- * moment in which it begins to store it, and a crash may come before that is done; such a vote was never told to
- * anybody. So an event binds from the next one on that the same life of the node logs.
+ * A node must not forget its term or its vote (Raft figure 2, persistent state).
+ *
+ * A node logs an event when it begins to persist it, and may crash before that completes; such a vote was
+ * never sent. So an event counts as durable only once the node logs another one without a restart in between.
  */
 function checkDurability({ node, events }: NodeLog): InvariantViolation[] {
   const memory = new DurabilityCheck(node);
@@ -137,7 +141,7 @@ function checkDurability({ node, events }: NodeLog): InvariantViolation[] {
 class DurabilityCheck {
   readonly violations: InvariantViolation[] = [];
   readonly #node: string;
-  /** The highest term of this life, and the highest that no crash could have lost. */
+  /** The highest term since the last restart, and the highest that is known to be durable. */
   #term = 0;
   #boundTerm = 0;
   readonly #votes = new Map<number, string>();
@@ -150,7 +154,7 @@ class DurabilityCheck {
   take(event: RaftEvent, binds: boolean): void {
     if (!hasOwnTerm(event)) return;
     if (event.type === 'started') this.#start(event.term, event.votedFor);
-    // A vote is told once it is durable, when the node may be in a later term already.
+    // A vote is logged once it is durable, when the node may be in a later term already.
     else if (event.type !== 'voted' && event.term < this.#term)
       this.#report(...this.#termDecreased(event.term, this.#term), event.term);
     if (event.type === 'voted') this.#vote(event.term, event.candidate, binds);

@@ -15,7 +15,7 @@ import type { Anomaly, Results } from './results.ts';
 export type ModelName = 'kv' | 'register';
 
 export interface LinearizabilityOptions {
-  /** Milliseconds after which what has no verdict is `unknown`. Default 120,000. */
+  /** The search stops with `unknown` after this many milliseconds. Default 120,000. */
   readonly timeLimitMs?: number;
 }
 
@@ -27,7 +27,7 @@ export const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
   'no-success': 'no operation succeeded',
 };
 
-/** Whether the history is that of one store that carries out one operation at a time. */
+/** Checks that the single-key operations of the history are linearizable. */
 export function checkLinearizability(
   history: readonly HistoryEvent[],
   model: ModelName,

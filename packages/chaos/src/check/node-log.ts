@@ -29,10 +29,10 @@ const logLine = z.discriminatedUnion('msg', [
   z.looseObject({ msg: z.literal('emptied'), node: z.string() }),
 ]);
 
-/** What a node said of itself, as far as the invariants are about it; and `emptied`, where its data were deleted. */
+/** A logged event that the invariants use; `emptied` marks that the node's data were deleted. */
 export type RaftEvent = z.infer<typeof raftEvent> | { readonly type: 'emptied' };
 
-/** Whether the event tells the term that the node was in. */
+/** Whether the event carries the node's current term. */
 export function hasOwnTerm(
   event: RaftEvent,
 ): event is Extract<RaftEvent, { type: 'started' | 'role' | 'voted' | 'truncated' }> {
@@ -53,7 +53,7 @@ export function hasOwnTerm(
   }
 }
 
-/** The events of one node in the order in which it logged them, over all its lives. */
+/** The events of one node in the order in which it logged them, across restarts. */
 export interface NodeLog {
   readonly node: string;
   readonly events: readonly RaftEvent[];

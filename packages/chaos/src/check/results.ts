@@ -29,7 +29,7 @@ export interface Counts {
   readonly info: number;
 }
 
-/** A leader's reign, as the nodes told it. */
+/** The period in which a node was leader, as the nodes reported it. */
 export interface LeaderTerm {
   readonly node: string;
   readonly term: number;
@@ -84,15 +84,15 @@ export interface Results {
 
 /** How a run left the cluster. */
 export interface FinalState {
-  /** What each node held in the end. `hash` is the same for all that have applied the same. */
+  /** The final state of each node. `hash` must be equal for nodes with equal `applied`. */
   readonly states: readonly {
     readonly node: string;
-    /** As whom its cluster knows it. */
+    /** The node's member id. */
     readonly member: string;
     readonly applied: number;
     readonly hash: string;
   }[];
-  /** What it lacked to be one whole cluster, in words. */
+  /** The conditions of convergence that were not met, in words. */
   readonly missing: readonly string[];
 }
 
@@ -109,7 +109,10 @@ export interface ExperimentRecord {
   readonly besides?: readonly string[];
   /** The kinds of faults. */
   readonly nemeses: readonly string[];
-  /** Set if each of `nemeses` must take effect. Older releases stored what they planned there, whether it was asked for or not. */
+  /**
+   * Set if each of `nemeses` must take effect. Older releases stored the planned kinds there, requested or
+   * not.
+   */
   readonly demandsEveryKind?: boolean;
   readonly seed: number;
   readonly timeLimitSeconds: number;
@@ -118,18 +121,18 @@ export interface ExperimentRecord {
   /** When the run began: ISO 8601 with zone, for people. */
   readonly startedAt: string;
   readonly version: string;
-  /** An operation without an answer is given up after so long. */
+  /** The timeout of an operation. */
   readonly operationTimeoutMs?: number;
-  /** With fewer successful operations the run proves nothing. */
+  /** With fewer successful operations the verdict is `unknown`. */
   readonly minOperations?: number;
   /** Whether the nodes log the events of Raft. */
   readonly hasRaftLogs?: boolean;
-  /** Why the run did not go as it should have, if so. */
+  /** Problems of the run itself, which make it inconclusive. */
   readonly troubles?: readonly string[];
   /** The shell command that runs it again, where that is known. */
   readonly command?: string;
-  /** Nodes that came while it ran. */
+  /** Nodes that were added during the run. */
   readonly laterNodes?: readonly string[];
-  /** Missing where the system could not tell. */
+  /** The final state; missing if the system cannot report it. */
   readonly ending?: FinalState;
 }

@@ -21,7 +21,7 @@ export function findFaults(history: readonly HistoryEvent[]): Results['faults'] 
       if (started === undefined) continue;
       // What was measured while the fault lasted is often known only at its end.
       const { reason, ...ended } = { ...started, ...fault, from: started.from, to: time };
-      // The doubt with which a fault began is over once it has been seen to work.
+      // The `reason` of an initially indeterminate fault is dropped once its effect has been observed.
       const isDoubted = reason !== undefined && (ended.status !== 'installed' || fault.reason !== undefined);
       windows.set(fault.id, isDoubted ? { ...ended, reason } : ended);
     }
@@ -37,7 +37,7 @@ export function findFaults(history: readonly HistoryEvent[]): Results['faults'] 
   };
 }
 
-/** Who led when, as the nodes told it while they were asked; the last reign lasts until the last event. */
+/** The periods of leadership, from status polls; the last one lasts until the last event. */
 export function findLeaderTerms(history: readonly HistoryEvent[]): LeaderTerm[] {
   const notes = nemesisEvents(history)
     .filter(({ f }) => f === 'note')
@@ -52,7 +52,7 @@ export function findLeaderTerms(history: readonly HistoryEvent[]): LeaderTerm[] 
   }));
 }
 
-/** How often somebody came to lead, and the highest term, from both the nodes' logs and what they told. */
+/** The number of elections won and the highest term, from both the nodes' logs and status polls. */
 export function countElections(
   logs: readonly NodeLog[],
   leaderTerms: readonly LeaderTerm[],

@@ -17,7 +17,7 @@ const TRANSITIONS: Readonly<Record<string, Readonly<Record<string, 'same' | 'nex
   leader: { follower: 'any' },
 };
 
-/** Every event that a node logged must be a step that Raft has from where the node was. */
+/** Checks that every logged event is a legal Raft transition from the node's previous state. */
 export function checkTransitions({ node, events }: NodeLog): InvariantViolation[] {
   const violations: InvariantViolation[] = [];
   let state: State | null = null;
@@ -42,7 +42,7 @@ function whyImpossible(
   if (event.type === 'truncated' && role === 'leader') return `${before}, removed entries of its own log`;
   if (event.type === 'snapshot-installed' && role === 'leader')
     return `${before}, replaced its log by a snapshot`;
-  // A term that fell is told of elsewhere.
+  // A decreasing term is reported by the durability check.
   if (event.type !== 'role' || event.term < term) return null;
   const allowed = TRANSITIONS[role]?.[event.role];
   const change = event.term === term ? 'same' : 'next';

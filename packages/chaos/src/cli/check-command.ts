@@ -21,10 +21,10 @@ import { ChaosError, messageOf } from '../errors.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import { formatDuration } from '../util/temporal.ts';
 
-/** What histories can be about. */
+/** The models that a history can be checked against. */
 export const MODEL_NAMES: readonly string[] = [...builtInModels.keys()];
 
-/** How the file is read: what is left out is what it looks like. */
+/** How the file is parsed; options that are left out are detected. */
 type Reading = Pick<ReadOptions, 'format' | 'encoding' | 'nil' | 'order'>;
 
 export interface CheckCommandOptions extends Reading {
@@ -36,7 +36,7 @@ export interface CheckCommandOptions extends Reading {
   readonly html?: string;
   readonly json: boolean;
   readonly timeLimitMs: number;
-  /** Ends the check with what is known by then. */
+  /** Aborts the check, which then reports its partial result. */
   readonly signal: AbortSignal;
   readonly print: (text: string) => void;
 }
@@ -44,7 +44,7 @@ export interface CheckCommandOptions extends Reading {
 type AnyResult = CheckResult<unknown, unknown>;
 
 /**
- * Checks a history from a file, or from the standard input for `-`; answers the exit code.
+ * Checks a history from a file, or from the standard input for `-`; returns the exit code.
  *
  * @throws {ChaosError} when a file cannot be read or written, or holds no history.
  */

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 
 import { ChaosError, messageOf } from '../errors.ts';
 
-/** Where the caller is; task runners change the working directory. */
+/** The directory in which the user typed the command; task runners change the working directory. */
 export function startFolder(): string {
   return process.env['INIT_CWD'] ?? process.cwd();
 }

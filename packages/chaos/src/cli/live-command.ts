@@ -21,7 +21,9 @@ export interface LiveOptions {
   readonly print: (text: string) => void;
 }
 
-/** Starts a cluster with load, and the page to watch and hurt it, until it is told to end. */
+/**
+ * Runs a cluster under load, with a page for observing it and injecting faults, until `signal` is aborted.
+ */
 export async function liveCommand({ nodes, port, rate, env, signal, print }: LiveOptions): Promise<void> {
   const folder = await temporaryFolder('seaworthy-live-');
   const environment = await chooseEnvironment(env, {

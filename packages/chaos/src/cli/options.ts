@@ -52,7 +52,7 @@ export const runName = z
   )
   .refine((name) => name !== 'latest', '"latest" is reserved');
 
-/** What a run can be told, in an experiment file and, with the same names, by flags. */
+/** The settings of a run: fields of an experiment file and, with the same names, flags. */
 const fields = {
   name: runName,
   env: z.enum(ENVIRONMENT_CHOICES, {
@@ -87,7 +87,7 @@ const schema = z.strictObject(fields).partial();
 
 export type RunSettings = z.infer<typeof schema>;
 
-/** Validates settings. `source` says where they come from, for the message; all mistakes are told at once. */
+/** Validates settings and reports all errors at once. `source` names their origin in the message. */
 export function readSettings(given: unknown, source: string): RunSettings {
   const parsed = schema.safeParse(given);
   if (parsed.success) return parsed.data;

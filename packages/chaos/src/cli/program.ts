@@ -35,7 +35,7 @@ export interface CliIo {
 const EXIT_HELP = `
 Exit codes: 0 valid, 1 invalid, 2 unknown or interrupted, 254 invalid arguments or input, 255 crash.`;
 
-/** Carries out a command line; answers the exit code. */
+/** Runs a command line; returns the exit code. */
 export async function runCli(args: readonly string[], io: CliIo): Promise<number> {
   let code: number = EXIT.valid;
   const program = makeProgram(io, (exitCode) => (code = exitCode));

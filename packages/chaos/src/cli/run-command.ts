@@ -38,12 +38,12 @@ import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';
 
 /** In seconds. */
 const TIME_LIMIT = 90;
-/** Nodes that start take time from the others, who shall not take that for a failure. */
+/** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
 const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
-/** While operators are at work, a request that is repeated for so long must succeed. */
+/** With `--operators`, a request that is retried for this long must succeed. */
 const OPERATION_TIMEOUT_MS = 60_000;
 
-/** Runs an experiment from a file, from flags, or from both, of which flags win; answers the exit code. */
+/** Runs an experiment from a file, from flags, or from both (flags win); returns the exit code. */
 export async function runCommand(
   file: string | undefined,
   flags: Readonly<Record<string, unknown>>,
@@ -135,7 +135,7 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
   };
 }
 
-/** Null where nobody operates the cluster. */
+/** Null without `--operators`. */
 function operatorsOf(
   settings: RunSettings,
   system: SystemUnderTest,
@@ -163,10 +163,13 @@ function operatorsOf(
   return new Operators({ system, connector: entrance, older: from, timeLimitMs: 1000 * timeLimit });
 }
 
-/** Operators have certificates for the nodes of the beginning. */
+/** No membership faults: the operators have certificates only for the initial nodes. */
 const KINDS_BESIDE_OPERATORS = FAULT_KINDS.filter((kind) => !FAULT_GROUPS.membership.includes(kind));
 
-/** The operators go on until their signal is aborted, so theirs knows no overtime. */
+/**
+ * The operators run until their signal is aborted, so it fires at the time limit, without the nemesis'
+ * overtime.
+ */
 function withOperators(faults: Nemesis, operators: Operators): Nemesis {
   return {
     ...faults,
@@ -206,7 +209,7 @@ function seaworthyOf(
 /** What `--nemesis` takes besides `none`. */
 export const NEMESIS_NAMES: readonly string[] = FAULT_NAMES;
 
-/** Undefined where no kinds were asked for; `none` means a run without faults. */
+/** Undefined if `--nemesis` was not given; `none` means a run without faults. */
 function requestedKinds(names: readonly string[] | undefined): readonly FaultKind[] | undefined {
   if (names === undefined) return undefined;
   if (names.length === 1 && names[0] === 'none') return [];

@@ -40,7 +40,8 @@ async function answer(store: string, request: IncomingMessage, response: ServerR
     refuse(response, 405, 'only GET and HEAD are served');
     return;
   }
-  // A page of somebody else's, whose name resolves to this computer, is not to read it.
+  // Guards against DNS rebinding: a foreign page whose host name resolves to this computer must not read
+  // runs.
   if (!isLocal(request.headers.host)) {
     refuse(response, 403, 'this server only accepts requests for localhost');
     return;

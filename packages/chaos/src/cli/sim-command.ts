@@ -22,11 +22,11 @@ import { readSimSettings, type SimSettings } from './sim-options.ts';
 
 export interface SimCommandIo {
   readonly output: Output;
-  /** Where goes what is not to mix with a trace, or with JSON, on standard output. */
+  /** For text that must not mix with a trace or JSON on standard output. */
   readonly printError: (text: string) => void;
 }
 
-/** Simulates clusters, from seeds or from a plan; answers the exit code. */
+/** Simulates clusters, from seeds or from a plan; returns the exit code. */
 export async function simCommand(
   flags: Readonly<Record<string, unknown>>,
   io: SimCommandIo,
@@ -106,7 +106,7 @@ function commandOf(settings: SimSettings): string {
   return `seaworthy-chaos run --env sim ${what}${steer === undefined ? '' : ` --steer ${steer}`}${replayFlags(settings)}`;
 }
 
-/** What a seed needs besides itself to give the same plan. */
+/** The flags that a seed needs to reproduce the same plan. */
 function replayFlags({ duration, nodes }: SimSettings): string {
   const parts = [
     ...(duration === undefined ? [] : [`--duration ${duration}ms`]),
@@ -132,7 +132,7 @@ async function traceInto(
   if (trace === undefined) return { results: await run(null), traced: null };
   if (trace !== '-') {
     const path = resolve(startFolder(), trace);
-    // Found out now rather than by a worker that cannot write.
+    // Fail now, rather than in a worker, if the file is not writable.
     await writeFile(path, '').catch((cause: unknown) => {
       throw new ChaosError('bad_arguments', `--trace: cannot write ${path}: ${messageOf(cause)}`, { cause });
     });

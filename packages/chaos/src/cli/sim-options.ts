@@ -22,7 +22,7 @@ const SHARED = ['env', 'nodes', 'seed', 'store', 'name'] as const;
 
 const DEFAULT_SEEDS: SeedRange = { first: 1, last: 100 };
 
-/** Lets a function that throws {@link ChaosError} read a text. */
+/** Turns a parser that throws {@link ChaosError} into a schema. */
 function read<Value>(parse: (text: string) => Value): z.ZodType<Value, unknown> {
   return z.string().transform((text, context) => {
     try {

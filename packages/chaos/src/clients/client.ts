@@ -4,20 +4,20 @@ import type { KeysAnswer, KeysRequest } from '../history/keys.ts';
 import type { Completion, Invocation } from '../history/recorder.ts';
 
 /**
- * Which node a client talks to. `follow`: whoever leads. `stay`: one node, for as long as it does not say that another
- * one leads; so a leader that is cut off from its peers, and does not know it, keeps being asked. `roam`: one node,
- * until an operation there does not succeed; so whoever takes over is found soon.
+ * Which node a client talks to. `follow`: the leader. `stay`: one node, until it redirects to another; so a
+ * partitioned leader that does not know it keeps getting requests. `roam`: one node, until an operation there
+ * does not succeed; so a new leader is found soon.
  */
 export type Routing = 'follow' | 'stay' | 'roam';
 
-/** Where and for whom a client works. */
+/** The process and the nodes of a client. */
 export interface ClientContext {
   /** The process whose operations it carries out. */
   readonly process: number;
   /** All nodes; the first one is the one to prefer. */
   readonly nodes: readonly NodeAddress[];
   readonly routing: Routing;
-  /** After so many milliseconds an operation without an answer is given up. */
+  /** The timeout of an operation. */
   readonly timeoutMs: number;
 }
 
@@ -26,14 +26,16 @@ export interface ClientContext {
  * process, one operation at a time.
  */
 export interface TestClient {
-  /** Makes ready to talk to the nodes; need not connect. */
+  /** Prepares the client; need not connect. */
   open(context: ClientContext): Promise<void>;
   /** Called once per run, on one client, before the first operation. */
   setup(): Promise<void>;
   /**
-   * Carries out an operation. `fail` is only for what certainly did not and will not happen; whoever is not sure
-   * answers `info`. A rejection counts as `info`, of a read as `fail`. Values are the strings that the system stores; in the
-   * workload `register`, a read may also return a number. Any other value stops the run with `bad_client`.
+   * Performs an operation. Return `fail` only if it certainly did not and will not happen, and `info` if in
+   * doubt. A rejection counts as `info`, of a read as `fail`.
+   *
+   * Values are the strings that the system stores; in the workload `register`, a read may also return a
+   * number. Any other value stops the run with `bad_client`.
    */
   invoke(operation: StoreOperation, signal: AbortSignal): Promise<StoreCompletion>;
   /**
@@ -53,13 +55,16 @@ export type StoreOperation =
   | { readonly f: 'delete'; readonly key: string }
   | { readonly f: 'cas'; readonly key: string; readonly expected: string | null; readonly value: string };
 
-/** How it ended. `value`: what a `get` read, whether a `cas` matched, whether a `delete` found something. */
+/**
+ * The outcome of an operation. `value`: what a `get` read, whether a `cas` matched, whether a `delete` found
+ * the key.
+ */
 export interface StoreCompletion {
   readonly type: 'ok' | 'fail' | 'info';
   readonly value?: string | boolean | null;
   readonly node?: string;
   readonly revision?: number;
-  /** With a refused `cas`: the value that was there instead, if the system tells. */
+  /** With a refused `cas`: the actual value, if the system reports it. */
   readonly current?: string | null;
   readonly error?: string;
 }
@@ -70,7 +75,7 @@ export interface KeysCompletion {
   readonly answer?: KeysAnswer;
   readonly node?: string;
   readonly error?: string;
-  /** Where the past was forgotten: the first revision that can still be read. */
+  /** After a compaction error: the first revision that can still be read. */
   readonly since?: number;
 }
 

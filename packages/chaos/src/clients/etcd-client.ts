@@ -24,9 +24,9 @@ const casAnswer = z.object({
 });
 const errorAnswer = z.object({ error: z.string(), code: z.number() });
 
-/** Codes of gRPC that are said before anything was done. */
+/** gRPC status codes which mean that the request was not executed. */
 const DEFINITE_FAILURES = new Set([3, 5, 7, 8, 9, 11, 16]);
-/** And texts of the code that may also mean something else. */
+/** Messages that mean the same, under a status code that is otherwise ambiguous. */
 const NO_LEADER = /: (?:no leader|leader changed|server stopped)$/;
 /** A new etcd is at revision 1, a new store of ours at 0. */
 const FIRST_REVISION = 1;
@@ -106,7 +106,7 @@ export class EtcdClient implements TestClient {
 
   async invoke(operation: StoreOperation, signal: AbortSignal): Promise<StoreCompletion> {
     if (operation.f !== 'append') return await this.#http.invoke(operation, signal);
-    // As its users do it: read, and write unless somebody else did meanwhile.
+    // etcd has no append: read, then compare-and-set, as its users do.
     const { key } = operation;
     const before = await this.#http.invoke({ f: 'get', key }, signal);
     if (before.type !== 'ok') return before;

@@ -8,10 +8,13 @@ import { messageOf } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
 import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
 
-/** A node that was silent so many times in a row is given up by those who stay: it may be gone for good. */
+/**
+ * After this many consecutive requests without a response the client changes nodes: the node may be gone for
+ * good.
+ */
 const MAX_FAILURES = 4;
 
-/** How operations look as requests, and what answers mean. */
+/** Maps operations to HTTP requests, and responses to completions. */
 export interface Dialect {
   readonly describe: (clientUrl: string, operation: StoreOperation) => HttpRequest;
   readonly read: (operation: StoreOperation, answer: HttpAnswer) => StoreCompletion;
@@ -32,7 +35,7 @@ export interface HttpAnswer {
 /** Sends a request and gives the answer; rejects if none came. */
 export type SendHttp = (request: HttpRequest, signal: AbortSignal) => Promise<HttpAnswer>;
 
-/** Where its connections come from, by which clock it gives up, and how it speaks. */
+/** The connections, the clock for timeouts, and the dialect of an HTTP client. */
 export interface HttpClientSettings {
   readonly dialect?: Dialect;
   readonly agent?: Agent;
@@ -163,7 +166,7 @@ async function readJson(incoming: IncomingMessage): Promise<unknown> {
   }
 }
 
-/** No connection came to be, so nothing was asked. */
+/** The connection was refused, so the request was never sent. */
 function isRefusedConnection(error: unknown): boolean {
   return error instanceof Error && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED';
 }

@@ -9,8 +9,8 @@ export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local'] as const;
 export type EnvironmentChoice = (typeof ENVIRONMENT_CHOICES)[number];
 
 /**
- * The place to run in; its `description` says in one line which and why. `auto` takes containers where an engine
- * answers and the image can be built, else processes; `docker` throws `environment_unavailable` instead.
+ * Creates an environment; its `description` says which and why. `auto` takes containers if an engine responds
+ * and the image can be built, else processes; `docker` throws `environment_unavailable` instead.
  */
 export async function chooseEnvironment(
   choice: EnvironmentChoice,

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises';
 
 /**
- * A line for the log of a node whose data were deleted. What the node says from here on is the word of somebody who has
- * promised nothing yet.
+ * The log line that marks a wipe. The invariant checks treat later events as those of a new member without
+ * term or vote.
  */
 export function emptiedLine(node: string): string {
   return `${JSON.stringify({ time: Date.now(), node, msg: 'emptied' })}\n`;

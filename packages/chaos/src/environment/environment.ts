@@ -12,7 +12,7 @@ export interface LinkTraffic {
   readonly lost: number;
 }
 
-/** A way from one node to another that no cut closes. */
+/** A path between two nodes that no cut blocks. */
 export interface Bypass extends Link {
   readonly protocol: 'tcp' | 'udp';
   /** Where one of the two listens. */
@@ -29,7 +29,7 @@ export interface ClockSetting {
   readonly clocks: 'wall' | 'wall-and-monotonic';
 }
 
-/** What is wrong with the disk of a node: each write takes longer, or finds no space. */
+/** A disk fault: each write is delayed, or fails for lack of space. */
 export type DiskFault = { readonly delayMs: number } | { readonly isFull: true };
 
 /** What a node's clocks show, against the host's at the same moment. */
@@ -76,20 +76,20 @@ export interface ProcessCount {
   readonly stopped: number;
 }
 
-/** What an environment can do where nodes come and go. A node is known by its name, whoever had it before. */
+/** Adds and removes the nodes of an environment. A node is identified by its name, which may be reused. */
 export interface NodePool {
-  /** All nodes that there ever were, in the order in which they came. */
+  /** The names of all nodes so far, in the order of their creation. */
   readonly names: readonly string[];
   /**
-   * Starts a node that has no data: a new one, or one in the place of an earlier one of its name, whose data are deleted. `join`
-   * names the members that take it in; if nobody, it waits to be added.
+   * Starts a node without data; an earlier node of that name is wiped and replaced. `join` names the members
+   * through which it joins; if empty, the node waits to be added.
    */
   add(node: string, join: readonly string[]): Promise<void>;
   /** Whether its command lets it wait to be added whenever it has no data. */
   waits(node: string): boolean;
   /** Deletes all that a node stored. It is killed first if it runs; {@link Environment.restart} starts it by the same command. */
   empty(node: string): Promise<WipeResult>;
-  /** From now on it is none of {@link Environment.nodes}, though it may still run. */
+  /** Removes the node from {@link Environment.nodes}, though it may still run. */
   release(node: string): void;
   fate(node: string): Promise<ProcessStatus>;
   /** Where its peers find it: `host:port`. */
@@ -104,22 +104,22 @@ export interface EnvironmentOptions {
   readonly runId: string;
   /** The folder of the run; logs go to `logs/` in it. It must exist. */
   readonly directory: string;
-  /** The first of the ports of this computer that may be taken. Default: any from 17,000 to 29,999 that are free. */
+  /** The lowest host port to use. Default: any free ones from 17,000 to 29,999. */
   readonly firstPort?: number;
   /** Keeps what the nodes stored, where it is kept in the run's folder. */
   readonly keepData?: boolean;
 }
 
 /**
- * A place where a cluster runs and can be hurt: containers, or processes. Every method may be called again with the
- * same effect; every fault can be undone; `stop` leaves nothing behind.
+ * Runs a cluster and injects faults into it: in containers, or as processes. Every method is idempotent;
+ * every fault can be undone; `stop` leaves nothing behind.
  */
 export interface Environment {
   readonly name: 'docker' | 'local';
   /** One line for people: what it is and why it was chosen. */
   readonly description: string;
   readonly system: SystemUnderTest;
-  /** Those that belong to the cluster now, as far as this experiment goes. */
+  /** The nodes that currently belong to the cluster, as the experiment sees it. */
   readonly nodes: readonly NodeAddress[];
   /** Missing where nodes cannot come and go. */
   readonly pool?: NodePool;
@@ -142,22 +142,25 @@ export interface Environment {
   /** Cuts exactly these links between nodes; all others are whole. An empty list heals. */
   cut(links: readonly Link[]): Promise<void>;
   /**
-   * What the nodes themselves have sent each other since links were last cut or healed, by `from>to`. It shows whether their traffic
-   * takes the ways that are cut. Without it, every partition is `indeterminate`.
+   * The nodes' own traffic since links were last cut or healed, by `from>to`. It shows whether they use the
+   * links that are cut. Without it, every partition is `indeterminate`.
    */
   witness?(): Promise<ReadonlyMap<string, LinkTraffic>>;
-  /** The ways round the cuts that the nodes have open now. Missing, or undefined, where they cannot be looked for. */
+  /**
+   * The paths around the cuts that the nodes have open now. Missing, or undefined, if they cannot be
+   * detected.
+   */
   bypasses?(): Promise<readonly Bypass[] | undefined>;
   /**
-   * Whether the network would carry what `from` sends to `to` now; undefined if it cannot be told, as when `to` is down. It touches no
-   * port of the system, and is no evidence that the nodes use the link.
+   * Whether the network would deliver from `from` to `to` now; undefined if unknown, as when `to` is down. It
+   * touches no port of the system, and is no evidence that the nodes use the link.
    */
   probe(link: Link): Promise<boolean | undefined>;
   setClock(node: string, setting: ClockSetting): Promise<void>;
   /** Both clocks as the host's again, as far as a monotonic clock can be. */
   resetClock(node: string): Promise<void>;
   readClock(node: string): Promise<ClockReading>;
-  /** Null: nothing is wrong any more. Missing where disks cannot be hurt. */
+  /** Null clears the fault. Missing if the environment has no disk faults. */
   setDisk?(node: string, fault: DiskFault | null): Promise<void>;
   /** The log file of each node, complete once `stop` has resolved. */
   logFile(node: string): string;

@@ -2,14 +2,14 @@ import { createServer } from 'node:net';
 
 import { ChaosError } from '../errors.ts';
 
-// Below the range from which systems give ports to outgoing connections, so that nothing takes the port of a node
-// while the node is down.
+// Below the ephemeral port range, so that no outgoing connection takes the port of a node while the node is
+// down.
 const FIRST = 17_000;
 const LAST = 29_999;
 
 /**
- * Ports of the loopback that nobody listens on, but for `taken`: those of nodes that may be down. From `first` on, if that is given;
- * otherwise, runs at the same time are spread by their process ids.
+ * Free loopback ports, except `taken`: the ports of nodes that may be down. The search starts at `first`, if
+ * given; otherwise concurrent runs are spread by their process ids.
  */
 export async function freePorts(
   count: number,

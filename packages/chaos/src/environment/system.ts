@@ -1,4 +1,4 @@
-/** What a node says about itself when it is asked. */
+/** The status that a node reports. */
 export interface NodeStatus {
   readonly node: string;
   readonly role: string;
@@ -9,7 +9,7 @@ export interface NodeStatus {
   readonly clock?: { readonly wallMs: number; readonly monotonicMs: number };
 }
 
-/** Where one node of a cluster lives: everything that its command line has to say. Addresses are `host:port`. */
+/** The values that a node's command line needs. Addresses are `host:port`. */
 export interface NodeContext {
   readonly id: string;
   readonly clusterId: string;
@@ -21,8 +21,8 @@ export interface NodeContext {
   /** Where this node finds every node, itself included. What it finds for the others may be a proxy. */
   readonly peers: ReadonlyMap<string, string>;
   /**
-   * Of a node that comes when its cluster is there: the members that take it in, as addresses of `peers`. Where it names none,
-   * the node waits until a member is told to add it.
+   * Set for a node that joins an existing cluster: the members to contact, as addresses of `peers`. If empty,
+   * the node waits to be added.
    */
   readonly join?: readonly string[];
   /** Survives kills and restarts. */
@@ -47,8 +47,8 @@ export interface ContainerSpec {
   readonly peerPort: number;
   readonly dataDir: string;
   /**
-   * Set it where a program that is none for Node.js cannot run with libfaketime, as Redis cannot: then its clocks are left alone, and
-   * faults of clocks are skipped.
+   * Set this if the program is not for Node.js and cannot run with libfaketime, such as Redis: clock faults
+   * are then skipped.
    */
   readonly keepsClocks?: boolean;
   /** A folder of this computer that every node finds, read-only, at another path. */
@@ -58,47 +58,50 @@ export interface ContainerSpec {
 
 /** One node of a cluster, as its leader knows it. */
 export interface ClusterMember {
-  /** Never that of two data directories. */
+  /** Unique to one data directory; never reused. */
   readonly id: string;
   /** What the node was started as. */
   readonly name: string;
   readonly votes: boolean;
   readonly leads: boolean;
-  /** Whether the leader hears from it. */
+  /** Whether the leader receives its responses. */
   readonly active: boolean;
-  /** Up to where its log is known to be the leader's; null if that is not known. */
+  /** The highest index known to match the leader's log; null if unknown. */
   readonly match: number | null;
-  /** Where the leader's log ends. */
+  /** The last index of the leader's log. */
   readonly last: number;
 }
 
 /**
- * How the members of a cluster are told and changed while it works. Any of its nodes can be asked, of which some may be down. A
+ * Lists and changes the members of a running cluster, through any of the given nodes; some may be down. A
  * change that the cluster refuses fails with an error that has a `code`, such as `quorum_at_risk`.
  */
 export interface MemberOperations {
-  /** Rejects where no leader tells them. */
+  /** Rejects if there is no leader. */
   list(clientUrls: readonly string[], signal: AbortSignal): Promise<readonly ClusterMember[]>;
   /** `member`: an id. */
   remove(clientUrls: readonly string[], member: string, signal: AbortSignal): Promise<void>;
   /** The node that waits at `address`, as `host:port` of its peers, takes the place of `member`. */
   replace(clientUrls: readonly string[], member: string, address: string, signal: AbortSignal): Promise<void>;
-  /** What a node holds: equal for all that have applied the same. */
+  /** A hash of a node's state, equal on all nodes that applied the same index. */
   digest(clientUrl: string, signal: AbortSignal): Promise<StateDigest>;
 }
 
 export interface StateDigest {
   /** The id of the member that answered. */
   readonly member: string;
-  /** Up to where it has applied the log. */
+  /** The last applied index. */
   readonly applied: number;
   readonly hash: string;
 }
 
-/** Anything that can be started as a cluster and asked who leads it. */
+/** A system that can be started as a cluster and reports its leader. */
 export interface SystemUnderTest {
   readonly name: string;
-  /** A follower that hears nothing for this long starts an election; clock skews are sized by it. */
+  /**
+   * A follower starts an election after this long without a message from the leader; clock skews are sized by
+   * it.
+   */
   readonly electionTimeoutMs: number;
   /** `node`: a program for Node.js, whose clocks a preloaded module can set. `native`: anything else. */
   readonly runtime: 'node' | 'native';
@@ -108,6 +111,6 @@ export interface SystemUnderTest {
   readonly container?: ContainerSpec;
   /** Asks the node at `clientUrl`; rejects if it does not answer. */
   status(clientUrl: string, signal: AbortSignal): Promise<NodeStatus>;
-  /** Missing where the members of a cluster are those that it began with. */
+  /** Missing if the membership is fixed. */
   readonly members?: MemberOperations;
 }

@@ -3,7 +3,10 @@ import type { KeysAnswer, KeysRequest } from './keys.ts';
 /** A value of a register or a key; null where the key is absent. */
 export type Value = string | number | null;
 
-/** What kind of moment in an operation's life an event is; `fail` means it certainly did not happen, `info` that nobody knows. */
+/**
+ * Jepsen's event types: `fail` means that the operation certainly did not happen, `info` that it is
+ * indeterminate.
+ */
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 /** Operations on one key, whose history is judged alone. */
@@ -31,9 +34,9 @@ export interface OperationEvent {
   /** With a refused `cas`: the value that was there instead. */
   readonly current?: Value;
   readonly error?: string;
-  /** Of a {@link KeysFunction}: what was asked. */
+  /** The request of a {@link KeysFunction}. */
   readonly request?: KeysRequest;
-  /** What came of it. */
+  /** The result of `request`. */
   readonly answer?: KeysAnswer;
 }
 
@@ -50,7 +53,7 @@ export interface NemesisEvent {
 
 export type HistoryEvent = OperationEvent | NemesisEvent;
 
-/** Whether an event is about ordered keys, which have a file and a judge of their own. */
+/** Whether an event is about ordered keys, which have their own file and checker. */
 export function isOfKeys(event: HistoryEvent): boolean {
   return event.process !== 'nemesis' && KEYS_FUNCTIONS.some((name) => name === event.f);
 }

@@ -2,7 +2,7 @@ import type { KeysPlan, KeysRange } from './transaction.ts';
 
 /** All keys that are judged by their revisions begin with this. */
 export const SCOPE = 'x/';
-/** Below this, and the name of a lock, is the token of whoever wrote there last under that lock. */
+/** The prefix of fenced keys: one per lock, holding the token of the last holder that wrote it. */
 export const GUARDED = 'x/held/';
 
 /** A key at one revision. Of a deleted one, the version is 0 and the value empty. */
@@ -15,7 +15,7 @@ export interface Item {
   readonly lease: number;
 }
 
-/** What one part of a transaction came to. */
+/** The result of one action of a transaction. */
 export type PartResult =
   | { readonly did: 'get'; readonly items: readonly Item[]; readonly count: number; readonly more: boolean }
   | { readonly did: 'put' | 'append'; readonly previous: Item | null }
@@ -32,7 +32,7 @@ export type PartResult =
   | { readonly did: 'compact'; readonly revision: number };
 
 export interface WatchedKeys {
-  /** One watch, from its beginning to its end. */
+  /** Identifies the watch across polls. */
   readonly id: string;
   readonly of: KeysRange;
   /** The first revision that is wanted. Default: what comes after the watch has begun. */
@@ -41,20 +41,20 @@ export interface WatchedKeys {
   readonly only?: 'puts' | 'deletes';
 }
 
-/** What a process asks of ordered keys. */
+/** A request on ordered keys. */
 export type KeysRequest =
   /** `pageKeys`: a range that is read page by page, with so many keys each. */
   | { readonly do: 'txn'; readonly plan: KeysPlan }
   | { readonly do: 'read'; readonly plan: KeysPlan; readonly isLocal?: boolean; readonly pageKeys?: number }
-  /** Takes `by` from one number and adds it to another, by reading both and writing what that comes to. */
+  /** Transfers `by` from one number to another, by reading both and writing the results. */
   | { readonly do: 'move'; readonly from: string; readonly to: string; readonly by: number }
-  /** What a watch has told since it was asked last. */
+  /** Polls a watch for the events since the last poll. */
   | { readonly do: 'watch'; readonly watch: WatchedKeys }
   | { readonly do: 'lock'; readonly name: string; readonly ttlMs: number }
-  /** With `isLost`, the holder ends without a word. */
+  /** With `isLost`, the holder disappears without releasing the lock. */
   | { readonly do: 'unlock'; readonly isLost: boolean };
 
-/** A change as a watch tells it. */
+/** A change as a watch reports it. */
 export interface WatchEvent extends Item {
   readonly previous: Item | null;
 }
@@ -68,11 +68,11 @@ export type KeysAnswer =
   | {
       readonly did: 'txn';
       readonly succeeded: boolean;
-      /** Missing where the client does not tell. */
+      /** Missing if the client does not report it. */
       readonly revision?: number;
       readonly results: readonly PartResult[];
     }
-  /** `through`: all up to there was told. */
+  /** `told`: the events received. `through`: the revision up to which the watch is complete. */
   | { readonly did: 'watch'; readonly told: readonly WatchRevision[]; readonly through: number }
   | { readonly did: 'lock'; readonly key: string; readonly token: number }
   | { readonly did: 'unlock' };

@@ -4,7 +4,7 @@ import { ChaosError, HistoryFormatError, messageOf } from '../errors.ts';
 import type { HistoryEvent, OperationEvent } from './event.ts';
 import { readShape, show, type RawNemesisEvent, type RawOperationEvent } from './schema.ts';
 
-/** Something that stands where one event is expected, and the line it stands in, from 1. */
+/** An unvalidated event and its line number, from 1. */
 export interface Numbered {
   readonly line: number;
   readonly value: unknown;

@@ -16,13 +16,13 @@ import {
 import type { KeysAnswer, KeysRequest } from './keys.ts';
 import { readShape } from './schema.ts';
 
-/** What a client process is about to ask of one key. */
+/** An operation that a client process invokes on one key. */
 export interface Invocation extends Pick<OperationEvent, 'key' | 'value'> {
   readonly f: KeyFunction;
   readonly request?: never;
 }
 
-/** What it is about to ask of many keys; `key` and `value` are for people. */
+/** An operation on ordered keys; `key` and `value` are only for display. */
 export type KeysInvocation = Pick<OperationEvent, 'key' | 'value'> & {
   readonly f: KeysFunction;
   readonly request: KeysRequest;
@@ -49,11 +49,11 @@ export interface HistorySink {
   end(): Promise<void>;
 }
 
-/** Appends to a file. Lines wait in memory while the disk is slow, so that nobody who records ever waits. */
+/** Appends to a file. Lines are buffered while the disk is slow, so that recording never blocks a client. */
 export function fileSink(path: string): HistorySink {
   const stream: WriteStream = createWriteStream(path, { flags: 'wx', highWaterMark: 1 << 20 });
   const done = finished(stream);
-  // The failure is told when the recording ends; until then it must not bring the process down.
+  // `end()` reports the failure; until then it must not be an unhandled rejection.
   done.catch(() => undefined);
   return {
     write: (line) => {
@@ -67,8 +67,8 @@ export function fileSink(path: string): HistorySink {
 }
 
 /**
- * Writes down what happened, in the order in which it was observed. A sequence number gives that order and the
- * monotonic clock the times; wall clocks have no say.
+ * Records the history in the order of observation. A sequence number gives that order and the monotonic clock
+ * the times; wall clocks are not used.
  */
 export class Recorder {
   readonly #sink: HistorySink | null;
@@ -84,8 +84,8 @@ export class Recorder {
   #ended = false;
 
   /**
-   * Without a sink, the events are kept in memory only. What is about ordered keys goes to `keysSink`, if there is one. `keeps`: whether
-   * {@link events} has them; a recording without end would fill the memory.
+   * Without a sink, the events are kept in memory only. Events of ordered keys go to `keysSink`, if there is
+   * one. `keeps`: whether {@link events} retains them; an endless recording would fill the memory.
    */
   constructor(
     sink: HistorySink | null,
@@ -156,7 +156,7 @@ export class Recorder {
     this.#recordNemesis('note', note);
   }
 
-  /** Records every operation that is still open as `info`: nobody will learn of its end. */
+  /** Completes every pending operation as `info` (indeterminate). */
   abandonOpen(error: string): void {
     for (const process of [...this.#open.keys()]) this.complete(process, { type: 'info', error });
   }

@@ -10,7 +10,7 @@ export type KeysRange =
   /** All keys from `from` on, and before `to`. Without one of them, there is no end on that side. */
   | { readonly from?: string | undefined; readonly to?: string | undefined };
 
-/** Something that must be so, of one key, or of every key of several. */
+/** A condition on one key, or on every key of a range. */
 export interface KeysCondition {
   readonly of: KeysRange;
   readonly value?: string | undefined;
@@ -19,7 +19,7 @@ export interface KeysCondition {
   readonly createRevision?: number | undefined;
   readonly modRevision?: number | undefined;
   readonly lease?: number | undefined;
-  /** How what is there relates to what was given. Default `equal`. */
+  /** How the stored value must compare with the given one. Default `equal`. */
   readonly is?: 'equal' | 'notEqual' | 'less' | 'greater' | undefined;
 }
 

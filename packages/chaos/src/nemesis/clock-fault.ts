@@ -71,7 +71,10 @@ function difference(before: ClockReading, now: ClockReading): Shift {
   };
 }
 
-/** Installed if the clocks moved as asked, `elapsedMs` after the setting was made, and by more than could be an error of the reading. */
+/**
+ * Installed if the clocks moved as requested, `elapsedMs` after the setting, and by more than the measurement
+ * error.
+ */
 function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: Shift): Evidence {
   const { offsetMs, rate, clocks } = setting;
   const driftMs = (rate - 1) * elapsedMs;

@@ -10,7 +10,7 @@ export function between(left: readonly string[], right: readonly string[]): Link
   );
 }
 
-/** Cuts `group` off from everybody else. */
+/** Partitions `group` from all other nodes. */
 export function isolate(nodes: readonly string[], group: readonly string[]): Link[] {
   return between(
     group,
@@ -23,7 +23,7 @@ export function halves(order: readonly string[]): Link[] {
   return isolate(order, order.slice(0, Math.floor(order.length / 2)));
 }
 
-/** `deaf`: the node is heard but hears nobody. `mute`: it hears everybody but is not heard. */
+/** `deaf`: the node can send but not receive. `mute`: it can receive but not send. */
 export type OneWay = 'deaf' | 'mute';
 
 export function oneWay(nodes: readonly string[], node: string, way: OneWay): Link[] {

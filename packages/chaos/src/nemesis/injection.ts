@@ -16,16 +16,16 @@ export interface Injection {
   readonly nodes: readonly string[];
   readonly description: string;
   /**
-   * Resolves when the fault is in force; whoever takes longer calls `begins` once it hurts. Fails with `fault_refused` if the system
-   * would not have it, and everything is as it was.
+   * Resolves when the fault is in force; a slow injection calls `begins` as soon as it affects the cluster.
+   * Fails with `fault_refused` if the system rejected the change and nothing was altered.
    */
   inject(begins: () => void): Promise<void>;
-  /** Looks whether the fault has an effect, after {@link Injection.inject}. */
+  /** Checks whether the fault has an effect, after {@link Injection.inject}. */
   verify(): Promise<Evidence>;
-  /** The same at the end of the fault, where only then it can be told. */
+  /** Checks again at the end of the fault, for effects that show only over time. */
   verifyLate?(): Promise<Evidence | undefined>;
   undo(): Promise<void>;
-  /** After {@link Injection.undo}: what is still not as it was, in words. */
+  /** After {@link Injection.undo}: describes anything that was not restored. */
   leftOver?(): Promise<string | undefined>;
 }
 

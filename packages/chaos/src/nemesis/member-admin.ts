@@ -6,20 +6,20 @@ import { pauseFor } from '../util/pause-for.ts';
 
 const POLL_MS = 100;
 const LIST_MS = 2000;
-/** A cluster waits for another change to end, and for a newcomer to answer. */
+/** The cluster may wait for another change to finish, and for a new node to respond. */
 const CHANGE_MS = 15_000;
 const NEVER = new AbortController().signal;
-/** Refusals that say nothing bad about the cluster, nor about who asked. */
+/** Error codes of a legitimate rejection, which indicate no fault of the cluster or the caller. */
 const REJECTION_CODES: readonly unknown[] = ['quorum_at_risk', 'change_in_progress'];
 
-/** The members of a cluster and their nodes, as an operator has them in hand. */
+/** Changes the members of a cluster and their nodes, as an operator would. */
 export class MemberAdmin {
   readonly environment: Environment;
   readonly pool: NodePool;
   readonly #members: MemberOperations;
   readonly #signal: AbortSignal;
 
-  /** Fails with `fault_unsupported` where nodes cannot come and go. Once `signal` is aborted, nothing is waited for. */
+  /** Fails with `fault_unsupported` if nodes cannot be added or removed. Aborting `signal` ends all waits. */
   constructor(environment: Environment, signal: AbortSignal) {
     const { pool, system, name } = environment;
     if (pool === undefined)
@@ -32,7 +32,7 @@ export class MemberAdmin {
     this.#signal = signal;
   }
 
-  /** Whether it is time to end. */
+  /** Whether the nemesis was aborted. */
   get isOver(): boolean {
     return this.#signal.aborted;
   }
@@ -41,18 +41,18 @@ export class MemberAdmin {
     return await withDeadline(LIST_MS, NEVER, (end) => this.#members.list(this.#urls, end));
   }
 
-  /** Fails with `fault_refused` if the cluster will not have it. */
+  /** Fails with `fault_refused` if the cluster rejects the change. */
   async remove(member: string): Promise<void> {
     await this.#change((end) => this.#members.remove(this.#urls, member, end));
   }
 
-  /** The node that waits takes the place of `member`. Fails as {@link MemberAdmin.remove} does. */
+  /** Replaces `member` by `node`, which waits to be added. Fails as {@link MemberAdmin.remove} does. */
   async replace(member: string, node: string): Promise<void> {
     const address = this.pool.peerAddress(node);
     await this.#change((end) => this.#members.replace(this.#urls, member, address, end));
   }
 
-  /** Looks again and again, at least once, until it finds something; undefined if it does not in time. */
+  /** Polls `probe`, at least once, until it returns a value; undefined on timeout or abort. */
   async until<Found>(withinMs: number, probe: () => Promise<Found | undefined>): Promise<Found | undefined> {
     const end = performance.now() + withinMs;
     for (;;) {
@@ -68,7 +68,7 @@ export class MemberAdmin {
 
   async #change(request: (end: AbortSignal) => Promise<void>): Promise<void> {
     try {
-      // Whoever hung up would not know whether it was done.
+      // Not aborted with the nemesis: the outcome of a cancelled change would be unknown.
       await withDeadline(CHANGE_MS, NEVER, request);
     } catch (cause) {
       const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
@@ -79,8 +79,9 @@ export class MemberAdmin {
 }
 
 /**
- * Whether a cluster can do without the data of one member: a majority of the voters, without it, holds all that the leader's log
- * held when it ended at `mark`. Then nothing is lost that was acknowledged by that time, whoever lost data before.
+ * Whether the cluster can lose the data of member `id`: a majority of the voters, not counting it, has
+ * replicated the leader's log up to `mark`. Then no write acknowledged by that index is lost, even after
+ * earlier wipes.
  */
 export function canSpare(members: readonly ClusterMember[], id: string, mark: number): boolean {
   const voters = members.filter(({ votes }) => votes);

@@ -3,9 +3,12 @@ import { ChaosError, messageOf } from '../errors.ts';
 import type { Evidence, Injection, Measured } from './injection.ts';
 import { canSpare, type MemberAdmin } from './member-admin.ts';
 
-/** A newcomer has to find the others, to get all that they have, and to be given its vote. On a busy computer its start alone takes 20 s. */
+/**
+ * A new node must find its peers, catch up and be promoted to voter. On a busy computer its start alone takes
+ * 20 s.
+ */
 const VOTE_MS = 45_000;
-/** Who was away when it was removed is the last to hear of it. */
+/** A node that was unreachable during its removal learns of it late. */
 const END_MS = 15_000;
 const SPARE_MS = 5000;
 /** Until a node that was just started listens. */
@@ -14,7 +17,7 @@ const INACTIVE_MS = 10_000;
 export interface MemberFaultOptions {
   readonly admin: MemberAdmin;
   readonly node: string;
-  /** Said behind its name, such as that it leads. */
+  /** A suffix for the node's name in descriptions, such as " (the leader)". */
   readonly note: string;
 }
 
@@ -51,7 +54,7 @@ export function addMember(
 /** A member is removed, and has to end by itself. At the end, a node of its name comes back without data. */
 export function removeMember({ admin, node, note }: MemberFaultOptions): Injection {
   let member: ClusterMember | undefined;
-  /** The cluster has agreed; it may take its time to carry it out. */
+  /** The cluster has accepted the removal; it may complete later. */
   let isAgreed = false;
   return {
     needs: [],
@@ -71,7 +74,7 @@ export function removeMember({ admin, node, note }: MemberFaultOptions): Injecti
       return { status: 'installed', evidence, measured: { endedByItselfAfterMs: since(begin), exitCode } };
     },
     undo: async () => {
-      // Whoever did not answer may have removed it or not.
+      // A request without a response may still have removed the member.
       if (isAgreed || (await isOut(admin, member)))
         await admin.pool.add(node, others(admin, node).slice(0, 2));
     },
@@ -79,7 +82,9 @@ export function removeMember({ admin, node, note }: MemberFaultOptions): Injecti
   };
 }
 
-/** A member dies and loses its data. Started as ever, it has to come back by itself, as somebody new. */
+/**
+ * Kills a member and wipes its data. Restarted with the same command, it must rejoin with a new member id.
+ */
 export function emptyMember({ admin, node, note }: MemberFaultOptions): Injection {
   const { environment, pool } = admin;
   let member: ClusterMember | undefined;
@@ -110,7 +115,10 @@ export function emptyMember({ admin, node, note }: MemberFaultOptions): Injectio
   };
 }
 
-/** A dead member's place is taken by a new node. At the end, the dead one starts once more, and has to see that it is out. */
+/**
+ * Replaces a killed member by a new node. At the end the old node is restarted, and must learn that it was
+ * removed.
+ */
 export function replaceMember({ admin, node, note }: MemberFaultOptions, heir: string): Injection {
   const { environment, pool } = admin;
   let member: ClusterMember | undefined;
@@ -147,7 +155,10 @@ export function replaceMember({ admin, node, note }: MemberFaultOptions, heir: s
   };
 }
 
-/** Finds a member that the cluster can do without. Fails with `fault_refused` if it cannot. */
+/**
+ * Waits until the cluster can lose the member on `node`, and returns it. Otherwise fails with
+ * `fault_refused`.
+ */
 async function spare(admin: MemberAdmin, node: string): Promise<ClusterMember> {
   let mark: number | undefined;
   let reason = '';
@@ -166,7 +177,10 @@ async function spare(admin: MemberAdmin, node: string): Promise<ClusterMember> {
   throw new ChaosError('fault_refused', reason);
 }
 
-/** Lets a node that waits to be added take the place of a member. Fails with `fault_refused` if the cluster will not have it. */
+/**
+ * Replaces a member by a node that waits to be added. Fails with `fault_refused` if the cluster rejects the
+ * change.
+ */
 async function invite(admin: MemberAdmin, member: string, heir: string): Promise<void> {
   let failure: unknown;
   const answered = await admin.until(INACTIVE_MS, async () => {

@@ -101,7 +101,10 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
   return { reason, flags: { goesPast: true } };
 }
 
-/** A cluster that has stopped altogether proves no partition. With two nodes, or a star cut at its hub, no link is left to tell. */
+/**
+ * A cluster that has stopped altogether proves no partition. With two nodes, or a star cut at its hub, no
+ * intact link remains to check.
+ */
 function findSilence({ cut, intact, recent, during }: PartitionTraffic): Inconclusive | undefined {
   // The way back of a one-way cut may carry only answers, which stop with the requests.
   const expected = intact.filter((link) => arrived(recent, [link]) > 0 && !includes(cut, reverse(link)));

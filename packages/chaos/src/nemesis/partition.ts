@@ -29,7 +29,7 @@ export class Cuts {
     await this.apply();
   }
 
-  /** Again, as a node that was started anew may have lost them. */
+  /** Applies the cuts again, since a restarted node may have lost them. */
   async apply(): Promise<void> {
     // Each cut resets the environment's counters. Counters that cannot be read must not prevent a heal.
     const recent = (await this.#environment.witness?.().catch(() => undefined)) ?? new Map();
@@ -74,7 +74,7 @@ export interface PartitionOptions {
   readonly cuts: Cuts;
   readonly links: readonly Link[];
   readonly description: string;
-  /** Those that are hurt most. */
+  /** The nodes that the partition affects most. */
   readonly nodes: readonly string[];
   /** The leader, if it is separated from all others: the others must not follow it for long. */
   readonly leader?: string | undefined;
@@ -170,8 +170,9 @@ function bothEndsRun(probes: readonly Probe[]): (link: Link) => boolean {
 }
 
 /**
- * A leader that stays the only one may have found a way round the cut, or be a primary that never fails over. It is
- * taken for such a primary only if `isSealed`: all its links in use lost traffic, and a search for bypasses found none.
+ * An isolated leader that stays the only one may have bypassed the cut, or be a primary that never fails
+ * over. It counts as such a primary only if `isSealed`: all its links in use lost traffic, and no bypass was
+ * found.
  */
 async function judgeLeader(
   environment: Environment,

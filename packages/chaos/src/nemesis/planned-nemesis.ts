@@ -20,8 +20,9 @@ export interface PlannedNemesisOptions {
 }
 
 /**
- * A nemesis for an experiment, out of a plan. It demands every kind in the plan, and every kind that `planFaults` was asked for. If
- * `planFaults` was asked for none, it plans again with the kinds that the environment and the system support.
+ * Makes a nemesis from a plan. It requires every kind in the plan, and every kind requested from
+ * `planFaults`, to take effect. If no kinds were requested, it plans again with those that the environment
+ * and the system support.
  */
 export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNemesisOptions = {}): Nemesis {
   const { repeats = 2 } = options;
@@ -86,7 +87,7 @@ async function canReadClocks(environment: Environment): Promise<boolean> {
   );
 }
 
-/** A jump of the wall clock alone, for a place that cannot set monotonic clocks. */
+/** Restricts a jump to the wall clock, for an environment that cannot set monotonic clocks. */
 function onWallClock(action: FaultAction): FaultAction {
   return action.kind === 'clock-jump'
     ? { ...action, setting: { ...action.setting, clocks: 'wall' } }

@@ -17,8 +17,8 @@ import { chooseNode, findRoles, type Chosen } from './roles.ts';
 import type { PlannedFault, Target } from './schedule.ts';
 
 /**
- * Finds out whom a planned fault is to hurt, and how. Fails with `fault_unsupported` if it cannot be injected here. What it waits
- * for when it is in force ends with `signal`.
+ * Resolves the target nodes of a planned fault and builds its injection. Fails with `fault_unsupported` if it
+ * cannot be injected here. `signal` ends the waits of the injection.
  */
 export async function prepare(
   fault: PlannedFault,
@@ -94,7 +94,7 @@ export async function prepare(
       return emptyMember(await member(action.target));
   }
 
-  /** An election may be under way. Another node in the leader's place would be another kind of fault. */
+  /** An election may be under way. Isolating a follower instead would be a different kind of fault. */
   async function awaitLeader(): Promise<string> {
     for (let attempt = 0; attempt < LEADER_POLLS && !signal.aborted; attempt++) {
       const { leader } = await findRoles(environment);
@@ -120,13 +120,13 @@ export async function prepare(
   }
 }
 
-/** Nodes in the order that was planned, those that came since at the end. */
+/** The nodes in the planned order, followed by those added since. */
 function orderNodes(planned: readonly string[], ids: readonly string[]): string[] {
   const known = planned.filter((id) => ids.includes(id));
   return [...known, ...ids.filter((id) => !known.includes(id))];
 }
 
-/** A name that no node has: one more than there were, or, in the long run, that of one that left. */
+/** A name for a new node: the next number or, once several nodes have left, the name of one of them. */
 async function newName({ pool, environment }: MemberAdmin): Promise<string> {
   const left = pool.names.filter((name) => !environment.nodes.some(({ id }) => id === name));
   if (left.length >= NAMES_TO_SPARE) {

@@ -16,7 +16,9 @@ export interface ProcessFaultOptions {
 /** What was seen of a node before a fault: its processes or, where the environment cannot list them, whether it answered. */
 type Before = ProcessCount | { readonly answered: boolean };
 
-/** What the processes of a node show: why the fault does not count, or that it does. */
+/**
+ * The result of inspecting a node's processes: why the fault does not count, or the evidence that it does.
+ */
 type Finding = { readonly measured: Measured } & ({ readonly reason: string } | { readonly seen: string });
 
 type Phase = 'start' | 'end';

@@ -3,10 +3,13 @@ import type { Target } from './schedule.ts';
 
 const RESPONSE_TIMEOUT_MS = 400;
 
-/** Asks all nodes at once who they are, and answers with the leader of the highest term, and who answered. */
+/**
+ * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
+ * responded.
+ */
 export async function findRoles(environment: Pick<Environment, 'nodes' | 'system'>): Promise<{
   leader: string | undefined;
-  /** All that say they lead. */
+  /** All nodes that claim to be leader. */
   leaders: readonly string[];
   /** The leaders that other nodes name, in a system with terms. */
   followed: readonly string[];
@@ -34,7 +37,7 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
 
 export interface Chosen {
   readonly node: string;
-  /** Set if it is not what was preferred. */
+  /** Why the node is not the preferred one, if so. */
   readonly instead?: string;
 }
 

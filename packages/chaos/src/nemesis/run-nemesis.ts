@@ -7,7 +7,7 @@ import { Cuts } from './partition.ts';
 import { prepare } from './prepare.ts';
 import type { PlannedFault } from './schedule.ts';
 
-/** Where a nemesis writes down what it did. A recorder is one. */
+/** Receives the records of a nemesis; a `Recorder` implements it. */
 export interface FaultSink {
   startFault(fault: FaultRecord): void;
   stopFault(fault: FaultRecord): void;
@@ -18,7 +18,7 @@ export interface NemesisOptions {
   readonly environment: Environment;
   readonly plan: readonly PlannedFault[];
   readonly sink: FaultSink;
-  /** Aborted when no further fault is to begin and those that last are to end. */
+  /** When aborted, no further fault begins and active ones are undone. */
   readonly signal: AbortSignal;
   /** How often a kind that was refused or left no evidence is tried again after the plan. Default 0. */
   readonly repeats?: number;
@@ -31,9 +31,9 @@ export interface NemesisOptions {
 }
 
 /**
- * Injects each planned fault when it is due, looks whether it has an effect, and undoes it. A fault that cannot be
- * injected is recorded and does not end the run. When this resolves, or rejects, the cluster is whole again: it
- * rejects only if that could not be brought about.
+ * Injects each planned fault when it is due, verifies its effect, and undoes it. A fault that cannot be
+ * injected is recorded and does not end the run. All faults are undone before this settles; it rejects only
+ * if that fails.
  */
 export async function runNemesis(options: NemesisOptions): Promise<void> {
   const begin = performance.now();
@@ -104,7 +104,7 @@ class NemesisRunner {
         { atMs: fault.stopMs, fault, what: 'stop' },
       ])
       .sort((a, b) => a.atMs - b.atMs || (a.what === 'stop' ? -1 : 1));
-    // What takes longer than planned delays the rest: a fault keeps its length, and some quiet before it.
+    // A slow step delays the later ones: each fault keeps its length and a quiet period before it.
     const begunMs = new Map<string, number>();
     for (const { atMs, fault, what } of entries) {
       if (what === 'stop' && !this.#active.has(fault.id)) continue;
@@ -117,7 +117,7 @@ class NemesisRunner {
         begunMs.set(fault.id, elapsedMs());
         if (elapsedMs() + lengthMs <= untilMs) await this.#start(fault);
         else this.#skip(withoutNodes(fault), 'earlier faults took too long');
-        // What the system has just refused, it may allow a moment later.
+        // The system may accept a moment later a change that it has just refused.
         if (!this.#active.has(fault.id)) this.#quietUntilMs = elapsedMs() + QUIET_MS;
       } else {
         await this.#stop(fault.id);
@@ -156,7 +156,7 @@ class NemesisRunner {
     const begin = performance.now();
     const unverified = { ...head, status: 'indeterminate', reason: 'no effect was observed' } as const;
     this.#active.set(id, { injection, record: unverified });
-    // On the time axis a fault begins when it is in force; what was seen of it follows with its end.
+    // The start of a fault is recorded once it is in force; its evidence is recorded with its end.
     let hasBegun = false;
     const begins = (record: FaultRecord = unverified): void => {
       if (!hasBegun) sink.startFault(record);
@@ -200,7 +200,7 @@ class NemesisRunner {
     this.#active.delete(id);
     const undoMs = Math.round(performance.now() - begin);
     const { kind, nodes, description } = record;
-    // The later look replaces the earlier one, with its reason and its evidence.
+    // The late verification replaces the first one, including its reason and evidence.
     const seen = late === undefined ? record : { id, kind, nodes, description, ...late };
     if (seen.status === 'installed') this.#settledKinds.add(kind);
     sink.stopFault({ ...seen, measured: { ...record.measured, ...late?.measured, undoMs } });

@@ -33,7 +33,7 @@ export const FAULT_GROUPS: Readonly<Record<'membership', readonly FaultKind[]>> 
 /** The names of all kinds and groups. */
 export const FAULT_NAMES: readonly string[] = [...FAULT_KINDS, ...Object.keys(FAULT_GROUPS)];
 
-/** Who is hurt; found out when it is time. `draw`, in [0, 1), picks among those that will do. */
+/** The target of a fault, resolved at injection time. `draw`, in [0, 1), picks among the eligible nodes. */
 export interface Target {
   readonly prefer: 'leader' | 'follower' | 'anybody';
   readonly draw: number;
@@ -43,7 +43,7 @@ export type FaultAction =
   | { readonly kind: 'partition-halves' | 'partition-majorities-ring'; readonly order: readonly string[] }
   | { readonly kind: 'partition-one' | 'partition-leader' | 'kill' | 'pause'; readonly target: Target }
   | { readonly kind: 'member-remove' | 'member-replace' | 'member-empty'; readonly target: Target }
-  /** `draw`, in [0, 1), picks the members that take it in. */
+  /** `draw`, in [0, 1), picks the members through which the node joins. */
   | { readonly kind: 'member-add'; readonly draw: number; readonly stays: boolean }
   | { readonly kind: 'partition-one-way'; readonly target: Target; readonly way: OneWay }
   | { readonly kind: 'clock-jump' | 'clock-drift'; readonly target: Target; readonly setting: ClockSetting };
@@ -59,11 +59,11 @@ export interface PlannedFault {
 export interface PlanOptions {
   readonly seed: number;
   readonly nodes: readonly string[];
-  /** All faults are over when this time is, and a little earlier. */
+  /** All faults end a little before this time. */
   readonly durationMs: number;
   /**
-   * What must happen: a run in which one of these never takes effect is inconclusive. Default: every kind that fits the time, the
-   * cluster, the environment and the system.
+   * The required kinds: a run in which one of them never takes effect is inconclusive. Default: every kind
+   * that fits the time, the cluster, the environment and the system.
    */
   readonly kinds?: readonly FaultKind[];
   /** Of the system under test. Skews are larger than this. Default 500. */
@@ -79,7 +79,7 @@ const LEAST_GAP_MS = 1000;
 /** A change of members starts processes and copies data: it counts as more than one fault, and gets more of the gaps. */
 const MEMBER_WEIGHT = { slots: 1.5, gap: 4 };
 
-/** What a schedule of everything must contain, by weight: a short one has only the first of these. */
+/** The faults of a full schedule, by priority: a short schedule has only the first of these. */
 const CORE: readonly Draft[] = [
   { kind: 'partition-leader' },
   { kind: 'clock-jump', clocks: 'wall-and-monotonic' },
@@ -104,7 +104,10 @@ interface Draft {
 export interface PlanRequest {
   /** The kinds that were asked for and did not fit, each with the reason. */
   readonly unplanned: ReadonlyMap<FaultKind, string>;
-  /** Set if no kinds were asked for: the plan for a place that supports only some faults. `fit` gives what it can do of one. */
+  /**
+   * Set if no kinds were requested: plans again for an environment that supports only some faults. `fit`
+   * returns the supported form of an action, if any.
+   */
   readonly replan?: (fit: (action: FaultAction) => FaultAction | undefined) => readonly PlannedFault[];
 }
 
@@ -138,7 +141,7 @@ export function planFaults(options: PlanOptions): PlannedFault[] {
   return plan;
 }
 
-/** A plan of those `kinds` that fit; none of them is demanded for its own sake. */
+/** A plan of those `kinds` that fit; a kind that does not fit is not required. */
 export function planAmong(kinds: readonly FaultKind[], options: PlanOptions): PlannedFault[] {
   const plan = schedule(kinds, options);
   const replan: PlanRequest['replan'] = (fit) => {
@@ -189,7 +192,7 @@ function schedule(among: readonly FaultKind[], options: PlanOptions): PlannedFau
     gapMs: 2000 + 800 * random.fraction(),
     weight: changesMembers(draft) ? MEMBER_WEIGHT.gap : 1,
   }));
-  // What is left over goes to the gaps too, but no fault lasts for ever.
+  // Spare time stretches faults and gaps alike, by a factor of at most 1.5.
   const scale = Math.min(usableMs / sum(windows.map(({ faultMs, gapMs }) => faultMs + gapMs)), 1.5);
   const spareMs = (gapMs: number): number => Math.max(1, gapMs * scale - LEAST_GAP_MS);
   const share =
@@ -204,7 +207,7 @@ function schedule(among: readonly FaultKind[], options: PlanOptions): PlannedFau
   });
 }
 
-/** Those of `kinds` for which a plan of these options has no time, and after how long there would be. */
+/** The `kinds` that do not fit into the duration, and the duration in which they would. */
 export function withoutTime(
   kinds: readonly FaultKind[],
   options: PlanOptions,

@@ -25,7 +25,7 @@ export interface NodeLog {
 export type FunctionName = OperationEvent['f'];
 export type Outcome = 'ok' | 'fail' | 'info';
 
-/** The order of outcomes in {@link OperationColumns.outcome}; a later one is worse news. */
+/** The order of outcomes in {@link OperationColumns.outcome}, by increasing severity. */
 export const outcomes: readonly Outcome[] = ['ok', 'fail', 'info'];
 
 /**
@@ -52,7 +52,7 @@ export interface OperationColumns {
   /** History index of the invocation, less that of the previous operation's. */
   readonly indexDelta: readonly number[];
   readonly value: readonly OperationEvent['value'][];
-  /** What completed `ok` operations answered; null for all others. */
+  /** The results of `ok` operations; null for all others. */
   readonly result: readonly OperationEvent['value'][];
   /** With a refused `cas`: what was there instead, by operation number. */
   readonly current: Readonly<Record<number, Value>>;

@@ -43,7 +43,10 @@ export async function checkAndReport(
   return results;
 }
 
-/** Where a record does not tell what was asked for, only the kinds that were injected must have taken effect; all, if there is none. */
+/**
+ * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
+ * injected kinds count, or all of them if none was injected.
+ */
 function demandedKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
   const { nemeses, demandsEveryKind = false } = experiment;
   if (demandsEveryKind) return nemeses;
@@ -94,13 +97,14 @@ const clockSample = z.object({
   monotonicOffsetMs: z.number(),
 });
 
-/** Checks a run of the past once more, from its folder alone. Throws {@link ChaosError}. */
+/** Checks a stored run again, from its folder alone. Throws {@link ChaosError}. */
 export async function analyzeRun(
   folder: RunFolder,
   options: AnalyzeOptions = {},
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const experiment = parse(folder, 'experiment', experimentRecord, await folder.readText('experiment'));
-  // The clocks are written after the troubles of a run. Without those, a verdict could be a false `valid`.
+  // The clocks file is written after the run's problems (`troubles`), without which a verdict could be a
+  // false `valid`.
   if (!existsSync(folder.file('clocks')))
     throw new ChaosError(
       'bad_run_folder',

@@ -11,7 +11,10 @@ export interface AbsentNode {
   readonly why: string;
 }
 
-/** Waits until every node has answered `status`, and gives those that have not after `withinMs`, or whose process has crashed. */
+/**
+ * Waits until every node has answered `status`. Returns the nodes that crashed, or did not answer within
+ * `withinMs`.
+ */
 export async function awaitNodes(
   environment: Pick<Environment, 'nodes' | 'system' | 'pool'>,
   withinMs: number,

@@ -11,13 +11,16 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface CallLimits {
   readonly timeoutMs: number;
-  /** The signal that the call was given. It is not awaited much longer than until that is aborted. */
+  /** The signal passed to the call. Once it is aborted, the call gets only a short grace period. */
   readonly signal?: AbortSignal | undefined;
-  /** Set where a call is a question that may go unanswered at times, as a paused node leaves it. */
+  /** Set for a query that may time out now and then, for example while a node is paused. */
   readonly isQuery?: boolean;
 }
 
-/** Gives every call into the code of a test a deadline, and remembers the calls that spoil the run. */
+/**
+ * Gives every call into a test's code a deadline, so that a hung call cannot hang the run, and records the
+ * calls that make the run inconclusive.
+ */
 export class CallGuard {
   readonly #problems = new Map<string, string>();
   readonly #settled = new Set<string>();
@@ -77,7 +80,7 @@ export class CallGuard {
     });
   }
 
-  /** Records that a call returned what it must not, and gives the error to throw. */
+  /** Records that a call returned an invalid value, and returns the error to throw. */
   reportMisuse(name: string, what: string): ChaosError {
     const error = new ChaosError('bad_arguments', `a mistake in the test: ${name} ${what}`);
     this.#problems.set(`result of ${name}`, error.message);

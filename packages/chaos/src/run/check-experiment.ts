@@ -31,14 +31,14 @@ export function checkExperiment(experiment: Experiment): void {
     throw wrong('nemesis', '{ names, run }, as plannedNemesis makes it', inspect(nemesis, { depth: 0 }));
 }
 
-/** The same for the options of a run. */
+/** Validates the options of a run; fails with `bad_arguments`. */
 export function checkRunOptions({ store, command }: { store?: unknown; command?: unknown }): void {
   if (typeof store !== 'string') throw wrong('store', 'the path of a folder', store);
   if (command !== undefined && typeof command !== 'function')
     throw wrong('command', 'a function that returns the command', inspect(command));
 }
 
-/** The same for what `makeEnvironment` returned. */
+/** Validates the result of `makeEnvironment`; fails with `bad_arguments`. */
 export function checkEnvironment(environment: Environment | undefined): Environment {
   if (environment?.system !== undefined) return environment;
   throw wrong('makeEnvironment', 'it to return an environment', inspect(environment, { depth: 0 }));

@@ -8,7 +8,7 @@ import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { formatDuration } from '../util/temporal.ts';
 
-/** What a node says of itself. */
+/** The role and term that a node reports. */
 export interface RoleAndTerm {
   readonly role: string;
   readonly term: number;
@@ -22,7 +22,7 @@ export interface Leader {
 export interface ClusterMonitorOptions {
   readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock'>;
   readonly recorder: Recorder;
-  /** Between two looks at a node. Default 200. */
+  /** Between two status polls of a node. Default 200. */
   readonly intervalMs?: number;
   /** Between two readings of a node's clocks. Default 1000. */
   readonly clockIntervalMs?: number;
@@ -31,12 +31,12 @@ export interface ClusterMonitorOptions {
 const STATUS_TIMEOUT_MS = 500;
 const CLOCK_TIMEOUT_MS = 1000;
 
-/** Watches the cluster from outside for as long as a run lasts: who leads, and what the clocks show. */
+/** Polls the nodes throughout a run, to track the leader and the clock offsets. */
 export class ClusterMonitor {
   readonly clocks: ClockSample[] = [];
   readonly #options: ClusterMonitorOptions;
   readonly #statuses = new Map<string, RoleAndTerm | undefined>();
-  /** What each node last said, or why it said nothing. */
+  /** Each node's last reported role, or the error of its last poll. */
   readonly #answers = new Map<string, string>();
   readonly #end = new AbortController();
   readonly #waiting = new Set<(leader: Leader) => void>();
@@ -45,11 +45,11 @@ export class ClusterMonitor {
 
   constructor(options: ClusterMonitorOptions) {
     this.#options = options;
-    // Every node is watched until then.
+    // The polling loops of all nodes listen to this signal.
     setMaxListeners(0, this.#end.signal);
   }
 
-  /** Who leads now: of all that say so, the one of the highest term. */
+  /** The current leader: of the nodes that claim the role, the one with the highest term. */
   get leader(): Leader | undefined {
     return leaderOf(this.#statuses);
   }
@@ -90,7 +90,7 @@ export class ClusterMonitor {
           this.#waiting.delete(resolve);
           reject(signal.aborted ? (signal.reason as Error) : noLeader());
         };
-        // The wait ends with the watch.
+        // Stopping the monitor ends the wait.
         this.#end.signal.addEventListener('abort', onEnd, { once: true });
         if (end.aborted) onEnd();
         else end.addEventListener('abort', onEnd, { once: true });
@@ -98,7 +98,7 @@ export class ClusterMonitor {
     });
   }
 
-  /** Looks at a node for as long as it is one. */
+  /** Polls a node for as long as it is part of the environment. */
   async #watch(node: NodeAddress): Promise<void> {
     const { environment, intervalMs = 200, clockIntervalMs = 1000 } = this.#options;
     const isThere = (): boolean => environment.nodes.some(({ id }) => id === node.id);
@@ -125,7 +125,7 @@ export class ClusterMonitor {
       );
       this.#answers.set(node.id, `its role is ${JSON.stringify(status.role)}`);
     } catch (error) {
-      // A node that is down, cut off or paused tells nothing; that is what this run is about.
+      // A node that is down, partitioned or paused does not answer; that is expected under faults.
       this.#answers.set(node.id, messageOf(error));
     }
     if (this.#end.signal.aborted) return;

@@ -27,7 +27,7 @@ export class CompletionValidator {
     this.#workload = workload;
   }
 
-  /** What `invoke` returned, as it is recorded. */
+  /** Converts the result of `invoke` to the recorded completion. */
   ofKey(invocation: Invocation, returned: unknown): Completion {
     const common = commonFields(invocation, returned);
     if (common.type !== 'ok') return common;
@@ -57,7 +57,7 @@ export class CompletionValidator {
     };
   }
 
-  /** What `call` returned. */
+  /** Validates the result of `call`. */
   ofKeys(invocation: KeysInvocation, returned: unknown): KeysCompletion {
     const common = commonFields(invocation, returned);
     const { answer, since } = returned as KeysCompletion;

@@ -9,8 +9,9 @@ const POLL_MS = 250;
 const RESPONSE_TIMEOUT_MS = 2000;
 
 /**
- * Waits until all nodes are members of one cluster that hold the same, and those that were removed have ended. What is missing
- * after `withinMs` is told in words. Undefined where the system cannot tell.
+ * Waits until all nodes are members of one cluster and have applied the same index, and removed nodes have
+ * exited. After `withinMs`, `missing` describes the unmet conditions. Undefined if the system cannot report
+ * its members.
  */
 export async function awaitConvergence(
   environment: Environment,
@@ -24,7 +25,7 @@ export async function awaitConvergence(
     const ending = await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) =>
       readFinalState(environment, members, late),
     ).catch((error: unknown): FinalState | undefined =>
-      // An older release is no worse for it.
+      // An older release without this API is not at fault.
       isUnsupported(error) ? undefined : { states: [], missing: [messageOf(error)] },
     );
     const isDecided = ending === undefined || ending.missing.length === 0;

@@ -4,7 +4,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** What ends a run ahead of time. */
 export interface Interrupt {
-  /** Aborted by the first signal: wind up, undo every fault, keep what was recorded. */
+  /** Aborted by the first signal: the run then stops, undoes every fault and keeps its history. */
   readonly signal: AbortSignal;
   dispose(): void;
 }

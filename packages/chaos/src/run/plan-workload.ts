@@ -9,7 +9,7 @@ const BESIDES: Readonly<Record<KeysWorkloadName, number>> = { txn: 2, watch: 1, 
 /** Operations per second of each. */
 const RATE = 6;
 
-/** Who does what in an experiment. */
+/** Assigns the workloads of an experiment to client processes. */
 export function planWorkload({
   workload,
   besides = [],
@@ -29,7 +29,8 @@ export function planWorkload({
     name === undefined
       ? rolesOf(workload as Exclude<typeof workload, KeyWorkloadName>, concurrency)
       : besides.flatMap((beside) => Array.from({ length: BESIDES[beside] }, () => beside));
-  // The first one watches all keys: what it is told, the others are judged by.
+  // The first process watches all keys; its events are the change log that the other processes are checked
+  // against.
   const all = ['watch', ...roles] as const;
   const first = name === undefined ? 0 : concurrency;
   return {
@@ -43,7 +44,7 @@ export function planWorkload({
   };
 }
 
-/** There is nothing to watch where nobody writes. */
+/** The watch workload needs writers, so every second process runs transactions. */
 function rolesOf(workload: KeysWorkloadName, concurrency: number): readonly KeysWorkloadName[] {
   return Array.from({ length: concurrency }, (_, position) =>
     workload === 'watch' && position % 2 === 1 ? 'txn' : workload,

@@ -19,7 +19,7 @@ export interface ProgressOptions {
   readonly intervalMs?: number;
 }
 
-/** One line, again and again, about how the run goes. */
+/** A periodic status line of the run. */
 export class Progress {
   readonly #options: ProgressOptions;
   readonly #counts = { ok: 0, fail: 0, info: 0 };
@@ -41,7 +41,7 @@ export class Progress {
     this.#timer = setInterval(() => this.#draw(), intervalMs);
   }
 
-  /** The operations are counted from here on. */
+  /** Sets the phase that is shown; elapsed time counts from the start of `main`. */
   phase(name: string): void {
     this.#phase = name;
     if (name === 'main') this.#mainStart = this.#options.recorder.now();

@@ -21,7 +21,9 @@ export interface RunOptions {
   readonly store: string;
   /** Default: nothing is printed. */
   readonly output?: Output;
-  /** When aborted, the run winds up: faults are undone, nodes stopped, and what was recorded is checked. */
+  /**
+   * When aborted, the run ends early: faults are undone, nodes stopped, and the history so far is checked.
+   */
   readonly signal?: AbortSignal;
   /** Keeps what the nodes stored, in the folder of the run. */
   readonly keepData?: boolean;
@@ -104,7 +106,7 @@ export async function executeExperiment(
 
 /** With fewer successful operations than this share of what the rate asks for, a run proves nothing. */
 const MIN_SHARE = 1 / 4;
-/** Those who want a lock wait most of the time. */
+/** Lower for locks, whose clients wait most of the time. */
 const MIN_SHARE_OF_LOCKS = 1 / 40;
 
 function describe(experiment: Experiment, environment: Environment, startedAt: string): ExperimentRecord {

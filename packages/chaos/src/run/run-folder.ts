@@ -18,8 +18,8 @@ export const RUN_FILES = {
 } as const;
 
 /**
- * Where runs are kept unless said otherwise: `store` in the root of the workspace that the caller is in (task runners
- * start scripts in a package's folder), or else in the folder itself.
+ * The default directory of runs: `store` in the root of the enclosing nx workspace (task runners start
+ * scripts in a package's folder), or else in `start`.
  */
 export function defaultStore(start: string): string {
   for (let folder = resolve(start); ; folder = dirname(folder)) {
@@ -74,7 +74,7 @@ export class RunFolder {
     return join(this.path, RUN_FILES[name]);
   }
 
-  /** Where the log of a node lies, from here. */
+  /** The path of a node's log, relative to the run's folder. */
   logPath(node: string): string {
     return `${RUN_FILES.logs}/${node}.log`;
   }
@@ -136,7 +136,7 @@ async function folders(path: string): Promise<string[]> {
   }
 }
 
-/** A reader finds the old file or the new one, never half of it. */
+/** Atomic replace: a reader finds the old file or the new one, never half of it. */
 async function writeWhole(path: string, text: string): Promise<void> {
   await writeFile(`${path}.tmp`, text);
   await rename(`${path}.tmp`, path);

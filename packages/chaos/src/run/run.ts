@@ -20,7 +20,7 @@ import { WorkloadRunner } from './workload-runner.ts';
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
 const LEADER_TIMEOUT_MS = 30_000;
 
-/** Records something of a particular system from the start of its nodes on. Returns the function that ends the recording. */
+/** Starts a system-specific recording once the nodes run. Returns the function that ends the recording. */
 export type RunObserver = (
   environment: Environment,
   recorder: Recorder,
@@ -103,11 +103,11 @@ export class Run {
     await this.#awaitRecovery();
     await this.#finalReads();
     await this.#checkConvergence();
-    // The history of a client that cannot be trusted is not judged, not even later: its folder stays incomplete.
+    // The history of a faulty client is never checked, not even by `analyze`: its folder stays incomplete.
     this.#clients.misuse.throwIfAborted();
   }
 
-  /** Ends everything that may still go on; every step is taken, whatever becomes of the others. */
+  /** Stops everything that is still running; each step runs even if an earlier one fails. */
   async tearDown(): Promise<void> {
     if (this.#interrupted.aborted) this.problems.push('the run was interrupted');
     this.#over.abort();
@@ -222,7 +222,7 @@ export class Run {
     }
   }
 
-  /** A nemesis that fails leaves a run that says little, not one that says nothing. */
+  /** If the nemesis fails, the run is inconclusive, but its history is still checked. */
   async #runNemesis(signal: AbortSignal): Promise<void> {
     const { nemesis, timeLimitSeconds } = this.#experiment;
     const start = this.recorder.now();

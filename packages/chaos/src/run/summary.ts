@@ -3,7 +3,7 @@ import { formatDuration } from '../util/temporal.ts';
 
 type Windows = Results['faults']['windows'];
 
-/** The end of a run in a few lines for people. */
+/** A human-readable summary of a run. */
 export function summarize(experiment: ExperimentRecord, results: Results, report: string): string {
   const { operations, faults } = results;
   return [

@@ -21,7 +21,7 @@ import { CompletionValidator } from './completion-validator.ts';
 
 export interface WorkloadRunnerOptions {
   readonly workload: Workload;
-  /** Further processes that use ordered keys, behind the others, each at its own rate. */
+  /** Extra processes that use ordered keys. They are numbered after the main ones and have their own rate. */
   readonly keys?: {
     readonly workload: KeysWorkload;
     readonly processes: number;
@@ -36,22 +36,24 @@ export interface WorkloadRunnerOptions {
   readonly seed: number;
 }
 
-/** A client gives up by itself in time; one that does not is given up after so many times as long. */
+/**
+ * A client should time out by itself; the runner abandons the operation after this multiple of the timeout.
+ */
 const TIMEOUT_FACTOR = 3;
-/** How long a client may take to get ready, and to end. */
+/** The deadline of a client's lifecycle calls, such as `open` and `close`. */
 const READY_MS = 30_000;
 
 /** The methods that a run cannot do without; a failure of `close` is ignored. */
 const METHODS = ['open', 'setup', 'invoke', 'teardown'] as const;
 const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
 
-/** After the end, ordered keys come to rest within so long. */
+/** After the main phase, leases must expire and watches catch up within this time. */
 const DRAIN_MS = 25_000;
 
 /** Half of the processes follow the leader; the others talk to single nodes. */
 const ROUTINGS: readonly Routing[] = ['follow', 'stay', 'follow', 'roam'];
 
-/** The clients of a run, one per process, and what they do in its phases. */
+/** Runs the workload through the phases of a run, with one client per process. */
 export class WorkloadRunner {
   readonly #options: WorkloadRunnerOptions;
   readonly #clients: TestClient[] = [];
@@ -91,14 +93,17 @@ export class WorkloadRunner {
     if (first !== undefined) await callClient('setup', () => first.setup());
   }
 
-  /** Runs all processes until `end` is aborted; then waits for what is open. `now` cuts that short. */
+  /** Runs all processes until `end` is aborted, then waits for pending operations. `now` aborts those too. */
   async mainPhase(end: AbortSignal, now: AbortSignal): Promise<void> {
     setMaxListeners(0, end);
     await Promise.all(this.#clients.map((client, process) => this.#runProcess(client, process, end, now)));
     if (!now.aborted) this.#validate(() => this.#validator.expectValues());
   }
 
-  /** Reads every key that was ever touched, over all processes; tells how many reads did not succeed. */
+  /**
+   * Reads every key that was used, spread over all processes; returns the number of reads that did not
+   * succeed.
+   */
   async finalReads(now: AbortSignal): Promise<number> {
     const { workload, concurrency } = this.#options;
     const reads = workload.finalReads();
@@ -113,7 +118,7 @@ export class WorkloadRunner {
     return unread;
   }
 
-  /** Lets leases end, and those who watch catch up; says whether all of it came to pass. */
+  /** Waits for leases to expire and watches to catch up; returns false on timeout. */
   async drain(now: AbortSignal): Promise<boolean> {
     const { keys, concurrency } = this.#options;
     if (keys === undefined) return true;
@@ -151,7 +156,7 @@ export class WorkloadRunner {
     }
   }
 
-  /** A node that does not lead refuses, and the client goes on to another one: a few attempts reach the leader. */
+  /** A follower rejects the read and the client moves to another node, so a few attempts reach the leader. */
   async #finalRead(
     client: TestClient,
     process: number,

@@ -1,6 +1,6 @@
 import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
 
-/** After the signal, `act` has a moment to say in its own words how it ended. */
+/** After the abort, `act` has this long to settle with its own result or error. */
 export const GRACE_MS = 100;
 
 /**

@@ -13,7 +13,7 @@ const Temporal: TemporalApi = (globalThis as { Temporal?: TemporalApi }).Tempora
 
 export type Instant = PolyfilledTemporal.Instant;
 
-/** The moment that a run is told to have begun at. */
+/** The wall-clock time that is shown as the start of a run. */
 export function anchorNow(): Instant {
   return Temporal.Now.instant();
 }

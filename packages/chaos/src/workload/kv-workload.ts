@@ -12,7 +12,7 @@ const CHOICES: readonly Choice<KeyFunction>[] = [
   { weight: 15, choice: 'cas' },
   { weight: 5, choice: 'delete' },
 ];
-/** So many values a process remembers having seen. */
+/** The number of keys whose last value a process remembers. */
 const REMEMBERED_KEYS = 64;
 
 /**

@@ -1,6 +1,8 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-/** A source of chance for each process, so that what one process does never depends on how often others were asked. */
+/**
+ * One random source per process, so that its choices do not depend on how many operations the others made.
+ */
 export class ProcessRandoms {
   readonly #seed: number;
   readonly #randoms = new Map<number, SeededRandom>();

@@ -40,7 +40,7 @@ export class RegisterWorkload implements Workload {
   }
 
   observe(): void {
-    // What comes next does not depend on answers.
+    // The next operation does not depend on results.
   }
 
   finalReads(): Invocation[] {

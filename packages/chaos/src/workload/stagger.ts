@@ -1,9 +1,9 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
 /**
- * When a process asks next: open loop, at a rate of its own, with gaps from nothing to twice the mean (Jepsen's
- * `stagger`). What falls due while an operation is open is left out, not made up for: a burst after every stall would
- * test the burst.
+ * Schedules the operations of one process: open loop, with gaps from zero to twice the mean (Jepsen's
+ * `stagger`). Operations that fall due while one is pending are skipped, not queued: a burst after every
+ * stall would test the burst.
  */
 export class Stagger {
   readonly #random: SeededRandom;

@@ -1,32 +1,32 @@
 import type { Value } from '../history/event.ts';
 import type { Completion, Invocation } from '../history/recorder.ts';
 
-/** Those of single keys, whose histories are judged key by key. */
+/** Workloads of single keys, whose histories are checked key by key. */
 export type KeyWorkloadName = 'kv' | 'register';
 
-/** Those of ordered keys, whose histories are judged by their revisions. */
+/** Workloads of ordered keys, whose histories are checked by their revisions. */
 export type KeysWorkloadName = 'txn' | 'watch' | 'lease' | 'lock';
 
 export type WorkloadName = KeyWorkloadName | KeysWorkloadName;
 
 export interface WorkloadOptions {
   readonly seed: number;
-  /** What the names of its keys begin with. Default: a letter of its own. */
+  /** The prefix of the workload's keys. Default: one letter per workload. */
   readonly prefix?: string;
   /** How many keys are in use at a time. */
   readonly keys?: number;
-  /** After so many operations a key is left for a fresh one, so that each one's history stays short. */
+  /** A key is retired after this many operations, so that its history stays short. */
   readonly operationsPerKey?: number;
 }
 
-/** Decides what processes ask. */
+/** Generates the operations of the client processes, as a generator does in Jepsen. */
 export interface Workload {
   readonly name: KeyWorkloadName;
   /** The model that its history must follow. */
   readonly model: KeyWorkloadName;
-  /** What `process` asks next. A seed and the order of the calls determine it. */
+  /** The next operation of `process`, determined by the seed and the order of the calls. */
   next(process: number): Invocation;
-  /** Lets the workload learn from what was answered. */
+  /** Lets the workload learn from a completion. */
   observe(process: number, invocation: Invocation, completion: Completion): void;
   /** A read of every key that was ever touched. */
   finalReads(): Invocation[];

@@ -3,17 +3,17 @@ import { areSame, describeChanges } from './compare-results.ts';
 import type { WatchLog } from './operations.ts';
 import type { KeysViolation } from './violation.ts';
 
-/** What those who watch everything told: the changes of each revision. */
+/** The changes of each revision, as reported by the watches on all keys. */
 export interface ChangeLog {
-  /** Without those of which nothing was told. */
+  /** Revisions without reported changes are left out. */
   readonly changes: ReadonlyMap<number, readonly Item[]>;
-  /** Everything from one to the other was told, by one or by several. */
+  /** The watches together cover every revision from `since` to `through`. */
   readonly since: number;
   readonly through: number;
   readonly violations: readonly KeysViolation[];
 }
 
-/** Puts together what was told of all keys that begin with `scope`. */
+/** Merges the events of the watches that cover all keys with the prefix `scope`. */
 export function changeLogOf(watchLogs: readonly WatchLog[], scope: string): ChangeLog {
   const all = watchLogs.filter(({ watch: { of, only } }) => {
     return only === undefined && typeof of === 'object' && 'prefix' in of && scope.startsWith(of.prefix);
@@ -35,7 +35,7 @@ export function changeLogOf(watchLogs: readonly WatchLog[], scope: string): Chan
   return { changes, ...spanOf(all), violations };
 }
 
-/** The longest span from the first revision on that somebody was told of without a gap. */
+/** The longest span from the first watched revision that the watches cover without a gap. */
 function spanOf(watchLogs: readonly WatchLog[]): { readonly since: number; readonly through: number } {
   const all = watchLogs
     .filter(({ parts }) => parts.length > 0)
@@ -45,7 +45,7 @@ function spanOf(watchLogs: readonly WatchLog[]): { readonly since: number; reado
     }))
     .sort((a, b) => a.since - b.since);
   const spans = all.filter((span) => span.through >= span.since);
-  // Nothing may have changed since anybody could watch.
+  // No key may have changed since the watches began.
   const since = (spans[0] ?? all.at(-1))?.since ?? 0;
   let through = since - 1;
   for (const span of spans) if (span.since <= through + 1) through = Math.max(through, span.through);

@@ -12,10 +12,10 @@ import { checkWatch } from './watches.ts';
 
 export interface KeysCheckInput {
   readonly history: readonly HistoryEvent[];
-  /** What others than the processes of the history were told. */
+  /** Logs of watchers that are not processes of the history. */
   readonly tellings?: readonly WatchLog[];
   readonly clocks: Clocks;
-  /** Whether the past may be forgotten though nobody asked for it. Default false. */
+  /** Whether the store may compact without a client's request. Default false. */
   readonly isForgetful?: boolean;
 }
 
@@ -28,13 +28,14 @@ export interface KeysResults {
   /** Revisions that changed any of these keys. */
   readonly revisions: number;
   readonly watches: number;
-  /** Revisions that the ends of leases made. */
+  /** Revisions created by the end of a lease. */
   readonly leaseEnds: number;
   readonly violations: readonly KeysViolation[];
 }
 
 /**
- * Judges operations on ordered keys. Those who watch all of them tell what each revision changed; null where nobody used such keys.
+ * Checks operations on ordered keys against the change log that the watches on all keys reported. Null if the
+ * history has no such operations.
  */
 export function checkKeys({
   history,
@@ -50,7 +51,7 @@ export function checkKeys({
   const observations = observationsIn(operations, writes, watchLogs);
   const replayed = replay(operations, changeLog, observations);
   const violations = [...changeLog.violations, ...replayed.violations];
-  // What comes after a contradiction only repeats it.
+  // After a contradiction, further checks would only repeat it.
   if (violations.length === 0) {
     violations.push(
       ...checkOrder(operations, writes, replayed, observations),
@@ -65,7 +66,7 @@ export function checkKeys({
   }
   const answered = operations.filter(({ outcome }) => outcome === 'ok');
   const { since, through } = changeLog;
-  // Before the first revision that was told, there were no such keys.
+  // Before the first watched revision there were no such keys.
   const unseen = answered.filter(({ answer }) => {
     const revision = answer?.did === 'txn' ? answer.revision : undefined;
     return revision !== undefined && (revision > through || revision < since - 1);

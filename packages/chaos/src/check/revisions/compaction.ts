@@ -1,10 +1,12 @@
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { KeysViolation } from './violation.ts';
 
-/** What a server says to whoever asks for what it has forgotten. */
+/** The server's error for a request of a compacted revision. */
 const BEGINS = /^compacted: .*history begins at (\d+)/;
 
-/** Nothing is forgotten but what somebody asked to forget. `first`: the oldest revision that there was to read. */
+/**
+ * Checks that the store compacted no more than clients requested. `first`: the oldest revision at the start.
+ */
 export function checkCompaction(
   operations: readonly KeysOperation[],
   first: number,
@@ -20,7 +22,7 @@ export function checkCompaction(
     const [, output] = BEGINS.exec(error) ?? [];
     if (output === undefined) return [];
     const begins = Number(output);
-    // Changes are told from behind the oldest revision that can be read.
+    // A watch can start only after the oldest readable revision.
     const isWatched = request.do === 'watch' || request.do === 'lock';
     const oldest = isWatched ? begins - 1 : begins;
     const revisions = asked.filter((compaction) => compaction.from < to).map(({ revision }) => revision);

@@ -1,11 +1,11 @@
 import type { Item, PartResult } from '../../history/keys.ts';
 import type { ExpectedResult } from './model.ts';
 
-/** Where an answer is not what it must be: in words, and the key that it is about, if it is about one. */
+/** A mismatch between a result and the model: its description, and the key concerned, if any. */
 export interface Difference {
   readonly text: string;
   readonly key: string | null;
-  /** The revision of what should have been told. */
+  /** The revision of the expected item. */
   readonly revision: number;
 }
 
@@ -14,7 +14,9 @@ interface ReportedResult {
   readonly results: readonly PartResult[];
 }
 
-/** The first difference between what a transaction came to and what it must come to; null if there is none. */
+/**
+ * The first difference between the reported and the expected result of a transaction; null if there is none.
+ */
 export function findDifference(expected: ExpectedResult, told: ReportedResult): Difference | null {
   if (expected.isRefused) return plain(`was carried out, but ${expected.why}`);
   if (expected.succeeded !== told.succeeded)
@@ -38,7 +40,7 @@ function findIn(expected: PartResult, told: PartResult): Difference | null {
     const difference = compareItems(expected.items, told.items);
     if (difference !== null) return difference;
     if (told.count !== expected.count) return plain(`counted ${told.count}, not ${expected.count}`);
-    // There may be more only as far as the store knows: it still remembers keys that were deleted.
+    // The store may report `more` needlessly, because it keeps tombstones of deleted keys.
     return expected.more && !told.more ? plain('told that there is no more, but there is') : null;
   }
   if ((expected.did === 'put' || expected.did === 'append') && told.did === expected.did)

@@ -6,13 +6,13 @@ import type { Replayed } from './replay.ts';
 import type { VersionedStore } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
-/** How far what leases go by may be from the time of the history. */
+/** How far the clocks that time leases may deviate from the time of the history. */
 export interface Clocks {
-  /** So many times too fast may the clock of a node run. */
+  /** The factor by which a node's clock may run fast. */
   readonly rate: number;
-  /** Times in nanoseconds within which the clocks of nodes were set, so that no lease can be held to its time. */
+  /** Windows of clock faults, in nanoseconds; TTLs are not checked within them. */
   readonly faults: readonly { readonly from: number; readonly to: number }[];
-  /** When everything was repaired for good, in nanoseconds. */
+  /** The time of the last heal, in nanoseconds. */
   readonly healedAt: number;
 }
 
@@ -24,12 +24,12 @@ interface Renewal {
   readonly isGrant: boolean;
 }
 
-/** So long after its time may a lease end, once everything is repaired. */
+/** How long after its TTL a lease may expire, once all faults are healed. */
 const LATE_MS = 10_000;
 
 /**
- * Keys with a lease stay as long as it is renewed in time, and are gone some time after. The time of a lease is that of the log,
- * which never goes faster than the clocks of the nodes.
+ * Checks that leased keys stay while the lease is renewed in time, and are deleted some time after. Leases
+ * use log time, which never runs faster than the clocks of the nodes.
  */
 export function checkLeases(
   operations: readonly KeysOperation[],
@@ -75,7 +75,7 @@ export function checkLeases(
   return [...violations, ...findOverdue(operations, renewals, past, clocks, through)];
 }
 
-/** Keys that the last read still found, though nobody has renewed their leases for long. */
+/** Keys that the last read still found although their leases should have expired long before. */
 function findOverdue(
   operations: readonly KeysOperation[],
   renewals: readonly Renewal[],

@@ -13,8 +13,9 @@ interface Holder {
 }
 
 /**
- * Each holder of a lock has a token of its own, higher than those before, and holds it only once all before it have gone.
- * `guarded`: keys below this hold the token of whoever wrote them last under the lock of that name.
+ * Checks mutual exclusion and fencing tokens: each holder has a unique token, higher than earlier ones, and
+ * acquires the lock only after all its predecessors have left. Keys under the prefix `guarded` hold the token
+ * of the last holder that wrote them.
  */
 export function checkLocks(
   operations: readonly KeysOperation[],
@@ -23,7 +24,7 @@ export function checkLocks(
   through: number,
   guarded: string,
 ): readonly KeysViolation[] {
-  // Whoever held a lock may have let go of it where nobody tells what changed.
+  // A holder may have released its lock at a revision beyond the change log.
   const last = observations.first(through + 1) === null ? through : Infinity;
   const holders = operations.flatMap((operation): Holder[] => {
     const { request, answer } = operation;
@@ -75,7 +76,7 @@ function revisionBy(at: number, makers: Replayed['makers'], last: number): numbe
   return limit;
 }
 
-/** Somebody who was before a holder in the line at every revision until it was told that it holds the lock. */
+/** A waiter that was ahead of the holder in the lock's queue at every revision until the lock was granted. */
 function findPredecessor(past: VersionedStore, { name, key, token }: Holder, until: number): Item | null {
   let last: Item | null = null;
   const looks = past.revisions.filter(({ revision }) => revision >= token && revision <= until);
@@ -88,7 +89,7 @@ function findPredecessor(past: VersionedStore, { name, key, token }: Holder, unt
   return last;
 }
 
-/** What is written on condition that a lock is held never takes effect after a later holder's. */
+/** Fencing: a write conditional on holding a lock never takes effect after the write of a later holder. */
 function checkGuarded(
   past: VersionedStore,
   guarded: string,

@@ -2,7 +2,7 @@ import type { Item, PartResult } from '../../history/keys.ts';
 import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { inOrder, isIn, type VersionedStore } from './versioned-store.ts';
 
-/** What a transaction must come to. */
+/** The result that the model expects of a transaction. */
 export type ExpectedResult =
   | {
       readonly isRefused: false;
@@ -124,7 +124,7 @@ class Draft {
     return [...others, ...changed].sort((a, b) => inOrder(a.key, b.key));
   }
 
-  /** `lease` null: the one that the key has. */
+  /** A null `lease` keeps the key's current lease. */
   #set(key: string, value: string, lease: number | null, previous: boolean): Item | null {
     const before = this.#find(key);
     this.#change({
@@ -152,7 +152,7 @@ export function deletedAt(key: string, revision: number): Item {
   return { key, value: '', createRevision: 0, modRevision: revision, version: 0, lease: 0 };
 }
 
-/** Which leases there are depends on time: nothing more is expected of these. */
+/** Which leases exist depends on time, so the model does not predict lease results. */
 function leaseOf(lease: number, ttlMs: number): PartResult {
   return { did: 'lease', lease, ttlMs, keys: [] };
 }

@@ -1,16 +1,19 @@
-/** A revision that somebody was told of, at a point of the history. */
+/** A revision that a client observed, at a point of the history. */
 export interface RevisionObservation {
   readonly at: number;
   /** Nanoseconds since the start of the run. */
   readonly time: number;
   readonly revision: number;
-  /** Who, in words. */
+  /** The observer, for messages. */
   readonly name: string;
   /** The history index of its invocation, if it has one. */
   readonly from: number | null;
 }
 
-/** Who had seen which revision when. The store never goes back, so whoever asks later must not see less. */
+/**
+ * The highest observed revision over time. Revisions are monotonic, so a later request must not see a lower
+ * one.
+ */
 export class ObservedRevisions {
   /** In the order of the history, each of a higher revision than all before. */
   readonly #highest: RevisionObservation[] = [];

@@ -9,7 +9,7 @@ export interface KeysOperation {
   readonly outcome: 'ok' | 'fail' | 'info';
   readonly answer: KeysAnswer | undefined;
   readonly error: string | undefined;
-  /** History indices; the end is Infinity where nobody knows it. */
+  /** History indices; `to` is Infinity if the outcome is indeterminate. */
   readonly from: number;
   readonly to: number;
   /** Nanoseconds since the start of the run. */
@@ -26,7 +26,7 @@ export interface KeyWrite {
   readonly ended: number;
 }
 
-/** What somebody who watches was told, and at which point of the history. */
+/** The events that one watch received, and where in the history. */
 export interface WatchLog {
   readonly name: string;
   readonly watch: WatchedKeys;
@@ -101,7 +101,7 @@ export function keyWritesIn(history: readonly HistoryEvent[]): readonly KeyWrite
   });
 }
 
-/** What each watch was told, in the order of its answers. */
+/** The events of each watch, in the order received. */
 export function watchLogsIn(operations: readonly KeysOperation[]): readonly WatchLog[] {
   const watchLogs = new Map<string, WatchLog & { readonly parts: WatchBatch[] }>();
   for (const { request, answer, process, to: at, ended: time } of operations) {
@@ -112,7 +112,7 @@ export function watchLogsIn(operations: readonly KeysOperation[]): readonly Watc
     const known = watchLogs.get(watch.id);
     if (known !== undefined) known.parts.push(part);
     else {
-      // Without a wish, it begins where it says that it is.
+      // Without a requested start revision, the watch starts at the first revision that it reports.
       const since = watch.since ?? told[0]?.revision ?? through + 1;
       watchLogs.set(watch.id, {
         name: `the watch ${watch.id} of process ${process}`,

@@ -6,7 +6,7 @@ import { nameOf, type KeysOperation, type KeyWrite, type WatchLog } from './oper
 import { planOf, type Replayed } from './replay.ts';
 import type { KeysViolation } from './violation.ts';
 
-/** Everything that tells of a revision. */
+/** Collects every observation of a revision. */
 export function observationsIn(
   operations: readonly KeysOperation[],
   writes: readonly KeyWrite[],
@@ -29,7 +29,7 @@ export function observationsIn(
   ]);
 }
 
-/** Revisions that writes got which began at some point of the history or later. */
+/** Bounds the revision at a point of the history by the writes that were invoked after it. */
 class LaterWrites {
   /** In the order in which they began, with the lowest revision from there on. */
   readonly #writes: readonly { readonly from: number; readonly revision: number }[];
@@ -49,7 +49,10 @@ class LaterWrites {
   }
 }
 
-/** Revisions must agree with time: whoever begins after somebody was answered sees no less, and makes a later one. */
+/**
+ * Real-time order: an operation invoked after another one completed sees no lower revision, and creates a
+ * higher one if it writes.
+ */
 export function checkOrder(
   operations: readonly KeysOperation[],
   writes: readonly KeyWrite[],
@@ -57,7 +60,7 @@ export function checkOrder(
   observations: ObservedRevisions,
 ): readonly KeysViolation[] {
   const violations: KeysViolation[] = [];
-  // Operations say more than those who watch, who know of a revision first.
+  // Prefer operations as witnesses: watches see a revision first, but explain less.
   const answered = observationsIn(operations, writes, []);
   const check = (name: string, from: number, revision: number, isMaker: boolean): void => {
     const isTooLow = (one: RevisionObservation | null): boolean =>
@@ -95,7 +98,10 @@ export function checkOrder(
   return violations;
 }
 
-/** Those who were answered without a revision must be right at one that there was meanwhile. */
+/**
+ * An operation whose result has no revision must be correct at some revision between its invocation and
+ * completion.
+ */
 export function checkWithoutRevision(
   operations: readonly KeysOperation[],
   writes: readonly KeyWrite[],

@@ -8,19 +8,19 @@ import { nameOf, type KeysOperation } from './operations.ts';
 import { VersionedStore } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
-/** Who made the changes of a revision: an operation, or the end of a lease. */
+/** The cause of a revision: an operation, or the end of a lease. */
 export type RevisionSource = KeysOperation | { readonly lease: number };
 
-/** What the revisions of a run were. */
+/** The result of replaying the revisions of a run. */
 export interface Replayed {
   readonly past: VersionedStore;
   readonly makers: ReadonlyMap<number, RevisionSource>;
-  /** Operations that may have made a revision that is not known, and made none of these. */
+  /** Operations without a known revision that no revision was attributed to. */
   readonly loose: readonly KeysOperation[];
   readonly violations: readonly KeysViolation[];
 }
 
-/** A transaction as far as its effect goes. */
+/** The transaction that has the same effect as an operation, if any. */
 export function planOf({ request }: KeysOperation): KeysPlan | null {
   switch (request.do) {
     case 'txn':
@@ -43,8 +43,9 @@ export function planOf({ request }: KeysOperation): KeysPlan | null {
 }
 
 /**
- * Carries out all operations on a model, in the order of their revisions. Each revision must be what exactly one of them, or the
- * end of a lease, makes of the one before; and each answer must be right at its revision. Those of unknown outcome may have made one.
+ * Replays all operations on a model, in revision order. Each revision must follow from the previous one by
+ * exactly one operation or the end of a lease, and each result must be correct at its revision. An
+ * indeterminate operation may have created a revision.
  */
 export function replay(
   operations: readonly KeysOperation[],
@@ -60,9 +61,9 @@ class Replay {
   readonly #violations: KeysViolation[] = [];
   readonly #changeLog: ChangeLog;
   readonly #observed: ObservedRevisions;
-  /** Those that were answered with a revision, by that. */
+  /** Operations whose result has a revision, by that revision. */
   readonly #answered = new Map<number, KeysOperation[]>();
-  /** Those that made a revision that nobody knows, if they made one. */
+  /** Operations that may have created a revision, but reported none. */
   readonly #withoutRevision: KeysOperation[] = [];
   readonly #failed: KeysOperation[] = [];
 
@@ -108,7 +109,7 @@ class Replay {
     };
   }
 
-  /** Finds whose changes these are. */
+  /** Finds the operation or lease that caused these changes. */
   #findSource(
     revision: number,
     told: readonly Item[],
@@ -127,7 +128,7 @@ class Replay {
     if (loose !== undefined) return loose;
     const lease = this.#endedLease(revision, told);
     if (lease !== null) return { lease };
-    // It made them, but was told something else.
+    // An operation made these changes, but got a wrong result.
     const [wrong] = makers;
     if (wrong !== undefined) {
       const difference = this.#differenceIn(wrong, revision);
@@ -137,7 +138,10 @@ class Replay {
     return null;
   }
 
-  /** Two may ask for the same. The one that was told these very results made them; the other need not have happened. */
+  /**
+   * Two operations may request the same changes. Prefers the one whose results match; the other need not have
+   * happened.
+   */
   #takeWithoutRevision(revision: number, told: readonly Item[]): KeysOperation | undefined {
     const able = this.#withoutRevision.filter((operation) => this.#mayMake(operation, revision, told));
     const source =
@@ -177,7 +181,10 @@ class Replay {
     return findDifference(applyTransaction(plan, this.#store, revision), answer);
   }
 
-  /** Whoever did not make a revision must have found it is, and changed nothing. */
+  /**
+   * An operation that reports a revision without having created it must have read that state and changed
+   * nothing.
+   */
   #checkRead(operation: KeysOperation, revision: number, told: readonly Item[]): void {
     const [plan, { answer }] = [planOf(operation), operation];
     if (plan === null || answer?.did !== 'txn') return;
@@ -235,7 +242,7 @@ class Replay {
   }
 }
 
-/** Who wants a lock puts a key that is named after its lease. */
+/** A client queues for a lock by putting a key that is named after its lease. */
 function isLockQueueEntry(name: string, told: readonly Item[]): boolean {
   const [item] = told;
   if (told.length !== 1 || item === undefined || item.version !== 1) return false;

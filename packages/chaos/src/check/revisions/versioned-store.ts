@@ -3,7 +3,7 @@ import type { KeysRange } from '../../history/transaction.ts';
 
 /** All keys as they were at every revision. */
 export class VersionedStore {
-  /** What each key was, oldest first. */
+  /** The versions of each key, oldest first. */
   readonly #items = new Map<string, Item[]>();
   #sorted: string[] | null = null;
   /** In the order of revisions. */

@@ -8,8 +8,9 @@ import { isIn } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
 
 /**
- * Checks what a watch was told against what happened: revisions in their order, each once and in one piece, none left out whatever
- * became of connections, nothing that was not asked for, keys as they were before, and no progress ahead of what was told.
+ * Checks a watch against the change log: revisions arrive in order, once and whole; none is skipped across
+ * reconnects; no event is outside the watched keys; previous values are correct; and progress is never
+ * reported ahead of the events.
  */
 export function checkWatch(
   watchLog: WatchLog,
@@ -19,7 +20,7 @@ export function checkWatch(
   const { name, since, parts } = watchLog;
   const wanted = wantedOf(watchLog, replayed, changeLog);
   let [last, next] = [since - 1, 0];
-  /** What should have been told by now. */
+  /** Describes the next expected revision if the watch has skipped it. */
   const missed = (before: number): string | null => {
     const missing = wanted[next];
     if (missing === undefined || missing.revision >= before) return null;

@@ -3,8 +3,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const tasks = new Set<() => void>();
 
 /**
- * Calls `cleanUp` if this process ends first, be it by a signal that nobody else listens to: nodes of a cluster must not outlive the
- * program that started them. Returns how to call that off.
+ * Calls `cleanUp` when this process exits, also on a signal without another listener: nodes must not outlive
+ * the program that started them. Returns the function that cancels this.
  */
 export function atProcessEnd(cleanUp: () => void): () => void {
   if (tasks.size === 0) listen();
@@ -19,7 +19,7 @@ function runAll(): void {
 }
 
 function onSignal(signal: NodeJS.Signals): void {
-  // Whoever else listens says what becomes of this process.
+  // Another listener decides whether the process exits.
   if (process.listenerCount(signal) > 1) return;
   runAll();
   ignore();

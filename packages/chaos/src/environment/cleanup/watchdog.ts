@@ -7,7 +7,10 @@ import { removeNow, type Resource } from './resource.ts';
 
 const GIVE_UP_MS = 60_000;
 const RETRY_MS = 100;
-/** The engine completes a command that the runner had begun, so a container or network may appear this much later. */
+/**
+ * The engine completes a command that the runner had begun, so a container or network may appear this much
+ * later.
+ */
 const ENGINE_MS = 3000;
 
 // A supervisor that ends the runner may send these to all of its processes.

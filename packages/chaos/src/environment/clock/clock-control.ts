@@ -39,7 +39,7 @@ export function shimEnvironment(
   return { NODE_OPTIONS: options.join(' '), SEAWORTHY_CLOCK_FILE: file };
 }
 
-/** Asks a node what its clocks show; the best of a few attempts, by the uncertainty. */
+/** Reads a node's clocks a few times and returns the reading with the least uncertainty. */
 export async function readNodeClock(
   system: SystemUnderTest,
   clientUrl: string,

@@ -8,7 +8,7 @@
 
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** Clocks and timers that differ from those of `host` as the last setting says. */
+/** Clocks and timers that deviate from those of `host` according to the last setting. */
 function createClocks(host) {
   let setting = { sequence: 0, sinceMs: 0, offsetMs: 0, rate: 1, clocks: 'wall' };
   // The monotonic clock is continuous but for jumps forward: it shows shown + (host - since) * rate.
@@ -33,7 +33,7 @@ function createClocks(host) {
     for (const timer of live) timer.arm();
   }
 
-  /** What setTimeout and setInterval answer, with the methods that Node.js gives it. */
+  /** The return value of setTimeout and setInterval, with the methods of Node.js' Timeout. */
   class Timer {
     constructor(run, delayMs, repeats) {
       const whole = Number(delayMs);
@@ -145,7 +145,7 @@ function createClocks(host) {
   };
 }
 
-/** Puts the clocks in the place of the runtime's own. */
+/** Replaces the runtime's clocks and timers. */
 function install(clocks, monotonicOrigin) {
   const RealDate = globalThis.Date;
   function Date(...args) {
@@ -229,7 +229,7 @@ async function* ticks(clocks, delayMs, value, options) {
   for (;;) yield await sleep(clocks, delayMs, value, options);
 }
 
-/** Reads the file again and again, by the host's time; a setting that is half written is read the next time. */
+/** Polls the file, by the host's time; a half-written setting is read at the next poll. */
 function follow(path, intervalMs, apply, host) {
   const { readFileSync } = require('node:fs');
   let last;
@@ -240,7 +240,7 @@ function follow(path, intervalMs, apply, host) {
       apply(JSON.parse(text));
       last = text;
     } catch {
-      // Not there yet, or not whole yet.
+      // The file is missing or half-written.
     }
   };
   read();

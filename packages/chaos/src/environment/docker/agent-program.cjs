@@ -1,6 +1,6 @@
 'use strict';
-// Runs inside a container, as root, next to the node under test, for as long as its standard input is open: one JSON
-// object per line asks for something, one per line answers. It spares a `docker exec` per fault and per probe.
+// Runs inside a container, as root, next to the node under test, for as long as its standard input is open.
+// Requests and responses are JSON lines. This saves a `docker exec` per fault and per probe.
 const { spawnSync } = require('node:child_process');
 const { createSocket } = require('node:dgram');
 const { readdirSync, readFileSync, renameSync, writeFileSync, existsSync } = require('node:fs');
@@ -118,7 +118,7 @@ function write({ path, text }) {
 const socket = createSocket('udp4');
 socket.on('message', (message) => heard.get(message.toString())?.());
 
-/** Answers with whether a datagram with this name arrives in time. */
+/** Resolves with whether a datagram with this name arrives in time. */
 const hear = ({ name, timeoutMs }) =>
   new Promise((resolve) => {
     const done = (value) => {
@@ -130,7 +130,7 @@ const hear = ({ name, timeoutMs }) =>
     heard.set(name, () => done(true));
   });
 
-/** Sends more than one, as any may be lost without anybody's doing. */
+/** Sends several datagrams, since UDP may lose one even without a fault. */
 function send({ name, host, port }) {
   for (const delayMs of [0, 40, 120])
     setTimeout(() => socket.send(name, port, host, () => undefined), delayMs);

@@ -28,7 +28,10 @@ interface PendingCall {
   reject(error: Error): void;
 }
 
-/** A helper that lives in a container as long as the container runs, and does there what has to be done inside. */
+/**
+ * A helper process inside a container, which injects and probes faults there for as long as the container
+ * runs.
+ */
 export class Agent {
   readonly #container: string;
   readonly #child: ChildProcess;

@@ -16,22 +16,22 @@ const FAKETIME = `${FOLDER}/faketime`;
 const LIBFAKETIME = '/usr/$LIB/faketime/libfaketime.so.1';
 
 /**
- * How the clocks of one kind of program are set in a container, from outside and while it runs.
+ * How the clocks of one kind of program are set in a running container, from outside.
  *
- * Programs for Node.js preload the shim, which sets both clocks to the point. Others get libfaketime, for the wall
- * clock alone: set back, a monotonic clock that it fakes stops all timers until it has caught up; and a rate cannot be
- * changed together with an offset while the program runs.
+ * Node.js programs preload the shim, which sets both clocks exactly. Other programs get libfaketime, for the
+ * wall clock alone: a faked monotonic clock that is set back stops all timers until it has caught up, and a
+ * rate cannot be changed together with an offset while the program runs.
  */
 export interface ClockFiles {
   readonly folder: string;
   /** For the environment of the program. */
   readonly variables: Readonly<Record<string, string>>;
-  /** One of them must be there; empty if nothing is needed. */
+  /** At least one of these files must exist in the image; empty if none is needed. */
   readonly needs: readonly string[];
   readonly setsMonotonic: boolean;
-  /** A setting is in force at the latest after so long. */
+  /** A setting takes effect within this time. */
   readonly settleMs: number;
-  /** What to write where. Throws `fault_unsupported`. */
+  /** The path and content of the file for a setting. Throws `fault_unsupported`. */
   file(
     setting: ClockSetting,
     sequence: number,

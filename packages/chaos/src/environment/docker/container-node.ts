@@ -10,7 +10,7 @@ import { docker, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
 
-/** A node that has not ended by itself so long after it was asked to is killed. */
+/** The grace period between SIGTERM and SIGKILL. */
 const END_SECONDS = 10;
 const EXIT_MS = 10_000;
 
@@ -23,7 +23,7 @@ export interface ContainerPlan {
   /** The port of this computer at which clients reach it. */
   readonly hostPort: number;
   readonly networks: { readonly clients: string; readonly peers: string };
-  /** In the network of the peers. */
+  /** The node's address in the peer network. */
   readonly address: string;
   /** The addresses there of the other nodes, by name. The engine would resolve a name to the network of the clients. */
   readonly hosts: ReadonlyMap<string, string>;
@@ -33,7 +33,7 @@ export interface ContainerPlan {
   readonly logFile: string;
 }
 
-/** One node in a container, with the helper that hurts it from inside. */
+/** One node in a container, with the agent that injects faults from inside. */
 export class ContainerNode {
   readonly id: string;
   readonly clientUrl: string;
@@ -43,9 +43,9 @@ export class ContainerNode {
   readonly name: string;
   #plan: ContainerPlan;
   #agent: Agent | undefined;
-  /** What it printed before is in its log file. */
+  /** Output up to this time is already in the log file. */
   #savedUntil: string | undefined;
-  /** Of its packet filter. */
+  /** The current rules of the packet filter. */
   #rules: string | undefined;
   readonly #unwritten = new Map<string, string>();
   #paused = false;
@@ -95,7 +95,10 @@ export class ContainerNode {
     await docker(['cp', clockFolder, `${name}:${clock.folder}`]);
   }
 
-  /** Resolves when its process runs and all that was cut is cut, or when it has ended at once: {@link ContainerNode.status} tells which. */
+  /**
+   * Resolves when the process runs and the cuts are in force, or when it has exited at once; {@link
+   * ContainerNode.status} distinguishes the two.
+   */
   async start(): Promise<void> {
     if (this.running) return;
     await docker(['start', this.name]);
@@ -103,7 +106,7 @@ export class ContainerNode {
     this.#paused = false;
     try {
       this.#agent = await Agent.start(this.name);
-      // A container that starts anew has a network that knows no rules.
+      // A restarted container has lost its packet filter rules.
       if (this.#rules !== undefined) await this.filter(this.#rules);
       for (const [path, text] of this.#unwritten) await this.#agent.write(path, text);
       this.#unwritten.clear();
@@ -153,7 +156,7 @@ export class ContainerNode {
     return emptied;
   }
 
-  /** Makes another container without data in the place of this one. */
+  /** Replaces the container by a new one without data. */
   async renew(command: NodeCommand): Promise<void> {
     await this.empty();
     await docker(['rm', '-f', '-v', this.name]);

@@ -7,11 +7,11 @@ export interface DockerCallOptions {
   /** Default 30,000. */
   readonly timeoutMs?: number;
   readonly env?: Readonly<Record<string, string>>;
-  /** Answers with what went to standard error too. */
+  /** Whether the result includes standard error. */
   readonly both?: boolean;
 }
 
-/** Runs the docker command and answers with what it printed. Throws `environment_failed` with its complaint. */
+/** Runs the docker command and returns its output. Throws `environment_failed` with its error message. */
 export async function docker(args: readonly string[], options: DockerCallOptions = {}): Promise<string> {
   const { timeoutMs = 30_000, env = {}, both = false } = options;
   return await new Promise((resolve, reject) => {
@@ -30,7 +30,9 @@ export async function docker(args: readonly string[], options: DockerCallOptions
   });
 }
 
-/** Like {@link docker} with an empty answer for what is gone already. */
+/**
+ * Like {@link docker}, but returns an empty string on failure, such as for an object that is already gone.
+ */
 export async function dockerQuietly(args: readonly string[]): Promise<string> {
   return await docker(args).catch(() => '');
 }

@@ -39,9 +39,9 @@ const FIRST_ADDRESS = 11;
 const AVAILABLE: Capability = { available: true };
 
 /**
- * Containers on two networks: one for the nodes among themselves, without a way out, in which links are cut by packet
- * filters, and one on which clients reach them from this computer. Throws `environment_unavailable` if there is no
- * engine or no image.
+ * Containers on two networks: an internal one between the nodes, in which packet filters cut links, and one
+ * on which clients reach them from this computer. Throws `environment_unavailable` if there is no engine or
+ * no image.
  */
 export async function createDockerEnvironment(
   options: EnvironmentOptions,
@@ -64,19 +64,21 @@ export async function createDockerEnvironment(
 interface DockerOptions extends EnvironmentOptions {
   readonly spec: ContainerSpec;
   readonly image: string;
-  /** Of this computer, one for each node. */
+  /** Host ports, one for each node. */
   readonly ports: readonly number[];
   readonly description: string;
 }
 
-/** A name with where it is, whoever has the name. */
+/** The addresses of a node name; they stay when the node is replaced by another of that name. */
 interface NodeSlot extends NodeAddress {
   readonly hostPort: number;
-  /** Of its address in the network of the peers. */
+  /** The host part of the address in the peer network. */
   readonly number: number;
 }
 
-/** How a node finds its cluster; `join`: who takes it in, if it is none of the first. */
+/**
+ * How a node finds its cluster. `join`: the members through which it joins, unless it is a founding member.
+ */
 interface ClusterConfig {
   readonly peers: readonly NodeSlot[];
   readonly join: readonly NodeSlot[] | undefined;
@@ -94,7 +96,7 @@ class DockerEnvironment implements Environment, NodePool {
   readonly #released = new Set<string>();
   readonly #waiting = new Set<string>();
   readonly #clusterConfigs = new Map<string, ClusterConfig>();
-  /** What was asked last of each container that ends, starts or pauses it. */
+  /** The last queued lifecycle operation of each container. */
   readonly #queues = new Map<string, Promise<unknown>>();
   #slots: readonly NodeSlot[];
   #nodes: readonly ContainerNode[] = [];
@@ -186,7 +188,7 @@ class DockerEnvironment implements Environment, NodePool {
     return await this.#network.traffic();
   }
 
-  /** The packet filters leave none; see `packet-filter.ts`. */
+  /** The packet filters leave no bypass; see `packet-filter.ts`. */
   bypasses(): Promise<readonly Bypass[]> {
     return Promise.resolve([]);
   }
@@ -283,12 +285,12 @@ class DockerEnvironment implements Environment, NodePool {
     return slotAt(id, this.#slots.length, port as number);
   }
 
-  /** Of a node, in the network of the peers. */
+  /** A node's address in the peer network. */
   #addressOf({ number }: NodeSlot): string {
     return this.#network.address(number);
   }
 
-  /** `join`: who takes it in, if it is none of the first. */
+  /** `join`: the members through which the node joins, unless it is a founding member. */
   #command(slot: NodeSlot, peers: readonly NodeSlot[], join?: readonly NodeSlot[]): NodeCommand {
     const { runId, spec } = this.#options;
     const { clientPort, peerPort, dataDir } = spec;
@@ -322,7 +324,7 @@ class DockerEnvironment implements Environment, NodePool {
     });
   }
 
-  /** Finds out what can be done here. */
+  /** Detects whether partitions and clock faults work here. */
   async #detectCapabilities(): Promise<void> {
     await this.#network.detectCapability();
     const { needs } = this.#clock;
@@ -332,7 +334,9 @@ class DockerEnvironment implements Environment, NodePool {
     if (found.includes(false)) this.#clocks = { available: false, reason: `the image has no libfaketime` };
   }
 
-  /** Operators and faults may want something of a container at the same time. */
+  /**
+   * Serializes operations on a container, since the operators and the nemesis may act on it at the same time.
+   */
   async #serialized<Result>(id: string, act: (container: ContainerNode) => Promise<Result>): Promise<Result> {
     const container = this.#node(id);
     const done = (this.#queues.get(id) ?? Promise.resolve()).then(() => act(container));

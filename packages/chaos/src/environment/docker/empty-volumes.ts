@@ -15,7 +15,7 @@ console.log(JSON.stringify({ before, after: count() }));`;
 
 const answer = z.object({ before: z.int(), after: z.int() });
 
-/** Deletes everything in a folder that a stopped container has as a volume, and tells how many files there were and are. */
+/** Deletes the contents of a stopped container's volume; returns the number of files before and after. */
 export async function emptyVolumes(at: {
   readonly runId: string;
   /** Must contain Node.js. */

@@ -24,7 +24,7 @@ export async function prepareImage(image: ContainerImage): Promise<string> {
     });
     const id = /sha256:[0-9a-f]{64}/.exec(output)?.[0];
     if (id === undefined) throw new Error(`docker build printed no image but ${output}`);
-    // What it replaced would stay behind without a name; the engine keeps it if a container still uses it.
+    // The previous image would remain dangling; the engine keeps it if a container still uses it.
     if (before !== '' && before !== id) await dockerQuietly(['image', 'rm', before]);
     return id;
   } catch (cause) {

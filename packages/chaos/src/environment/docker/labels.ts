@@ -6,7 +6,7 @@ import { docker, dockerQuietly, lines } from './docker-cli.ts';
 const RUN = 'seaworthy.chaos';
 const OWNER = 'seaworthy.chaos.owner';
 
-/** What everything carries that a run makes. */
+/** The labels of every container and network of a run. */
 export function labelFlags(runId: string): string[] {
   return ['--label', `${RUN}=${runId}`, '--label', `${OWNER}=${hostname()}/${process.pid}`];
 }
@@ -35,7 +35,10 @@ export function removeRunNow(runId: string): boolean {
   return containers.length + networks.length > 0;
 }
 
-/** Removes what runs left behind whose process has gone without a chance to tidy up; answers with their ids. */
+/**
+ * Removes the containers and networks of runs whose process died without cleaning up; returns the ids of
+ * those runs.
+ */
 export async function removeLeftovers(): Promise<string[]> {
   const format = ['--filter', `label=${RUN}`, '--format', `{{.Label "${RUN}"}} {{.Label "${OWNER}"}}`];
   const found = await Promise.all([

@@ -38,7 +38,8 @@ export async function createNetwork(name: string, runId: string, flags: readonly
       return candidate;
     } catch (cause) {
       reason = messageOf(cause);
-      // Somebody else was quicker, or a subnet of another size covers it.
+      // On an overlap, try the next subnet: another process took this one first, or one of another size
+      // covers it.
       if (!/overlap/i.test(reason)) break;
     }
   }

@@ -10,7 +10,7 @@ const OUT = 'SEAWORTHY_OUTPUT';
 
 /** Another node, as the packet filter of a container sees it. */
 export interface FilteredPeer {
-  /** In the network of the peers. */
+  /** The peer's address in the peer network. */
   readonly address: string;
   /** The port of this computer at which its client port is published. */
   readonly hostPort: number;

@@ -16,8 +16,8 @@ interface NodeSocket extends SocketRow {
 }
 
 /**
- * The ways between nodes that lead through no proxy, as their open sockets show them now: TCP connections with both
- * ends in nodes, and UDP sockets that can reach each other. Undefined where there is no `/proc`, as on all but Linux.
+ * The paths between nodes that bypass the proxies, from their open sockets: TCP connections with both ends in
+ * nodes, and UDP sockets that can reach each other. Undefined without `/proc`, that is, outside Linux.
  */
 export async function findBypasses(
   pidsByNode: ReadonlyMap<string, readonly number[]>,
@@ -55,7 +55,10 @@ function pairs(sockets: readonly NodeSocket[]): (readonly [from: NodeSocket, to:
   );
 }
 
-/** Synchronous, as the kernel gives one page a read: on a busy computer, a turn of the event loop for each adds up to a minute. */
+/**
+ * Synchronous, since the kernel returns one page per read: on a busy computer, an event loop tick for each
+ * adds up to a minute.
+ */
 function readTable(protocol: 'tcp' | 'udp'): SocketRow[] | undefined {
   const read = (name: string): string | undefined => {
     try {

@@ -1,8 +1,9 @@
 'use strict';
 
 /**
- * Preloaded into a node. As long as the file CHAOS_DISK_FILE is there, what the node writes takes `delayMs` longer, or finds no space
- * if `isFull`. Programs that take `write` and its like from `node:fs` once and for all before this module runs are not reached.
+ * Preloaded into a node. While the file CHAOS_DISK_FILE exists, the node's writes take `delayMs` longer, or
+ * fail with ENOSPC if `isFull`. Code that captured the functions of `node:fs` before this module ran is not
+ * affected.
  */
 const fs = require('node:fs');
 
@@ -12,7 +13,7 @@ function fault() {
   try {
     return JSON.parse(fs.readFileSync(path, 'utf8'));
   } catch {
-    // It is not there, or gone since.
+    // The file is missing, or was just removed.
     return null;
   }
 }
@@ -33,7 +34,7 @@ if (path !== undefined && path !== '') {
       else if (found.isFull && isWrite) setImmediate(done, noSpace(name));
       else setTimeout(() => original(...args), found.delayMs ?? 0);
     };
-    // What `promisify` makes of them stays what it was.
+    // Keeps the properties that `promisify` relies on.
     fs[name] = Object.defineProperties(hurt, Object.getOwnPropertyDescriptors(original));
   }
   require('node:module').syncBuiltinESMExports();

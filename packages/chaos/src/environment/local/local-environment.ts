@@ -41,9 +41,9 @@ const preloaded = (name: string): string =>
 const PRELOADED = [preloaded('peer-routes.cjs'), preloaded('disk-faults.cjs')];
 const CLOCK_MS = 1000;
 
-/** A name with all that belongs to it, whoever has the name. */
+/** The ports and files of a node name; they stay when the node is replaced by another of that name. */
 interface NodeSlot extends NodeAddress {
-  /** Of this computer, where the node listens. */
+  /** The host ports at which the node listens. */
   readonly clientPort: number;
   readonly peerPort: number;
   readonly clockFile: string;
@@ -254,7 +254,7 @@ class LocalEnvironment implements Environment, NodePool {
     return names.map((name) => join(directory, name));
   }
 
-  /** Ports, files and ways for new names; those that are there learn the ways to them. */
+  /** Allocates ports, files and proxies for new nodes, and updates the routes of all nodes. */
   async #makeSlots(ids: readonly string[]): Promise<NodeSlot[]> {
     const { directory } = this.#options;
     const known = [...this.#nodes.values()];
@@ -282,7 +282,7 @@ class LocalEnvironment implements Environment, NodePool {
     return slots;
   }
 
-  /** Where `from` is led when it connects to an address; see `peer-routes.cjs`. */
+  /** The port that `from` is redirected to for each peer address; see `peer-routes.cjs`. */
   #routes(from: NodeSlot, slots: readonly NodeSlot[]): Record<string, number> {
     const ways = slots.map((to) => {
       const port = to.id === from.id ? to.peerPort : this.#network.port({ from: from.id, to: to.id });
@@ -291,11 +291,14 @@ class LocalEnvironment implements Environment, NodePool {
     return Object.fromEntries(ways);
   }
 
-  /** A node at its site, not started yet. `join`: who takes it in, if it is none of the first. */
+  /**
+   * Creates a node without starting it. `join`: the members through which it joins, unless it is a founding
+   * member.
+   */
   #createNode(slot: NodeSlot, peers: readonly NodeSlot[], join?: readonly NodeSlot[]): LocalNode {
     const { id, clientPort, peerPort, clientUrl, logFile, dataDir } = slot;
     const find = (peer: NodeSlot): string =>
-      // A program that cannot be led to a proxy must be sent there.
+      // Only Node.js programs can be redirected transparently; others are given the proxy's address.
       this.system.runtime === 'node' || peer.id === id
         ? this.#addressOf(peer)
         : this.#network.address({ from: id, to: peer.id });
@@ -333,12 +336,12 @@ class LocalEnvironment implements Environment, NodePool {
   }
 }
 
-/** Nobody but the nodes can be led from here to a node, so nobody gets past the proxies by mistake. */
+/** A name that resolves only inside the nodes, so that no connection bypasses the proxies by mistake. */
 function addressOf({ id, peerPort }: NodeSlot): string {
   return `${id}:${peerPort}`;
 }
 
-/** Whoever reads it finds it whole. */
+/** Atomic replace: a reader never sees a partial file. */
 async function replaceFile(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text);
   await rename(`${path}.new`, path);

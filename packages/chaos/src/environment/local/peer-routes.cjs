@@ -1,9 +1,10 @@
 'use strict';
-// Preloaded into every local node: there, peers have names, as on a network of their own, and a connection to a name
-// goes to the proxy that can cut it. So it does not matter from whom a node has learned where another one is: from its
-// flags, from the other one, or from the log. Names lead nowhere without this. CHAOS_PEER_ROUTES names a file with the
-// port of this computer for each address, such as {"n2:17004": 40213}; it is read anew for each connection, as nodes come
-// and go.
+// Preloaded into every local node: peers have host names, as on a real network, and a connection to such a
+// name is redirected to the proxy that can cut it. So it does not matter how a node learned a peer's address:
+// from its flags, from the peer, or from the log. The names do not resolve without this module.
+//
+// CHAOS_PEER_ROUTES names a file with the local port for each address, such as {"n2:17004": 40213}. It is
+// read for each connection, since nodes are added and removed.
 const path = process.env.CHAOS_PEER_ROUTES;
 if (path !== undefined && path !== '') {
   const { readFileSync } = require('node:fs');
@@ -11,7 +12,7 @@ if (path !== undefined && path !== '') {
   const { connect } = Socket.prototype;
 
   const portOf = (host, port) => JSON.parse(readFileSync(path, 'utf8'))[`${host}:${port}`];
-  /** Options of a connection as they are, or with the way to the proxy in them. */
+  /** Redirects the options of a connection to the proxy, if they name a peer. */
   const lead = (options) => {
     if (typeof options?.host !== 'string' || options.port === undefined) return options;
     const port = portOf(options.host, options.port);

@@ -11,7 +11,7 @@ import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts'
 import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
 import { ProcessTree, type TreeRecord } from './process-tree.ts';
 
-/** A node that has not ended by itself so long after it was asked to is killed. */
+/** The grace period between SIGTERM and SIGKILL. */
 const END_MS = 10_000;
 /** A process that waits for a disk takes a signal only afterwards. */
 const KILL_MS = 60_000;
@@ -39,7 +39,7 @@ export class NodeProcess {
   #exitCode: number | undefined;
   #paused = false;
 
-  /** A command that may change is asked for at each start. */
+  /** If `command` is a function, it is called at each start. */
   constructor(id: string, command: NodeCommand | (() => NodeCommand), logFile: string) {
     this.#id = id;
     this.#command = typeof command === 'function' ? command : () => command;
@@ -195,7 +195,10 @@ export class NodeProcess {
   }
 }
 
-/** The environment of this process, less what would change the settings of a node behind the experiment's back. */
+/**
+ * The environment of this process without the `SEAWORTHY_*` variables, which would silently reconfigure a
+ * node.
+ */
 function inherited(): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SEAWORTHY_')));
 }

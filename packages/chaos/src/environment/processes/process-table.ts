@@ -77,7 +77,8 @@ function readEntry(pid: number): ProcessEntry | undefined {
 function statFields(pid: number, name: string): readonly string[] {
   let file: number | undefined;
   try {
-    // One read into one buffer, since every look at a node reads this file of every process, and holds up the runner meanwhile.
+    // One read into one buffer: every listing reads this file of every process, and blocks the runner
+    // meanwhile.
     file = openSync(`/proc/${pid}/${name}`, 'r');
     const text = statBuffer.toString('latin1', 0, readSync(file, statBuffer));
     return text === '' ? [] : text.slice(text.lastIndexOf(')') + 2).split(' ');

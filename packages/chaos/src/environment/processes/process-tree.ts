@@ -49,7 +49,7 @@ export class ProcessTree {
     this.members(pid);
   }
 
-  /** Those that have not ended, the oldest first. `session`: one that is known to belong to the tree. */
+  /** The live members, oldest first. `session`: a session that is known to belong to the tree. */
   members(session?: number): readonly ProcessEntry[] {
     const { marker, since, members: known } = this.#record;
     const table = readProcessTable() ?? known.filter(({ pid }) => exists(pid)).map(unlisted);

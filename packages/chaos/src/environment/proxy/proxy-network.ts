@@ -42,12 +42,12 @@ export class ProxyNetwork {
     for (const proxy of this.#proxies.values()) proxy.changed();
   }
 
-  /** What the nodes themselves have sent each other since the last cut, whoever dialled. */
+  /** The nodes' own traffic since the last cut, by direction, regardless of which side dialled. */
   traffic(): ReadonlyMap<string, LinkTraffic> {
     return new Map([...this.#channels].map(([key, { carried }]) => [key, { ...carried }]));
   }
 
-  /** Whether the proxies pass on what `from` sends to `to`. */
+  /** Whether the proxies forward traffic from `from` to `to`. */
   passes(link: Link): boolean {
     this.#proxy(link);
     return this.#channel(link).isOpen();

@@ -7,12 +7,12 @@ import { operationAt, operationsByIndex } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import { around, spanOfViolation } from './span.ts';
 
-/** So many anomalies are told; a broken system has thousands that say the same. The first one is open. */
+/** The most anomalies listed; a broken system has thousands of similar ones. The first one is expanded. */
 const mostShown = 50;
-/** So many operations are drawn and listed of one anomaly that could not be made small. */
+/** The most operations drawn and listed for an anomaly that could not be minimized. */
 const mostOperations = 40;
 
-/** What went wrong, before everything else; undefined when nothing did. */
+/** The section of anomalies and violations, shown first; undefined if there are none. */
 export function makeViolations(context: Context, timeline: Timeline): HTMLElement | undefined {
   const { linearizability, invariants } = context.model.data.results;
   const { anomalies } = linearizability;

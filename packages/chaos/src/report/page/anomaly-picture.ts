@@ -6,7 +6,7 @@ import { faultsDuring, operationAt } from './model.ts';
 import { shadeOf } from './theme.ts';
 import { chaosClass } from './fault-class.ts';
 
-/** What the shortest distance is drawn as, of the longest. */
+/** The base width of every gap, relative to the longest one. */
 const SHORTEST = 0.28;
 
 /**

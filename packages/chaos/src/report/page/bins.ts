@@ -10,7 +10,10 @@ export interface Bins {
   readonly seconds: Float64Array;
   /** Completions per second, by outcome. */
   readonly rates: readonly Float64Array[];
-  /** Median and 99th percentile of what went well, in milliseconds, by function; NaN-free: null where there is none. */
+  /**
+   * Median and 99th percentile latency of `ok` operations, in milliseconds, by function; null for an empty
+   * bin.
+   */
   readonly quantiles: readonly { readonly p50: (number | null)[]; readonly p99: (number | null)[] }[];
 }
 

@@ -1,15 +1,15 @@
 import type { ClockSample } from '../../check/results.ts';
 import type { FaultWindow } from '../data.ts';
 
-/** A node's clock readings, one list per life of its process. */
+/** A node's clock readings, one list per incarnation of its process. */
 export interface ClockLine {
   readonly node: string;
   readonly incarnations: readonly (readonly ClockSample[])[];
 }
 
 /**
- * Of a monotonic clock only the changes mean something, and it begins anew with its process. So its offsets are given
- * from the first reading of each life, and a line never joins two lives.
+ * Only changes of a monotonic clock are meaningful, and it restarts with its process. So offsets are relative
+ * to the first reading of each incarnation, and a line never joins two incarnations.
  */
 export function clockLines(
   nodes: readonly string[],
@@ -17,7 +17,7 @@ export function clockLines(
   faults: readonly FaultWindow[],
 ): readonly ClockLine[] {
   return nodes.map((node) => {
-    // Where members change, a process may end and another one begin at any time until it is over.
+    // During a membership fault, the process may be restarted at any time.
     const deaths = faults
       .filter(({ kind, nodes: hit }) => /kill|crash|member/.test(kind) && hit.includes(node))
       .flatMap(({ kind, from, to }) => (kind.startsWith('member') ? [from, to ?? from] : [from]));

@@ -9,7 +9,7 @@ import { viewOfRun } from './span.ts';
 import { readTheme } from './theme.ts';
 import type { Theme } from './theme.ts';
 
-/** What the parts of the page share, and how they hear of changes. */
+/** State shared by the parts of the page, with change notifications. */
 export class Context {
   readonly model: Model;
   readonly rows: readonly Row[];

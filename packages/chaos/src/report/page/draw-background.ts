@@ -5,7 +5,7 @@ import { type Lanes, padRight } from './lanes.ts';
 import type { Row } from './rows.ts';
 import { chaosClass } from './fault-class.ts';
 
-/** Faults as a shade over the whole height, so that what happened under them is seen to. */
+/** Shades the windows of faults over the whole height, to show which operations they overlap. */
 export function drawShades(frame: Frame, lanes: Lanes): void {
   const { ctx, theme, model } = frame;
   const top = lanes.axis.height;

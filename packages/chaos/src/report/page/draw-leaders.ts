@@ -5,8 +5,8 @@ import type { Absence } from './presence.ts';
 import { chaosClass } from './fault-class.ts';
 
 /**
- * One lane per node: its reigns, coloured by term, along the foot the faults that hit this very node, and in grey when no node of
- * its name belonged to the cluster.
+ * One lane per node: its terms as leader, along the bottom the faults that hit it, and in grey the periods in
+ * which it was not a member.
  */
 export function drawLeaders(frame: Frame, { nodes }: Lanes): void {
   nodes.names.forEach((name, row) => {

@@ -3,7 +3,7 @@ import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
 import { operationsByIndex, type Model } from './model.ts';
 
-/** Something that broke a promise, on the time axis. */
+/** An anomaly or a violated invariant on the time axis. */
 export interface ViolationMark {
   readonly label: string;
   readonly sentence: string;
@@ -40,7 +40,7 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
   return [...anomalies, ...broken].filter((alarm) => alarm !== undefined);
 }
 
-/** A faint band through all lanes for each alarm. */
+/** A faint band through all lanes for each violation. */
 export function drawViolationBands(frame: Frame, lanes: Lanes, marks: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.fillStyle = fade(theme.alarm, 0.07);
@@ -50,7 +50,7 @@ export function drawViolationBands(frame: Frame, lanes: Lanes, marks: readonly V
   }
 }
 
-/** A flag on the axis for each alarm; where flags would cover each other, the first one stands. */
+/** A flag on the axis for each violation; of overlapping flags only the first is drawn. */
 export function drawViolationFlags(frame: Frame, lanes: Lanes, marks: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.font = `600 10.5px ${theme.font}`;

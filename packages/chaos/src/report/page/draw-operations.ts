@@ -9,7 +9,7 @@ import type { Shades } from './shades.ts';
 /** Narrower than this, in CSS pixels, an operation is not drawn for itself but joins the cells of its pixels. */
 const narrow = 2;
 
-/** How far an operation whose end nobody knows is drawn on, at most. */
+/** The longest tail of an indeterminate operation, in CSS pixels. */
 const tail = 72;
 
 export interface OperationsPicture {
@@ -96,7 +96,7 @@ function drawWide(
   fitText(ctx, summary(operationAt(model, number)), textX, y + height / 2 + 0.5, end - textX - 3);
 }
 
-/** Nobody knows whether and when it took effect: a line that runs on and fades. */
+/** An indeterminate operation may take effect at any later time, so it ends in a fading line. */
 function drawOpenEnd(
   frame: Frame,
   { shades }: OperationsPicture,

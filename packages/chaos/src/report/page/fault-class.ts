@@ -1,6 +1,6 @@
 import { faultClass, faultClasses, type FaultClass } from '@seaworthy/porcupine/page';
 
-/** Beside those of all pages: changes of who belongs to the cluster. */
+/** Adds membership changes to the fault classes that all pages share. */
 export type ChaosClass = FaultClass | 'member';
 
 export const chaosClasses: readonly ChaosClass[] = [...faultClasses.slice(0, -1), 'member', 'other'];

@@ -2,7 +2,7 @@ import { button, h, section } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 
-/** How to run it again, and where the nodes' own words are. */
+/** The command that repeats the run, and links to the node logs. */
 export function makeFooter({ data }: Model): HTMLElement {
   return section(
     'again',

@@ -42,7 +42,7 @@ export function summary(operation: Operation): string {
   }
 }
 
-/** What came of an operation, in words. */
+/** The outcome of an operation, in words. */
 export function outcome(operation: Operation): string {
   if (!operation.completed) return 'unknown: nothing came back before the run ended';
   switch (operation.outcome) {

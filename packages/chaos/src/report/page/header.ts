@@ -56,7 +56,7 @@ function environment({ environment: name, environmentDescription: text }: Experi
   return text.startsWith(name) ? text : `${name}: ${text}`;
 }
 
-/** Those that began the cluster, and those that came while the run lasted. */
+/** The initial nodes, and those added during the run. */
 function nodes({ nodes: first, laterNodes: later = [] }: ExperimentRecord): string {
   const names = `${first.length} (${format.clip(first.join(', '), 60)})`;
   return later.length === 0 ? names : `${names}, later also ${format.clip(later.join(', '), 60)}`;

@@ -14,7 +14,7 @@ export type Target =
   | { readonly kind: 'clock'; readonly sample: ClockSample }
   | { readonly kind: 'note'; readonly note: ReportData['notes'][number] };
 
-/** So many pixels beside a thing still mean it. */
+/** The tolerance of a hit, in pixels. */
 const slack = 5;
 
 export function targetAt(

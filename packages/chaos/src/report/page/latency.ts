@@ -85,7 +85,7 @@ function latencyRange({ model }: Context): [number, number] {
   return [bottom, Math.max(10 ** Math.ceil(Math.log10(high)), bottom * 10)];
 }
 
-/** One dot per operation, and one per place: what lies under another dot is not drawn. */
+/** One dot per operation; a dot in an already occupied cell is skipped. */
 function drawPoints({ model, selection, theme, view }: Context, plot: uPlot): void {
   const { ctx, bbox } = plot;
   const ratio = window.devicePixelRatio || 1;

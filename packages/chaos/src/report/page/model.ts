@@ -6,7 +6,7 @@ import { type Absence, absencesOf, everyNode } from './presence.ts';
 
 type OperationValue = ReportData['operations']['value'][number];
 
-/** One operation, as an object; made only for the few that are looked at. */
+/** One operation as an object; created only for the few that are displayed in detail. */
 export interface Operation {
   readonly number: number;
   readonly process: number;
@@ -37,7 +37,7 @@ export interface Model {
   readonly key: Int32Array;
   readonly outcome: Uint8Array;
   readonly index: Float64Array;
-  /** Faults that were really there, in the order they began. */
+  /** The faults that were not skipped, in order of their start. */
   readonly faults: readonly FaultWindow[];
   readonly nodes: readonly { readonly name: string; readonly absences: readonly Absence[] }[];
   /** In the order of the nodes. */

@@ -15,7 +15,7 @@ export interface PlotOptions {
   readonly yAxis: uPlot.Axis;
   /** Draws under the series. */
   readonly draw?: (plot: uPlot) => void;
-  /** Told the bin under the pointer. */
+  /** Called with the bin under the pointer. */
   readonly hover: (index: number | undefined) => void;
 }
 

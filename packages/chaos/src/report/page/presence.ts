@@ -6,12 +6,12 @@ export interface Absence {
   readonly to: number;
 }
 
-/** All nodes that there ever were, in the order in which they came. */
+/** All nodes of the run, in the order of their creation. */
 export function everyNode({ nodes, laterNodes = [] }: ExperimentRecord): readonly string[] {
   return [...nodes, ...laterNodes];
 }
 
-/** When no node of this name belonged to the cluster, as the faults that changed its members tell. */
+/** The periods in which no node of this name was a member, derived from the membership faults. */
 export function absencesOf(
   node: string,
   experiment: ExperimentRecord,

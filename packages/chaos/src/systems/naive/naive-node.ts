@@ -1,13 +1,13 @@
 import { performance } from 'node:perf_hooks';
 
-/** What a naive node tells another: "I am alive", or "this key now holds that". */
+/** A message between naive nodes: the new value of a key. */
 export interface PeerMessage {
   readonly from: string;
   readonly key: string;
   readonly value: string | null;
 }
 
-/** Sends `body` to a peer and answers with what it says. Rejects if it does not within the time allowed. */
+/** Sends `body` to a peer and returns its response. Rejects on timeout. */
 export type SendToPeer = (peer: string, path: string, body: unknown) => Promise<unknown>;
 
 export type NaiveWrite =
@@ -23,9 +23,9 @@ export interface NaiveAnswer {
 const SILENCE_MS = 600;
 
 /**
- * Replication as one might write it in an afternoon: the living node of the lowest name leads, changes its own copy,
- * sends the new value to whoever can be reached, and says "done". No terms, no log, no majority. Whenever the network
- * splits, each half has a leader, and after the split their copies differ for good. It exists to be caught.
+ * Deliberately wrong replication: the live node with the lowest name leads, changes its own copy, sends the
+ * new value to every reachable peer, and acknowledges. No terms, no log, no quorum. Every partition causes a
+ * split brain, after which the copies differ for good. The checker must catch it.
  */
 export class NaiveNode {
   readonly id: string;
@@ -47,7 +47,7 @@ export class NaiveNode {
     return [this.id, ...alive].sort()[0] ?? this.id;
   }
 
-  /** Tells everybody that this node lives. */
+  /** Sends a heartbeat to every peer. */
   heartbeat(): void {
     for (const peer of this.#peers) void this.#send(peer, '/alive', { from: this.id }).catch(() => undefined);
   }
@@ -65,7 +65,7 @@ export class NaiveNode {
     else this.#store.set(key, value);
   }
 
-  /** Carries out a write, here or where the leader is thought to be. Rejects if that one does not answer. */
+  /** Performs a write here, or forwards it to the presumed leader. Rejects if that node does not respond. */
   async write(write: NaiveWrite): Promise<NaiveAnswer> {
     const { leader } = this;
     if (leader !== this.id) return (await this.#send(leader, '/write', write)) as NaiveAnswer;

@@ -1,13 +1,13 @@
 import { createClient, type Client } from '@seaworthy/client';
 
-/** How the onlookers of a run reach the servers of a Seaworthy cluster. */
+/** How the runner's monitor and nemesis connect to the servers of a Seaworthy cluster. */
 export interface ServerConnector {
   /** Gets a document from a server; rejects if it has none. */
   getJson(url: string, signal: AbortSignal): Promise<unknown>;
   openClient(clientUrls: readonly string[]): Client;
 }
 
-/** Without encryption, and as nobody in particular. */
+/** Without TLS or credentials. */
 export const PLAIN_CONNECTOR: ServerConnector = {
   async getJson(url, signal) {
     const response = await fetch(url, { signal });

@@ -33,7 +33,7 @@ export class HttpClient extends JsonHttpClient {
   }
 }
 
-/** How Seaworthy speaks. */
+/** The requests and responses of Seaworthy's HTTP API. */
 export const SEAWORTHY_DIALECT: Dialect = { describe, read };
 
 function describe(clientUrl: string, operation: StoreOperation): HttpRequest {

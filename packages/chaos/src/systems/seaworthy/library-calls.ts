@@ -8,14 +8,14 @@ import { fromLibrary, partsOf } from './result-mapping.ts';
 
 export interface LibraryCallsOptions {
   readonly client: Client;
-  /** Makes another client, for whoever is to end without a word. */
+  /** Creates a separate client for a lock, so that its holder can disappear without releasing it. */
   readonly create: () => Client;
   readonly timeoutMs: number;
   /** Default: the computer's. */
   readonly clock: Pick<ClientClock, 'schedule'> | undefined;
 }
 
-/** So long a watch is waited for that has nothing to tell. */
+/** How long a poll waits for events of a watch. */
 const WATCH_MS = 300;
 
 /** Operations on ordered keys as users of the client library write them. */
@@ -72,7 +72,7 @@ export class LibraryCalls {
     return { did: 'txn', succeeded, revision, results: partsOf(results) };
   }
 
-  /** The library tells the revision of a range only with its keys. */
+  /** The library reports the revision of a range only with its keys, so an empty range has none. */
   async #read(
     { plan, isLocal = false }: Extract<KeysRequest, { do: 'read' }>,
     signal: AbortSignal,
@@ -162,6 +162,6 @@ export class LibraryCalls {
 }
 
 function rangeOf(range: KeysRange): { prefix?: string; from?: string | undefined; to?: string | undefined } {
-  // The keys from one on, and before the next that there can be, are that one.
+  // A single key is the range from it to its immediate successor.
   return typeof range === 'string' ? { from: range, to: `${range}\0` } : range;
 }

@@ -41,8 +41,8 @@ export class LibraryClient implements TestClient {
   #calls: LibraryCalls | undefined;
 
   /**
-   * `settings` may replace the time, the chance and the network of this computer. With `discover`, nodes that the client was not
-   * told of are found through the others, whose addresses must be those at which clients reach them.
+   * `settings` may replace the clock, the random source and the network. With `discover`, the client learns
+   * of further nodes from the known ones, whose advertised addresses must be reachable by clients.
    */
   constructor(settings: Settings = {}) {
     this.#settings = settings;

@@ -5,7 +5,7 @@ import type { Environment } from '../../environment/environment.ts';
 
 const REPORT_TIMEOUT_MS = 1_000;
 
-/** Looks at all nodes of an environment directly, so that both sides of a cut stay visible. */
+/** Polls every node directly, so that both sides of a partition stay visible. */
 export function createLiveFeed(environment: Environment, end: AbortSignal): LiveFeed {
   const { system } = environment;
   const probes = (): readonly NodeProbe[] =>

@@ -6,7 +6,7 @@ import { createLiveFeed } from './live-feed.ts';
 /** A longer recording would be of no use to a browser. */
 const MAX_CHARACTERS = 64 * 1_048_576;
 
-/** Writes down what the live page shows of a cluster, with its faults. Returns what ends that. */
+/** Records the feed of the live page, including the faults. Returns the function that ends the recording. */
 export function recordLiveFeed(
   environment: Environment,
   recorder: Recorder,

@@ -3,7 +3,7 @@ import { SeaworthyError, type ClientClock, type Watch } from '@seaworthy/client'
 import type { KeysAnswer, WatchRevision } from '../../history/keys.ts';
 import { fromLibrary } from './result-mapping.ts';
 
-/** A watch that is read all the time, and asked now and then what it has told. */
+/** Consumes a watch continuously and buffers its events for polling. */
 export class OpenWatch {
   readonly id: string;
   readonly #watch: Watch;
@@ -23,7 +23,7 @@ export class OpenWatch {
     void this.#read();
   }
 
-  /** What was told since the last time; waits up to `waitMs` for something. */
+  /** The events since the last call; waits up to `waitMs` for one. */
   async take(waitMs: number): Promise<KeysAnswer> {
     if (this.#received.length === 0 && this.#failure === undefined) await this.#wait(waitMs);
     const told = this.#received;
@@ -59,7 +59,8 @@ export class OpenWatch {
   #wait(waitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#clock.schedule(waitMs, () => {
-        // Nothing is on its way from the watch to here now, so all that it counts as delivered is.
+        // No event is in flight between the watch and the buffer now, so the watch's revision is safe to
+        // report.
         this.#through = Math.max(this.#through, this.#watch.revision);
         resolve();
       });

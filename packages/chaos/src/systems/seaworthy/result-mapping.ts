@@ -23,7 +23,7 @@ export function fromWire({ key, value, ...history }: KeyItem): Item {
   return { key: decoder.decode(key), value: decoder.decode(value), ...history };
 }
 
-/** What parts of a transaction came to, as the library tells it. */
+/** Converts the results of a transaction from the client library. */
 export function partsOf(parts: readonly TransactionPart[]): readonly PartResult[] {
   return parts.map((part) => {
     switch (part.did) {
@@ -44,7 +44,7 @@ export function partsOf(parts: readonly TransactionPart[]): readonly PartResult[
   });
 }
 
-/** The same, as it comes over the wire. */
+/** Converts the results of a transaction from the wire format. */
 export function outcomesOf(outcomes: readonly Outcome[]): readonly PartResult[] {
   return outcomes.map((outcome): PartResult => {
     switch (outcome.did) {

@@ -10,8 +10,8 @@ import { HttpClient } from './http-client.ts';
 import { LibraryClient } from './library-client.ts';
 
 /**
- * The clients of a Seaworthy cluster: those that follow the leader use the library and its sessions, the others the
- * HTTP door of one node.
+ * The test client of Seaworthy: with the routing `follow` it uses the library and its sessions, otherwise the
+ * HTTP API of one node.
  */
 export class SeaworthyClient implements TestClient {
   #client: TestClient | undefined;
@@ -29,7 +29,7 @@ export class SeaworthyClient implements TestClient {
     return await this.#opened.invoke(operation, signal);
   }
 
-  /** The HTTP door is for single keys: whoever asks more has the routing `follow`. */
+  /** The HTTP client handles single keys only; processes that use ordered keys have the routing `follow`. */
   async call(request: KeysRequest, signal: AbortSignal): Promise<KeysCompletion> {
     const client = this.#opened;
     if (client.call === undefined) throw new Error('this client has no transactions');

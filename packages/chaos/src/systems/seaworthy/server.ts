@@ -13,7 +13,10 @@ import { fetchStatus } from './status.ts';
 // Declared here because its result is a type of the server, which the general runner must not import.
 declare module '../../environment/system.ts' {
   interface SystemUnderTest {
-    /** What the live page shows of a node, with what happened after an event of that number. Missing where nodes tell no such thing. */
+    /**
+     * The node's report for the live page, with the events after number `since`. Missing if the system has
+     * none.
+     */
     look?(clientUrl: string, since: number, signal: AbortSignal): Promise<NodeReport>;
   }
 }
@@ -29,7 +32,7 @@ export interface SeaworthyServerOptions {
   readonly flags?: readonly string[];
   /** More environment variables. */
   readonly env?: Readonly<Record<string, string>>;
-  /** How its servers are asked. Default: without encryption. */
+  /** How the runner connects to the servers. Default: without TLS. */
   readonly reach?: ServerConnector;
 }
 
@@ -80,7 +83,7 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
   };
 }
 
-/** How a node finds its cluster. One that begins it is found by the others where the list says. */
+/** The bootstrap flags of a node. A founding member's peer address comes from the `--cluster` list. */
 function bootstrapFlags({ id, peers, join }: NodeContext): readonly string[] {
   if (join === undefined)
     return ['--cluster', [...peers].map(([peer, address]) => `${peer}=${address}`).join(',')];

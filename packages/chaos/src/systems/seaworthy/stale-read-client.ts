@@ -2,7 +2,10 @@ import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from 
 import { HttpClient, SEAWORTHY_DIALECT } from './http-client.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';
 
-/** A client that reads what one node has, however old it is, whenever `readsCopies` says so. */
+/**
+ * A client that makes serializable (possibly stale) reads at one node whenever `allowsStaleReads` returns
+ * true.
+ */
 export class StaleReadClient implements TestClient {
   readonly #allowsStaleReads: () => boolean;
   readonly #client = new SeaworthyClient();
@@ -16,8 +19,8 @@ export class StaleReadClient implements TestClient {
     },
   });
 
-  constructor(readsCopies: () => boolean) {
-    this.#allowsStaleReads = readsCopies;
+  constructor(allowsStaleReads: () => boolean) {
+    this.#allowsStaleReads = allowsStaleReads;
   }
 
   async open(context: ClientContext): Promise<void> {

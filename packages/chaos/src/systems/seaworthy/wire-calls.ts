@@ -17,16 +17,16 @@ import type { Item, KeysAnswer, KeysRequest, WatchEvent } from '../../history/ke
 import type { KeysPlan, KeysRange } from '../../history/transaction.ts';
 import { fromWire, outcomesOf, TEXT } from './result-mapping.ts';
 
-/** Brings a request to one server; null means that nothing arrived there, undefined that no answer came. */
+/** Sends a request to one server; null means that it did not arrive, undefined that no reply came. */
 export type SendRequest = (request: Request) => Promise<Reply | null | undefined>;
 
-/** So long a server is to wait where it has nothing to tell. */
+/** How long the server holds a watch request that has no events. */
 const WATCH_MS = 300;
 
-/** Operations on ordered keys as they go over the wire, to one server, so that each of its answers is seen as it is. */
+/** Operations on ordered keys as raw requests to one server, so that the history has each reply unaltered. */
 export class WireCalls {
   readonly #send: SendRequest;
-  /** Where each watch goes on; they are few. */
+  /** The next revision of each watch. Watches are few, so entries are never removed. */
   readonly #next = new Map<string, number>();
 
   constructor(send: SendRequest) {
@@ -113,13 +113,13 @@ export class WireCalls {
   }
 }
 
-/** Whether a page ends further on than the last one; a server that is wrong may not come to an end. */
+/** Whether pagination advances; a faulty server could otherwise page for ever. */
 function continuesWatch({ key, end }: KeyRange, next: Uint8Array, reverse: boolean): boolean {
   if (!reverse) return Buffer.compare(next, key) > 0;
   return end === null || end.length === 0 || Buffer.compare(next, end) < 0;
 }
 
-/** What a server answered to those who watch. */
+/** Converts the server's reply to a watch request. */
 export function changesOf({ revision: through, result }: Answer): Extract<KeysAnswer, { did: 'watch' }> {
   const told = new Map<number, WatchEvent[]>();
   for (const { item, previous } of decodeChanges(result ?? new Uint8Array(0))) {

@@ -6,25 +6,25 @@ import type { KeysRequest } from '../../history/keys.ts';
 import type { Completion, KeysInvocation } from '../../history/recorder.ts';
 import type { KeysRange } from '../../history/transaction.ts';
 
-/** What all processes that use ordered keys know together. */
+/** State shared by all processes that use ordered keys. */
 export interface SharedState {
-  /** The highest revision that anybody was told. */
+  /** The highest revision that any process has observed. */
   revision: number;
-  /** All changes up to here were told to those who watch everything: what was before may be forgotten. */
+  /** The watch on all keys has received every change up to here, so earlier revisions may be compacted. */
   watchedThrough: number;
   /** Numbers for values, each used once. */
   tokens: number;
 }
 
-/** What processes do with ordered keys, one kind of them. */
+/** The generator of one workload of ordered keys. */
 export interface KeysGenerator {
   next(process: number, random: SeededRandom): KeysInvocation;
   observe(process: number, invocation: KeysInvocation, completion: KeysCompletion): void;
-  /** What a process still has to do when everything is repaired; null if nothing. */
+  /** The next final operation of a process, after all faults are healed; null if there is none. */
   last(process: number): KeysInvocation | null;
 }
 
-/** An invocation with something to read for people. */
+/** An invocation with a readable `key` and `value` for display. */
 export function invocationOf(f: KeysFunction, request: KeysRequest, about: KeysRange): KeysInvocation {
   const { do: what, ...rest } = request;
   const text = JSON.stringify('plan' in rest ? rest.plan : rest);

@@ -10,7 +10,10 @@ import { WatchGenerator } from './watch-generator.ts';
 
 export interface KeysWorkloadOptions extends Partial<TxnOptions> {
   readonly seed: number;
-  /** What each process does, from `first` on. The very first watches all keys, which tells the others' changes. */
+  /**
+   * The workload of each process, from `first` on. The first one watches all keys, which yields the change
+   * log.
+   */
   readonly roles: readonly KeysWorkloadName[];
   readonly first: number;
 }
@@ -48,13 +51,13 @@ export class KeysWorkload {
     const revision =
       answer?.did === 'txn' ? answer.revision : answer?.did === 'lock' ? answer.token : undefined;
     this.#shared.revision = Math.max(this.#shared.revision, revision ?? 0);
-    // Whoever watches everything also looks whether leases have ended.
+    // The process that watches all keys also checks that leases have expired.
     const part =
       invocation.f === 'range' && process === this.#first ? this.#leases : this.#generatorOf(process);
     part.observe(process, invocation, completion);
   }
 
-  /** What a process still has to do when everything is repaired; null if nothing. */
+  /** The next final operation of a process, after all faults are healed; null if there is none. */
   last(process: number): KeysInvocation | null {
     return (process === this.#first ? this.#leases.last() : null) ?? this.#generatorOf(process).last(process);
   }

@@ -12,10 +12,10 @@ interface Held {
 }
 
 const PREFIX = 'x/lease/';
-/** Renewed in time as long as nothing is in the way; a few end within each run. */
+/** Long enough to be renewed in time without faults; short enough that a few expire in each run. */
 const TTLS_MS = [1_500, 2_500, 4_000] as const;
 
-/** Leases that are renewed for a while and then left alone, or ended, with keys that belong to them. */
+/** Grants leases, attaches keys, renews them for a while, and then abandons or revokes them. */
 export class LeaseGenerator implements KeysGenerator {
   readonly #shared: SharedState;
   readonly #held = new Map<number, Held>();
@@ -38,7 +38,7 @@ export class LeaseGenerator implements KeysGenerator {
     }
     const whim = random.fraction();
     if (whim < 0.1) this.#held.delete(process);
-    // Nobody renews it any more.
+    // The lease is abandoned, and will expire.
     if (whim < 0.06) return this.#txn('lease', { then: [{ get: one }, { lease, keys: true }] });
     if (whim < 0.1) return this.#txn('lease', { then: [{ revoke: lease }] });
     if (whim < 0.15) return this.#txn('lease', { then: [{ append: one, value: value() }] });
@@ -68,9 +68,9 @@ export class LeaseGenerator implements KeysGenerator {
     this.#held.set(process, { lease, hasKeys: false });
   }
 
-  /** Nobody renews a lease any more. */
+  /** In the final phase leases are no longer renewed. */
   last(process?: number): KeysInvocation | null {
-    // One process looks, until the keys of all leases are gone.
+    // One process polls until the keys of all leases are gone.
     if (process !== undefined || !this.#areLeft) return null;
     return invocationOf(
       'range',

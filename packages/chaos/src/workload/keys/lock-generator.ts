@@ -9,16 +9,16 @@ interface Holding {
   readonly name: string;
   readonly key: string;
   readonly token: number;
-  /** Writes until it lets go. */
+  /** Writes left before the release. */
   left: number;
 }
 
 const NAMES = ['a', 'b'] as const;
 const TTL_MS = 2_000;
-/** Chance that a holder ends without a word, so that its lease must end first. */
+/** The chance that a holder disappears without unlocking, so that its lease must expire first. */
 const LOST = 0.25;
 
-/** Locks that several want, and writes on condition that they are held. */
+/** Contends for locks, and writes on condition that the lock is held. */
 export class LockGenerator implements KeysGenerator {
   readonly #holding = new Map<number, Holding>();
 

@@ -21,11 +21,13 @@ const CHOICES: readonly Choice<Kind>[] = [
 ];
 const PREFIX = 'x/t/';
 const NUMBERS = ['x/n/0', 'x/n/1', 'x/n/2'] as const;
-/** Amounts differ, so that a number tells what was added to it. */
+/** Increments vary widely, so that a counter's value shows which of them were applied. */
 const MOST_ADDED = 10_000;
-/** Keys of a transaction that puts many: two of them are more than a block of the order of keys holds. */
+/**
+ * The number of keys in a bulk transaction: two of them overflow a block of the server's sorted key index.
+ */
 const MANY = 300;
-/** So far back ranges of the past go. */
+/** Historical reads go back at most this many revisions. */
 const BACK = 40;
 
 export interface TxnOptions {
@@ -33,15 +35,18 @@ export interface TxnOptions {
   readonly keys: number;
   /** Chance of a transaction that puts hundreds of keys. */
   readonly bulk: number;
-  /** Chance that history is compacted as far as may be, for each operation. */
+  /** The chance, per operation, of compacting as far as the watch on all keys allows. */
   readonly compaction: number;
 }
 
-/** Transactions of all kinds over few keys, so that they often meet; ranges, also of the past. */
+/**
+ * Transactions of all kinds on few keys, so that they often conflict; and range reads, also at past
+ * revisions.
+ */
 export class TxnGenerator implements KeysGenerator {
   readonly #shared: SharedState;
   readonly #options: TxnOptions;
-  /** What was seen last of each key. */
+  /** The last version read of each key. */
   readonly #seen = new Map<string, Item>();
 
   constructor(shared: SharedState, options: TxnOptions) {
@@ -168,7 +173,7 @@ export class TxnGenerator implements KeysGenerator {
     return { if: conditions, then: [...then, { get: this.#key(random) }], else: otherwise };
   }
 
-  /** Something that was so a moment ago, or may be. */
+  /** A condition based on recent reads, so that it holds some of the time. */
   #condition(random: SeededRandom): KeysCondition {
     const of = this.#key(random);
     const seen = this.#seen.get(of);

@@ -9,9 +9,9 @@ import { invocationOf, type KeysGenerator, type SharedState } from './keys-gener
 
 interface Watching {
   readonly watch: WatchedKeys;
-  /** All up to here was told. */
+  /** The watch has received every change up to this revision. */
   through: number;
-  /** Answers until it ends and is begun again where it was. */
+  /** Polls left until the watch is closed and resumed at the next revision. */
   left: number;
 }
 
@@ -24,20 +24,23 @@ const RANGES: readonly KeysRange[] = [
   { from: 'x/t/1', to: 'x/t/4' },
   { prefix: 'x/lease/' },
 ];
-/** So far back a watch of the past begins. */
+/** A historical watch starts at most this many revisions back. */
 const BACK = 60;
 
-/** Watches of all kinds, some of the past, that end and are taken up again. The first one watches everything from the beginning. */
+/**
+ * Watches of all kinds, some from past revisions, that are closed and resumed. The first process watches all
+ * keys from revision 1.
+ */
 export class WatchGenerator implements KeysGenerator {
   readonly #shared: SharedState;
   readonly #fullWatcher: number;
   readonly #watching = new Map<number, Watching>();
   #begun = 0;
 
-  /** `witness`: the process that watches everything. */
-  constructor(shared: SharedState, witness: number) {
+  /** `fullWatcher`: the process that watches all keys. */
+  constructor(shared: SharedState, fullWatcher: number) {
     this.#shared = shared;
-    this.#fullWatcher = witness;
+    this.#fullWatcher = fullWatcher;
   }
 
   next(process: number, random: SeededRandom): KeysInvocation {
@@ -62,7 +65,7 @@ export class WatchGenerator implements KeysGenerator {
       this.#resume(process, watching.watch, watching.through + 1);
   }
 
-  /** Whoever watches everything does so until the last change that anybody knows of. */
+  /** The watch on all keys continues until it reaches the highest revision that any process has observed. */
   last(process: number): KeysInvocation | null {
     const watching = this.#watching.get(process);
     if (process !== this.#fullWatcher || watching === undefined) return null;
@@ -88,7 +91,7 @@ export class WatchGenerator implements KeysGenerator {
     );
   }
 
-  /** Takes up a watch where it ended, or after what was forgotten. */
+  /** Resumes a watch where it ended, or after the compacted revisions. */
   #resume(process: number, watch: WatchedKeys, since: number): void {
     if (process !== this.#fullWatcher && this.#begun % 3 === 0) this.#watching.delete(process);
     else
