@@ -1,7 +1,7 @@
 // What it costs to tell watchers of changes, on three real server processes: of this project, by its own protocol and by etcd's, and of
 // etcd itself if it is installed.
 //   1. a thousand watchers hear of one change; 2. a hundred hear of ten thousand changes a second.
-// Whoever listens only counts events, the same way for all; that they are whole and right is checked once before.
+// A watcher only counts events, the same way for all; that they are whole and right is checked once before.
 // npx nx run tools:bench-watches [--seconds 2] [--rate 10000] [--only seaworthy] [--nodes 3] [--against CHECKOUT] [--profile DIRECTORY]
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';

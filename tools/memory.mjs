@@ -66,7 +66,7 @@ async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
   await kv.moveLeader('n1');
   await cluster.pause('n3');
   for (let round = 0; round < rounds; round++) {
-    // A backup that nobody reads keeps the pages of its revision.
+    // A backup that no client reads keeps the pages of its revision.
     const { ok } = await cluster.request('n2', '/v1/backups', 'POST');
     assert.ok(ok || round > 0, 'no backup could be begun');
     await repeat(load, count - load.width);

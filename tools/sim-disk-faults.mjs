@@ -52,7 +52,7 @@ function faultsOf(seed) {
 
 /**
  * Three nodes commit what the two others miss; then two disks of the three are damaged, the third node is cut off, and the
- * two others are back: whoever votes without a memory elects one of those.
+ * two others are back: a node that votes without a memory elects one of those.
  */
 function siege(random, weak, atMs) {
   const [one, two] = weak;

@@ -62,7 +62,7 @@ export function registerHistory({ clients, operations: count, pending, keys = 0,
   return operations;
 }
 
-/** The registers, and the writes on their way to them of which nobody will hear. */
+/** The registers, and the writes on their way to them whose clients will get no answer. */
 class Store {
   constructor(keys) {
     this.values = Array(keys).fill(null);

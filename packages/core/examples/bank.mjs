@@ -40,7 +40,7 @@ const start = async (name, voters) => {
   return startNode({ id, voters: voters.map(nodeId), stateMachine, ...stores, ...ports });
 };
 
-// One node begins alone; two more are started with nobody, and wait to be added.
+// One node begins alone; two more are started with no voters, and wait to be added.
 const first = await start('a', ['a']);
 const others = [await start('b', []), await start('c', [])];
 while (first.status().role !== 'leader') await new Promise((resolve) => setTimeout(resolve, 50));

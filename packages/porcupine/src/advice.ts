@@ -81,7 +81,7 @@ export function adviseOn<S, I, O>(
   return advice;
 }
 
-/** The operations that cannot be ordered; all, where nobody found out. */
+/** The operations that cannot be ordered; all, where there is no explanation. */
 function blamed<I, O>({ operations, explanation }: PartitionResult<I, O>): readonly Operation<I, O>[] {
   if (explanation === undefined) return operations;
   const ids = new Set(explanation.operations);

@@ -31,7 +31,7 @@ export function defineModel<S, I, O>(definition: ModelDefinition<S, I, O>): Mode
   return definition as Model<ReadonlyState<S>, I, O>;
 }
 
-/** The states that an object may be in: one of several, and nobody knows which. */
+/** The states that an object may be in: one of several, and it is unknown which. */
 export type PossibleStates<S> = readonly S[];
 
 /** A specification that leaves a choice: what it starts as, or what an operation leads to. */

@@ -14,7 +14,7 @@ import { zeroed } from './spare-buffers.ts';
 type CellOperation = Operation<CellInput, CellOutput>;
 
 /**
- * Writes that all overlap, and then a read of a value that nobody wrote: without hints, every subset of the
+ * Writes that all overlap, and then a read of a value that no operation wrote: without hints, every subset of the
  * writes must be looked at.
  */
 function hard(key: string, writes: number, firstId: number): CellOperation[] {

@@ -30,7 +30,7 @@ function allocate(words: number): Int32Array<ArrayBuffer> {
   }
 }
 
-/** Takes the buffer of words back that nobody looks at any more. */
+/** Takes the buffer of words back that is no longer read. */
 export function recycle(words: Int32Array<ArrayBuffer>): void {
   if (words.length === 0 || words.length > MOST_WORDS) return;
   const sameSize = spare[sizeOf(words.length)]!;

@@ -83,7 +83,7 @@ class Cluster {
     }
   }
 
-  /** Resolves with the leader, or with null where nobody leads within a minute. */
+  /** Resolves with the leader, or with null where no node leads within a minute. */
   async leader(): Promise<Member | null> {
     const find = (): Member | undefined => this.members.find(({ node }) => node.status().role === 'leader');
     await this.#clock.advanceUntil(() => find() !== undefined, 60_000, 20).catch(() => undefined);

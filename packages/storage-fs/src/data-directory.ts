@@ -172,7 +172,7 @@ export class DataDirectory {
 
   /**
    * An earlier process may have made the directories above, and died before their names were durable. Those that we may
-   * not read were made by somebody else.
+   * not read were made by another user.
    */
   async #syncAncestors(): Promise<void> {
     for (let path = this.path; path !== dirname(path);) {

@@ -72,7 +72,7 @@ export class NoteFile implements Note {
       await replaceFile(this.#fileSystem, this.#path, encoded);
     } catch (cause) {
       const error = retryableIfFull(cause);
-      // Whether the new note would outlive a power cut is unknown, so nobody may read and rely on it.
+      // Whether the new note would outlive a power cut is unknown, so no caller may read and rely on it.
       if (error instanceof StorageError && !error.retryable) this.#end = error;
       throw error;
     }

@@ -28,7 +28,7 @@ export class Shortage {
     this.#options = options;
   }
 
-  /** Whether anybody waits. */
+  /** Whether any call waits. */
   get isOn(): boolean {
     return this.#waiting > 0;
   }
@@ -61,7 +61,7 @@ export class Shortage {
     for (const end of this.#pauses) end();
   }
 
-  /** Lets nobody wait any more. */
+  /** Lets no call wait any more. */
   giveUp(): void {
     this.#isGivenUp = true;
     this.retry();

@@ -59,7 +59,7 @@ export interface StorageOptions {
    * a directory is refused.
    */
   readonly repair?: boolean;
-  /** Is told what an operator should know. Default: nobody is. */
+  /** Is told what an operator should know. Default: no listener. */
   readonly onWarning?: WarningListener;
 }
 
@@ -71,7 +71,7 @@ export interface Storage extends AsyncDisposable {
   /**
    * Whether the disk had no space for the next segment of the log, or the system no descriptor for its file. The log goes on
    * as far as there is room in what it has, which is what votes and the entries on their way are for; then its calls wait.
-   * Whoever proposes should wait before that. Space is asked for again every second, and whenever a segment was removed.
+   * A program that proposes should wait before that. Space is asked for again every second, and whenever a segment was removed.
    */
   isSpaceLow(): boolean;
   /**
@@ -114,7 +114,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const clock = options.clock ?? systemClock;
   const given = options.fileSystem ?? new NodeFileSystem();
   const disk = sync === 'none' ? new UnsyncedFileSystem(given) : given;
-  // Whoever stores a snapshot or a note can try again; a log that fails is the end of its node.
+  // A caller that stores a snapshot or a note can try again; a log that fails is the end of its node.
   const fileSystem = new PatientFileSystem(disk, clock, onWarning, PATIENCE_MS);
   const ofLog = new PatientFileSystem(disk, clock, onWarning, Infinity);
   const identity = { clusterId, nodeId };

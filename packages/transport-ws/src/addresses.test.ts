@@ -28,7 +28,7 @@ afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 });
 
-/** Another address of whoever listens at `port`. */
+/** Another address of the node that listens at `port`. */
 async function way(port: () => number): Promise<SilentProxy> {
   const proxy = new SilentProxy(port);
   await proxy.open();

@@ -51,7 +51,7 @@ const RETRYABLE: ReadonlySet<TransportErrorCode> = new Set<TransportErrorCode>([
 export class TransportError extends Error {
   override readonly name = 'TransportError';
   readonly code: TransportErrorCode;
-  /** Whether the same attempt can succeed later without anybody changing a configuration. */
+  /** Whether the same attempt can succeed later without a change of configuration. */
   readonly retryable: boolean;
   /** The node on the other side, as far as it is known. */
   readonly peer: NodeId | null;

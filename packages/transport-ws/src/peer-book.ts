@@ -25,7 +25,7 @@ export class PeerBook {
     this.remove(me);
   }
 
-  /** Everybody, with or without an address. */
+  /** All peers, with or without an address. */
   peers(): ReadonlySet<NodeId> {
     return new Set([...this.#given.keys(), ...this.#told.keys()]);
   }
@@ -34,7 +34,7 @@ export class PeerBook {
     return this.#given.has(peer) || this.#told.has(peer);
   }
 
-  /** Where to dial `peer` first; null when nobody has said so. */
+  /** Where to dial `peer` first; null when no address is known. */
   addressOf(peer: NodeId): string | null {
     return this.addressesOf(peer)[0] ?? null;
   }
@@ -70,7 +70,7 @@ export class PeerBook {
     this.#told = new Map([...this.#told].filter(([id]) => id !== peer));
   }
 
-  /** A member whose address is told no more is still where it was, as far as anybody knows. */
+  /** A member whose address is told no more is still where it was, as far as this node knows. */
   #lastTold(peer: NodeId): string | null {
     return this.#given.has(peer) ? null : (this.#told.get(peer) ?? null);
   }

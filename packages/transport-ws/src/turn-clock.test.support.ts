@@ -12,7 +12,7 @@ function running(): VirtualClock {
 
 /**
  * Time for nodes that talk over real sockets within one process. When a busy machine lets the process wait, time stands still
- * for it: nobody seems silent who could not speak.
+ * for it: no peer seems silent that could not speak.
  */
 export const turnClock: Clock = {
   monotonicNow: () => running().monotonicNow(),

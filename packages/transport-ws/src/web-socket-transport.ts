@@ -95,7 +95,7 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Begins to dial and to take peers in, and opens if nobody did; resolves when the own address is bound. Fails with
+   * Begins to dial and to take peers in, and opens unless it is open; resolves when the own address is bound. Fails with
    * `listen_failed` or `closed`.
    */
   async start(handler: TransportHandler): Promise<void> {
@@ -116,9 +116,9 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Asks whoever listens at `address`, peer or not, this node itself included; see {@link PeerHooks.answer}. Question and
+   * Asks the node that listens at `address`, peer or not, this node itself included; see {@link PeerHooks.answer}. Question and
    * answer are JSON values of up to `maxQuestionBytes`. Without an answer after `timeoutMs` (default:
-   * `handshakeTimeoutMs`) it fails, always with a {@link TransportError}: `refused` with the message of whoever did not
+   * `handshakeTimeoutMs`) it fails, always with a {@link TransportError}: `refused` with the message of the node that did not
    * want to answer, `unsupported` by a node of a release that knows no questions, or any fault of the connection.
    */
   async ask(
@@ -201,7 +201,7 @@ export class WebSocketTransport implements Transport {
     }
   }
 
-  /** Where `peer` is dialled now; null when nobody has said so. */
+  /** Where `peer` is dialled now; null when no address is known. */
   addressOf(peer: NodeId): string | null {
     return this.#links.get(peer)?.address ?? this.#addressesOf(peer)[0] ?? null;
   }

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 
 import { MIB } from '../../numbers.mjs';
 
-/** Written over and over: a log of this size is never full while nobody reads it. */
+/** Written over and over: a log of this size is never full while it is never read. */
 const FILE_BYTES = 64 * MIB;
 
 /** A preallocated file with one write in flight, which syncs itself; what comes meanwhile gathers for the next. */

@@ -4,7 +4,7 @@ const EVENTS_FIELD = 11;
 
 /**
  * Counts the events in one stream of `etcdserverpb.Watch`, and looks at nothing else: it steps over keys and values, keeps no bytes and
- * makes no objects. So what is measured is the server, not whoever reads.
+ * makes no objects. So what is measured is the server, not the client.
  */
 export class EventCounter {
   events = 0;

@@ -76,7 +76,7 @@ export class ForwardedProposals<Result> {
     }
   }
 
-  /** Gives everybody up. */
+  /** Fails all waiting proposals. */
   abandon(reason: string): void {
     const error = new RaftError('outcome_unknown', reason);
     const settles = [

@@ -21,12 +21,12 @@ export class MembershipWaiters {
     return new Promise((resolve, reject) => this.#waiters.push({ membership, resolve, reject }));
   }
 
-  /** Another change, which builds upon the one before, takes its place: whoever wanted only that one will not see it. */
+  /** Another change, which builds upon the one before, takes its place: a caller that wanted only that one will not see it. */
   supersede(): void {
     this.abandon(new RaftError('superseded', 'another membership change replaced this one'));
   }
 
-  /** Settles everybody once a configuration is committed that is on the way to nothing else. */
+  /** Settles all waiters once a configuration is committed that is on the way to nothing else. */
   look({ configuration, configurationIndex, commit }: RaftView): void {
     if (this.isEmpty || configurationIndex > commit) return;
     if (isJoint(configuration) || configuration.target !== null) return;

@@ -29,7 +29,7 @@ export class PendingProposals<Result> {
     for (const settle of settles) this.#waiting.push(settle);
   }
 
-  /** Settles whoever waits for `entry`, and for entries before it that were no commands. */
+  /** Settles the proposals that wait for `entry`, and for entries before it that were no commands. */
   applied({ index }: Entry, result: Result): void {
     if (this.count === 0 || index < this.#next) return;
     const offset = index - this.#next;
@@ -40,7 +40,7 @@ export class PendingProposals<Result> {
     settle({ ok: true, index, result });
   }
 
-  /** Tells everybody that their command is in the log and that nobody knows whether it will stay there. */
+  /** Tells all callers that their command is in the log and that it is unknown whether it will stay there. */
   abandon(reason: string): void {
     const abandoned = this.#waiting.slice(this.#settled);
     this.#waiting = [];
@@ -52,5 +52,5 @@ export class PendingProposals<Result> {
 }
 
 function skip(): void {
-  // Stands for an entry that nobody here waits for.
+  // Stands for an entry that no local proposal waits for.
 }

@@ -19,7 +19,7 @@ export class PendingReads {
     this.#batches.push({ id, settles, index: null });
   }
 
-  /** Confirms batch `id`, and lets go whoever can read from a state that has applied `applied`. */
+  /** Confirms batch `id`, and releases the reads that can be served from a state that has applied `applied`. */
   confirmed(id: number, index: LogIndex, applied: LogIndex): void {
     const batch = this.#batches.find((candidate) => candidate.id === id);
     if (batch !== undefined) batch.index = index;
@@ -38,7 +38,7 @@ export class PendingReads {
     this.#fail((batch) => batch.index === null && batch.id <= id, notLeader(leader));
   }
 
-  /** Refuses everybody. */
+  /** Refuses all waiting reads. */
   refuseAll(error: RaftError): void {
     this.#fail(() => true, error);
   }

@@ -78,7 +78,7 @@ export class Proposals<Result> {
     this.#own.abandon('leadership was lost before the command was committed');
   }
 
-  /** Gives everybody up. */
+  /** Fails all waiting proposals. */
   abandon(reason: string): void {
     this.#own.abandon(reason);
     this.#forwarded.abandon(reason);

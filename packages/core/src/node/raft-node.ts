@@ -166,7 +166,7 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Changes the members in one step, however many of them; nobody else's answer is waited for but a majority's of the
+   * Changes the members in one step, however many of them; it waits only for the answers of a majority of the
    * members before and after, and newcomers do not vote before they have caught up. Resolves once the members are what
    * was asked for. Fails with `not_leader`, `busy` while another change is not over, `invalid_argument`,
    * `quorum_at_risk`, `superseded`, or with `outcome_unknown` when leadership was lost on the way: the next leader
@@ -390,7 +390,7 @@ export class RaftNode<Result> {
       case 'membership-accepted':
       case 'membership-refused':
       case 'snapshot-answer':
-        // Answers to the very step that caused them; whoever took it reads them there.
+        // Answers to the very step that caused them; the caller of that step reads them there.
         return;
     }
   }

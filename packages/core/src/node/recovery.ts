@@ -43,7 +43,7 @@ export async function recover(
 }
 
 /**
- * A snapshot may have become durable before the term that this node had learnt by then. Whoever stored the snapshot was in
+ * A snapshot may have become durable before the term that this node had learnt by then. The node that stored the snapshot was in
  * its term; it cannot have voted in it, or the vote would be stored too.
  */
 async function withTermOf(

@@ -35,7 +35,7 @@ export function stopped(): RaftError {
   return new RaftError('stopped', 'this node has stopped');
 }
 
-/** What is wrong with a command, which not everybody writes in TypeScript; null when nothing is. */
+/** What is wrong with a command, as not every caller uses TypeScript; null when nothing is. */
 export function whyNoCommand(command: unknown, maxBytes: number): RaftError | null {
   if (!(command instanceof Uint8Array))
     return new RaftError('invalid_argument', `expected bytes as a command, got ${typeof command}`);

@@ -56,7 +56,7 @@ export class Snapshots {
   }
 
   /**
-   * Makes a snapshot of what is applied now; whoever asks while one is being made gets one of then or later. Resolves with
+   * Makes a snapshot of what is applied now; a caller that asks while one is being made gets one of then or later. Resolves with
    * whether there is one.
    */
   async take(): Promise<boolean> {

@@ -8,7 +8,7 @@ export function statusOf(view: RaftView, applied: LogIndex, hasEnded: boolean): 
   const { voters, learners } = configuration;
   // While a received snapshot is being restored, the state still stands on what was applied before.
   const snapshot = view.snapshot > applied ? applied : view.snapshot;
-  // Whatever a node was when it ended, it leads and follows nobody now.
+  // Whatever a node was when it ended, it neither leads nor follows now.
   const { role, leader } = hasEnded ? ({ role: 'follower', leader: null } as const) : view;
   return {
     id,

@@ -22,7 +22,7 @@ export interface PeerStatus {
   readonly recentlyActive: boolean;
 }
 
-/** A node at a glance. `snapshot <= applied <= commit <= last` always holds. One that has stopped or failed is a follower of nobody. */
+/** A node at a glance. `snapshot <= applied <= commit <= last` always holds. One that has stopped or failed is a follower without a leader. */
 export interface NodeStatus {
   readonly id: NodeId;
   readonly role: Role;
@@ -95,7 +95,7 @@ export type NodeEvent =
     }
   /** Something came in that no honest and up-to-date node sends; it changed nothing. */
   | { readonly type: 'ignored'; readonly from: NodeId; readonly reason: IgnoredReason }
-  /** This node has stopped for good. Whoever runs it ends the process, or starts it anew once the cause is mended. */
+  /** This node has stopped for good. The program that runs it ends the process, or starts it anew once the cause is mended. */
   | { readonly type: 'failed'; readonly error: Error }
   | { readonly type: 'stopped' };
 
@@ -105,7 +105,7 @@ export interface NodeOptions<Result> {
   /**
    * The voters that the cluster begins with, the same on each of them and at every start. Once the members were changed or a
    * snapshot was taken, what is stored names them, and these are not looked at. A node that is to be added to a cluster begins
-   * with nobody.
+   * with an empty list.
    */
   readonly voters: readonly NodeId[];
   /**
@@ -164,7 +164,7 @@ export interface NodeOptions<Result> {
    */
   readonly forwardProposals?: boolean;
   /**
-   * Lets a leader answer reads without asking a majority, for as long as nobody else can have been elected (thesis §6.4.1).
+   * Lets a leader answer reads without asking a majority, for as long as no other node can have been elected (thesis §6.4.1).
    * `maxClockDrift` is how much faster or slower than real time any node's monotonic clock may run, such as 0.05; reads
    * are stale if a clock does worse. All nodes of a cluster must have the same setting. Default: no leases.
    */

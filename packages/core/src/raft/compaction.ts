@@ -3,7 +3,7 @@ import { isActive } from './replication.ts';
 import type { RaftState } from './state.ts';
 import { logIndex, type LogIndex, type SnapshotMeta } from './types.ts';
 
-/** Takes note of a snapshot that this node made, and forgets what nobody will ask for any more. */
+/** Takes note of a snapshot that this node made, and forgets what no peer will ask for any more. */
 export function compact(state: RaftState, meta: SnapshotMeta): void {
   invariant(
     meta.index <= state.commit,

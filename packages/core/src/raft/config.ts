@@ -3,7 +3,7 @@ import type { Configuration, NodeId } from './types.ts';
 /** How one node takes part in the protocol. Times are counted in ticks where nothing else is said. */
 export interface RaftConfig {
   readonly id: NodeId;
-  /** The members as long as neither a snapshot nor the log says anything; nobody, for a node that waits to be added. */
+  /** The members as long as neither a snapshot nor the log says anything; empty, for a node that waits to be added. */
   readonly bootstrap: Configuration;
   /** Decides the chance in election timeouts, and names this start of the node in what it asks of others. */
   readonly seed: number;

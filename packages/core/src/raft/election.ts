@@ -6,7 +6,7 @@ import { tally } from './quorum.ts';
 import type { RaftState, Votes } from './state.ts';
 import { term, type NodeId } from './types.ts';
 
-/** Asks whether an election could be won, so that a node that cannot win disturbs nobody (thesis §9.6). */
+/** Asks whether an election could be won, so that a node that cannot win disturbs no other (thesis §9.6). */
 export function preCampaign(state: RaftState): void {
   state.timer.redraw();
   const votes: Votes = new Map([[state.id, true]]);
@@ -23,7 +23,7 @@ export function campaign(state: RaftState, isTransfer: boolean): void {
   state.setHardState({ term: term(state.term + 1), votedFor: state.id });
   state.setRole({ role: 'candidate', votes: new Map(), ownVote: state.durability.next }, null);
   state.out.push({ type: 'voted', term: state.term, candidate: state.id });
-  // The request describes this log and this vote, so both must outlive a crash before anybody grants it.
+  // The request describes this log and this vote, so both must outlive a crash before a voter grants it.
   const request = {
     type: 'vote-request',
     term: state.term,
@@ -56,7 +56,7 @@ export function handlePreVoteResponse(state: RaftState, from: NodeId, response: 
 
 /** RequestVote, receiver (Raft figure 2). A node that hears a living leader does not listen (thesis §4.2.3). */
 export function handleVoteRequest(state: RaftState, from: NodeId, request: VoteRequest): void {
-  // However it came to know of this term: whoever hears a leader owes it silence.
+  // However it came to know of this term: a node that hears from a leader must not vote against it.
   const mayListen = request.transfer || !state.hasLiveLeader;
   if (request.term > state.term && mayListen) becomeFollower(state, request.term, null);
   const free = state.hardState.votedFor === null || state.hardState.votedFor === from;

@@ -2,7 +2,7 @@ import type { AppendRequest, HeartbeatRequest } from './message.ts';
 import type { RaftState } from './state.ts';
 import type { Entry, LogIndex, LogPosition, NodeId, SnapshotMeta, Term } from './types.ts';
 
-/** Follows `leader`, or nobody known, in `newTerm` (Raft §5.1). */
+/** Follows `leader`, or no known leader, in `newTerm` (Raft §5.1). */
 export function becomeFollower(state: RaftState, newTerm: Term, leader: NodeId | null): void {
   const led = state.current.role === 'leader' ? state.current : null;
   if (newTerm > state.term) state.setHardState({ term: newTerm, votedFor: null });

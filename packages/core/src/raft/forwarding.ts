@@ -5,7 +5,7 @@ import type { RaftState } from './state.ts';
 import type { NodeId } from './types.ts';
 
 /**
- * Passes commands on to the leader, once: they are never passed on again, by anybody. They will be answered when this node
+ * Passes commands on to the leader, once: they are never passed on again, by any node. They will be answered when this node
  * has applied them, so none are passed on while too much waits for that.
  */
 export function forwardProposal(state: RaftState, commands: readonly Uint8Array[]): void {

@@ -15,9 +15,9 @@ export type Input =
     }
   /** Clients want these commands in the log, in this order; all or none are taken, and none where `overloaded`. */
   | { readonly type: 'propose'; readonly commands: readonly Uint8Array[]; readonly overloaded?: boolean }
-  /** Somebody wants to read; `id` is greater than every id before. `now` is the time in milliseconds, where leases are used. */
+  /** A client wants to read; `id` is greater than every id before. `now` is the time in milliseconds, where leases are used. */
   | { readonly type: 'read'; readonly id: number; readonly now?: number }
-  /** Everything up to and including this {@link PersistEffect.sequence} is durable. */
+  /** Everything up to and including the `persist` effect with this `sequence` is durable. */
   | { readonly type: 'persisted'; readonly sequence: number }
   /** A `load-entries` for the same peer, from the same index, ended. `entries` is null where they are no longer stored. */
   | {

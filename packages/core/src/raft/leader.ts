@@ -16,7 +16,7 @@ import type { LogIndex, NodeId } from './types.ts';
 
 const NOTHING = new Uint8Array(0);
 
-/** Leads the current term: opens it with an entry of its own and tells everybody (Raft §5.2, §8). */
+/** Leads the current term: opens it with an entry of its own and tells all peers (Raft §5.2, §8). */
 export function becomeLeader(state: RaftState): void {
   invariant(state.current.role === 'candidate', `a ${state.current.role} cannot become leader`);
   const { leaseMs } = state.config;

@@ -1,7 +1,7 @@
 /**
- * A leader's right to answer reads alone (thesis §6.4.1): for a while after a majority has answered a heartbeat, nobody
- * else can be elected, because whoever answered refuses its vote for an election timeout. The time counts from when the
- * heartbeat was sent. Once this leader has asked anybody to campaign, that refusal is off, for the rest of its term.
+ * A leader's right to answer reads alone (thesis §6.4.1): for a while after a majority has answered a heartbeat, no other
+ * node can be elected, because each node that answered refuses its vote for an election timeout. The time counts from when the
+ * heartbeat was sent. Once this leader has asked a peer to campaign, that refusal is off, for the rest of its term.
  */
 export class Lease {
   readonly #durationMs: number;

@@ -15,7 +15,7 @@ const TICK_MS = 1;
 const ELECTION_TICKS = 4;
 const MAX_DRIFT = 0.2;
 
-/** What comes in the way of a leader: it stands still, it hears nobody, nobody hears it either, or it hands over and is deaf. */
+/** What comes in the way of a leader: it stands still, it hears no peer, no peer hears it either, or it hands over and is deaf. */
 const TROUBLES = ['pause', 'deafness', 'isolation', 'transfer', 'restart'] as const;
 type Trouble = (typeof TROUBLES)[number];
 
@@ -74,7 +74,7 @@ class LeaseRun {
     if (this.#trouble === 'transfer')
       this.#cluster.step(leader.id, { type: 'transfer', to: this.#random.pick(this.#cluster.nodes).id });
     if (this.#trouble === 'restart') {
-      // Whoever restarts forgets what it promised to the leader; it must not be elected by that.
+      // A node that restarts forgets what it promised to the leader; it must not be elected by that.
       const { id } = this.#random.pick(this.#cluster.nodes);
       this.#cluster.crash(id);
       this.#cluster.restart(id);

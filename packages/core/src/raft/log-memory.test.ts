@@ -208,7 +208,7 @@ describe('a leader whose memory holds only the tail', () => {
     note(perform({ ...answer, entries }));
     cluster.stabilize();
     expect(peerOf(cluster, 'n1', 'n3').match).toBeGreaterThanOrEqual(next);
-    // An answer that nobody waits for changes nothing, nor does one for a node that is unknown.
+    // An answer that no request waits for changes nothing, nor does one for a node that is unknown.
     expect(perform({ ...answer, entries })).toEqual([]);
     expect(perform({ ...answer, to: cluster.node('n1').id, entries })).toEqual([]);
   });

@@ -70,7 +70,7 @@ describe('changes of the members', () => {
         ).toBeNull();
         accepted++;
       }
-    // Each member may go 9 ways, 6 of which leave it no voter; 19 of those with a voter change nobody.
+    // Each member may go 9 ways, 6 of which leave it no voter; 19 of those with a voter change no member.
     expect(accepted).toBe(9 ** 3 - 6 ** 3 - 19);
   });
 

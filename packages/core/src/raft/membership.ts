@@ -42,7 +42,7 @@ function refuse(state: RaftState, reason: MembershipRefusal, message: string): v
 
 /**
  * Two changes must not be on their way at once, and a leader must first have committed in its own term: otherwise two
- * leaders' changes could commit on majorities that share nobody (the "single-server bug", raft-dev 2015).
+ * leaders' changes could commit on majorities that share no node (the "single-server bug", raft-dev 2015).
  */
 function whyBusy(state: RaftState, leadership: Leadership): string | null {
   if (leadership.transfer !== null) return 'a leadership transfer is in progress';
@@ -74,7 +74,7 @@ function firstStage(now: Configuration, { membership, addresses }: ResolvedChang
     return atRest(membership, addresses);
   const newcomers = membership.voters.filter((voter) => !voters.includes(voter));
   if (newcomers.length === 0) return joint(now, membership, addresses);
-  // Until all of them have caught up, they only listen, and nobody leaves.
+  // Until all of them have caught up, they only listen, and no member leaves.
   const listening = new Set([...now.learners, ...membership.learners, ...newcomers]);
   const learners = [...listening].filter((id) => !voters.includes(id));
   return { voters, learners, outgoing: [], target: membership, addresses };
@@ -93,7 +93,7 @@ function atRest({ voters, learners }: Membership, addresses: Addresses): Configu
 }
 
 /**
- * Takes the next step of a change that is under way, whoever began it: from waiting to joint once all who are to become
+ * Takes the next step of a change that is under way, whichever leader began it: from waiting to joint once all who are to become
  * voters have caught up, from joint to rest once the joint configuration has committed.
  */
 export function continueChange(state: RaftState, leadership: Leadership): void {

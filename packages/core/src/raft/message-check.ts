@@ -6,8 +6,8 @@ import { isSnapshotId, type Entry, type LogPosition, type SnapshotMeta } from '.
 export const OPEN_TERMS = 2 ** 40;
 /**
  * Beyond, a node hears only terms that are no more than so many elections ahead of its own. Without a bound, one forged
- * term could leave no room for another election; with a fixed one, the next election would be refused by everybody where
- * a forged term just met it. So whoever was led to {@link OPEN_TERMS} by a forger still hears who campaigns from there; who
+ * term could leave no room for another election; with a fixed one, the next election would be refused by every node where
+ * a forged term just met it. So a node that a forger led to {@link OPEN_TERMS} still hears candidates from there; one that
  * was away at that time does not, and has to be replaced.
  */
 export const MAX_TERM_LEAP = 2 ** 20;
@@ -72,7 +72,7 @@ export function isImpossible(message: Message, own: number): boolean {
   }
 }
 
-/** Whether these are the bytes of a configuration in which somebody decides. */
+/** Whether these are the bytes of a configuration that has a voter. */
 function decides(data: Uint8Array): boolean {
   const decoded = decodeConfiguration(data);
   return typeof decoded !== 'string' && decoded.voters.length > 0;

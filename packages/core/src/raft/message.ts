@@ -1,7 +1,7 @@
 import type { Entry, LogIndex, LogPosition, Term } from './types.ts';
 
 /**
- * Asks whether an election could be won, without disturbing anybody's term (thesis §9.6). `term` is the term
+ * Asks whether an election could be won, without disturbing any node's term (thesis §9.6). `term` is the term
  * the sender would campaign in, one above its own.
  */
 export interface PreVoteRequest {

@@ -83,7 +83,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     return cluster;
   }
 
-  /** (c) S1 leads term 4 and brings entry 2 to S3, an append of its own; its entry of term 4 reaches nobody. */
+  /** (c) S1 leads term 4 and brings entry 2 to S3, an append of its own; its entry of term 4 reaches no peer. */
   function afterC(): ScriptedCluster {
     const cluster = afterB();
     cluster.step('n1', { type: 'campaign' });
@@ -97,7 +97,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     return cluster;
   }
 
-  /** Lets so much time pass that nobody counts on the old leader any more. */
+  /** Lets so much time pass that no node counts on the old leader any more. */
   function forgetLeader(cluster: ScriptedCluster): void {
     for (const { id, alive } of cluster.nodes) if (alive) cluster.tick(id, 60);
     cluster.drop();

@@ -100,7 +100,7 @@ class RandomRun {
     this.coverage.committed = this.cluster.invariants.committed.length;
   }
 
-  /** Everybody is back, nothing is lost any more: the cluster must agree and go on. */
+  /** Every node is back, nothing is lost any more: the cluster must agree and go on. */
   calm(): void {
     for (const node of this.cluster.nodes) if (!node.alive) this.cluster.restart(node.id);
     const final = `final`;
@@ -223,7 +223,7 @@ class RandomRun {
     this.cluster.check();
   }
 
-  /** Asks for any change, sensible or not, of the cluster's leader as often as of anybody else. */
+  /** Asks for any change, sensible or not, of the cluster's leader as often as of any other node. */
   #changeMembers(node: ScriptedNode): void {
     const { random, cluster } = this;
     const asked = random.chance(0.9) ? (cluster.leader ?? node) : node;

@@ -25,7 +25,7 @@ import { handleEntriesRequest, handleEntriesResponse } from './restoration.ts';
 import type { RaftState } from './state.ts';
 import type { LogPosition, NodeId, Term } from './types.ts';
 
-/** Requests are heard whoever asks: a node may be asked before it knows the configuration that the asker is in. */
+/** Requests are accepted from any sender: a node may be asked before it knows the configuration that the asker is in. */
 export function receive(state: RaftState, from: NodeId, message: Message): void {
   switch (message.type) {
     case 'pre-vote-request':
@@ -68,7 +68,7 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
   }
 }
 
-/** A member's answer may tell of a newer term; whoever was removed cannot make anybody step down (thesis §4.2.3). */
+/** A member's answer may tell of a newer term; a removed node cannot make a leader step down (thesis §4.2.3). */
 function learnTerm(state: RaftState, from: NodeId, term: Term): void {
   if (state.peers.includes(from)) becomeFollower(state, term, null);
   else state.ignore(from, 'unknown_peer');

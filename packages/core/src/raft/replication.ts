@@ -11,7 +11,7 @@ import {
   type SnapshotMeta,
 } from './types.ts';
 
-/** Puts entries of the current term at the end of the log and on their way to everybody. Returns the first one's index. */
+/** Puts entries of the current term at the end of the log and on their way to all peers. Returns the first one's index. */
 export function append(
   state: RaftState,
   leadership: Leadership,
@@ -151,7 +151,7 @@ export function sendHeartbeat(
   progress: Progress,
 ): void {
   // What is said to be committed never exceeds what the follower is known to hold.
-  // Once the entry at `match` is compacted, nobody can check that the peer still has it, and not an old copy of its disk.
+  // Once the entry at `match` is compacted, the leader cannot check that the peer still has it, and not an old copy of its disk.
   const commit = logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));
   const { round } = leadership.reads;
   state.out.send(peer, { type: 'heartbeat-request', term: state.term, commit, round });

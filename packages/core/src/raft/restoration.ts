@@ -5,9 +5,9 @@ import { logIndex, type Entry, type LogIndex, type LogPosition, type NodeId, typ
 
 /*
  * A damaged log often tells still which entries it held: those behind the damage can be read, and what lies between two
- * entries of one term is of that term, too. (Its leader made both, and never removes anything from its log, so whoever
+ * entries of one term is of that term, too. (Its leader made both, and never removes anything from its log, so a node that
  * holds the later one holds the earlier one and all between.) An entry is named by its index and its term alone (log
- * matching, Raft §5.3). So such a node takes what it lacks from anybody who has it, be that a damaged node, too, and then
+ * matching, Raft §5.3). So such a node takes what it lacks from any peer that has it, be that a damaged node, too, and then
  * holds what it held before. This is the repair of "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18, §3.4):
  * a cluster in which no node is whole comes back as long as each entry is intact on one of those that can be reached.
  */

@@ -174,7 +174,7 @@ export class RaftState {
   /**
    * Whether this node lacks nothing that it may have acknowledged. One that lost entries of terms up to some term must let
    * others elect a leader of a later one: that leader holds whatever was committed with this node's help (leader completeness,
-   * Raft §5.4.3), and so does whoever holds the first entry of the leader's term (log matching, §5.3).
+   * Raft §5.4.3), and so does any node that holds the first entry of the leader's term (log matching, §5.3).
    */
   get #isWhole(): boolean {
     return this.#lost === null;
@@ -285,14 +285,14 @@ export class RaftState {
     if (changed) this.out.push({ type: 'role', role: next.role, term: this.term, leader });
   }
 
-  /** Whoever was asked is not the leader of this term, or nobody knows. */
+  /** The node that was asked is not the leader of this term, or the leader is unknown. */
   #abandonRequests(): void {
     const { hadReads, proposals } = this.requests.clear();
     if (hadReads) this.out.push({ type: 'reads-refused', id: Number.MAX_SAFE_INTEGER, leader: this.leader });
     for (const id of proposals) this.out.push({ type: 'forward-ended', id, outcome: { type: 'unknown' } });
   }
 
-  /** Whether a leader was heard from so recently that nobody should be elected now (thesis §4.2.3 and §9.6). */
+  /** Whether a leader was heard from so recently that no other node should be elected now (thesis §4.2.3 and §9.6). */
   get hasLiveLeader(): boolean {
     return this.current.role === 'leader' || this.#ticksSinceLeader < this.#patience;
   }
@@ -302,7 +302,7 @@ export class RaftState {
     return this.timer.isOver(this.#patience);
   }
 
-  /** How much of its wait for a leader is over: 0 after a sign of life, 1 when it stands for election. A leader waits for nobody. */
+  /** How much of its wait for a leader is over: 0 after a sign of life, 1 when it stands for election. A leader does not wait. */
   get impatience(): number {
     return this.current.role === 'leader' ? 0 : this.timer.passed(this.#patience);
   }

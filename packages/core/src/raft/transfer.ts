@@ -35,7 +35,7 @@ export function continueTransfer(
 }
 
 function askToCampaign(state: RaftState, leadership: Leadership, peer: NodeId, progress: Progress): void {
-  // The election this leads to does not wait for anybody's timeout, and may come as late as the message does.
+  // The election this leads to does not wait for an election timeout, and may come as late as the message does.
   leadership.lease?.fence();
   const index = logIndex(progress.match);
   const last = { index, term: state.log.termAt(index) ?? state.term };
@@ -55,7 +55,7 @@ export function endTransfer(state: RaftState, leadership: Leadership): void {
 
 /** Makes the most advanced voter that answers campaign, and does not wait for it. */
 export function handOver(state: RaftState, leadership: Leadership): void {
-  // Whoever does not hold the newest configuration may not know that it is a voter.
+  // A peer that does not hold the newest configuration may not know that it is a voter.
   const heirs = [...leadership.progress].filter(
     ([peer, progress]) =>
       mayLead(state, peer) && isActive(state, progress) && progress.match >= state.configurationIndex,

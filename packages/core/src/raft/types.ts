@@ -57,7 +57,7 @@ export interface OmittedEntries {
 export interface LostEntries {
   /** Entries that the node acknowledged in this and earlier terms may be missing at the end of its log. */
   readonly term: Term;
-  /** Where its log ended, or null where nobody can tell. */
+  /** Where its log ended, or null where that is unknown. */
   readonly last: LogPosition | null;
 }
 
@@ -80,7 +80,7 @@ export interface HardState {
   readonly votedFor: NodeId | null;
 }
 
-/** Who takes part: `voters` decide, `learners` only receive the log (thesis §4.2.1). Nobody is in both. */
+/** Who takes part: `voters` decide, `learners` only receive the log (thesis §4.2.1). No node is in both. */
 export interface Membership {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];

@@ -36,7 +36,7 @@ export interface RaftView {
   readonly logMemoryBytes: number;
   /** On a leader, the bytes of commands that wait for their commit. */
   readonly uncommittedBytes: number;
-  /** On a leader, everybody it replicates to; otherwise empty. */
+  /** On a leader, all peers that it replicates to; otherwise empty. */
   readonly peers: readonly PeerView[];
 }
 

@@ -10,7 +10,7 @@ import { act } from './nonsense-said.test.support.ts';
 const RUNS = Number(process.env['SEAWORTHY_RUNS'] ?? 40);
 const LOG = diskOf([1, 1, 2, 4, 4], 4);
 
-/** n1 as it may be when somebody begins to talk nonsense to it. */
+/** n1 as it may be when a peer begins to talk nonsense to it. */
 const SCENES: Readonly<Record<string, () => ScriptedCluster>> = {
   ...Object.fromEntries(ROLES.map((role) => [role, () => withN1As(role, { disks: { n1: LOG } })])),
   'follower of a leader': () => {

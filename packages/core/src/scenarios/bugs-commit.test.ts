@@ -108,7 +108,7 @@ describe('what is committed', () => {
     const disks = { n1: diskOf([1, 2], 3), n2: diskOf([1, 2], 3), n3: diskOf([1, 2], 3) };
     const cluster = new ScriptedCluster({ size: 3, disks, limits: { maxAppendBytes: 1 } });
     cluster.step('n1', { type: 'campaign' });
-    // Everybody holds and acknowledges entry 2; the entry that opens term 4 reaches nobody's log.
+    // Every node holds and acknowledges entry 2; the entry that opens term 4 reaches no follower's log.
     cluster.stabilize(
       ({ message }) => message.type !== 'append-request' || message.entries.every((entry) => entry.term < 4),
     );

@@ -203,7 +203,7 @@ describe('omission faults', () => {
   it('decentralizedthoughts 2020: a leader that keeps a single link gives way to the one node that reaches everybody', () => {
     const cluster = new ScriptedCluster({ size: 5, limits: { electionTicks: 10, heartbeatTicks: 2 } });
     cluster.elect('n4');
-    // Everybody reaches n2 and nobody else: without check-quorum n2 follows n4 for ever, and refuses all the others.
+    // Every node reaches n2 and no other: without check-quorum n2 follows n4 for ever, and refuses all the others.
     const star = joined([
       ['n2', 'n1'],
       ['n2', 'n3'],

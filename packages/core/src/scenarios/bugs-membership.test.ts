@@ -19,7 +19,7 @@ import {
 } from '../testing/scripting.ts';
 import { SeededRandom } from '../testing/seeded-random.ts';
 
-/** Nothing that stands in the log behind `index` reaches anybody. */
+/** Nothing that stands in the log behind `index` reaches any node. */
 function stabilizeUpTo(cluster: ScriptedCluster, index: number): void {
   cluster.stabilize(
     ({ message }) =>
@@ -33,7 +33,7 @@ describe('changes that meet', () => {
     for (let seed = 1; seed <= 120; seed++) {
       const random = new SeededRandom(seed);
       const cluster = new ScriptedCluster({ size: 4, seed });
-      // The network falls in halves, most of the time: a leader reaches its neighbour, nobody, or everybody.
+      // The network falls in halves, most of the time: a leader reaches its neighbour, no node, or all.
       const pairs = random.pick([
         ['n1 n2', 'n3 n4'],
         ['n1 n3', 'n2 n4'],
@@ -54,7 +54,7 @@ describe('changes that meet', () => {
         for (const type of ['step-down', 'forget-leader'] as const)
           for (const other of cluster.nodes) cluster.step(other.id, { type });
         cluster.drop();
-        // Whoever leads may be asked for a change before its term has committed anything.
+        // A leader may be asked for a change before its term has committed anything.
         const reached = reach(id);
         for (let attempt = 0; attempt < 3; attempt++) {
           cluster.step(id, { type: 'campaign' });

@@ -134,7 +134,7 @@ describe('openraft: late messages', () => {
     expect(cluster.node('n1').view).toEqual(before);
     for (const { from, message } of grants) hear(cluster, 'n2', from, { ...message, term: term(2) });
     expect(cluster.node('n2').view).toMatchObject({ role: 'follower', term: 1, leader: 'n1' });
-    // Asked about term 3, in term 2: grants for term 2 do not elect anybody.
+    // Asked about term 3, in term 2: grants for term 2 do not elect any node.
     hear(cluster, 'n3', 'n1', { type: 'vote-response', term: term(2), granted: false });
     forgetLeader(cluster, 'n3');
     expect(cluster.node('n3').view).toMatchObject({ role: 'pre-candidate', term: 2 });

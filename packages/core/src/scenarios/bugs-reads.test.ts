@@ -21,7 +21,7 @@ function ask(cluster: ScriptedCluster, name: string, id: number, now?: number): 
   return cluster.step(name, { type: 'read', id, ...(now === undefined ? {} : { now }) });
 }
 
-/** Three nodes, n1 leads, and everybody knows that its first entry is committed. */
+/** Three nodes, n1 leads, and every node knows that its first entry is committed. */
 function ledByN1(limits = {}): ScriptedCluster {
   const cluster = new ScriptedCluster({ size: 3, limits });
   cluster.elect('n1');
@@ -214,7 +214,7 @@ describe('others: confirmations of reads', () => {
     deliver(cluster, { to: 'n2' });
     stabilizeAmong(cluster, 'n2', 'n3');
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', commit: 2 });
-    // n1 had an answer from everybody a millisecond ago.
+    // n1 had an answer from every peer a millisecond ago.
     ask(cluster, 'n1', 1, 140);
     expect(cluster.node('n1').reads).toEqual([]);
   });
@@ -251,7 +251,7 @@ describe('others: confirmations of reads', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 2 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n4', '+n5', '-n2', '-n3');
-    // The joint configuration is in effect from its place in the leader's log on; nobody else has heard of it.
+    // The joint configuration is in effect from its place in the leader's log on; no other node has heard of it.
     cluster.stabilize(
       ({ message }) => message.type !== 'append-request' || message.entries.every(({ index }) => index < 3),
     );
@@ -269,7 +269,7 @@ describe('others: confirmations of reads', () => {
   });
 });
 
-/** Three nodes, n1 leads and holds a lease that was begun at 100 and confirmed by everybody. */
+/** Three nodes, n1 leads and holds a lease that was begun at 100 and confirmed by every peer. */
 function withLease(): ScriptedCluster {
   const limits = { electionTicks: 10, heartbeatTicks: 1, leaseMs: 8 };
   const cluster = new ScriptedCluster({ size: 3, limits });

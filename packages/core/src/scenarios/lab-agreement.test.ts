@@ -152,7 +152,7 @@ describe('agreement, among real nodes', () => {
     cluster.hub.cut.add(third.id);
     flood(second, 'c');
     await cluster.run(200);
-    // Everybody is away but the first two and one of the three, which alone has what committed.
+    // Every node is away but the first two and one of the three, which alone has what committed.
     for (const { id } of cluster.members) cluster.hub.cut.add(id);
     for (const { id } of [first, companion, third]) cluster.hub.cut.delete(id);
     cluster.hub.resetTraffic();

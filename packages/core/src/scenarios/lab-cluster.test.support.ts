@@ -134,7 +134,7 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     return this.up.filter(({ id }) => !this.hub.cut.has(id));
   }
 
-  /** Whoever leads the newest term among those that are connected. */
+  /** The node that leads the newest term among those that are connected. */
   get leader(): Member<Machine, Result> | undefined {
     const leaders = this.connected.filter(({ node }) => node?.status().role === 'leader');
     return leaders.sort((a, b) => termOf(b) - termOf(a))[0];
@@ -153,12 +153,12 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     }
   }
 
-  /** For whoever lives in this cluster while somebody else lets time pass. */
+  /** For a client that lives in this cluster while another caller lets time pass. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.clock.schedule(ms, resolve));
   }
 
-  /** Lets time pass until somebody is done. */
+  /** Lets time pass until a client is done. */
   async finished<T>(work: Promise<T>, limitMs = 60_000): Promise<T> {
     let isDone = false;
     const done = (): void => {
@@ -198,7 +198,7 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     await this.finished(leader.node?.changeMembership(changes) ?? Promise.reject(new Error('it is down')));
   }
 
-  /** Gets a command committed, by whoever leads, however often it takes; it may be in the log more than once then. */
+  /** Gets a command committed, by whichever node leads, however often it takes; it may be in the log more than once then. */
   async commit(command: string | Uint8Array, limitMs = 20_000): Promise<LogIndex> {
     const end = this.clock.monotonicNow() + limitMs;
     while (this.clock.monotonicNow() < end) {

@@ -4,7 +4,7 @@ import { LabCluster, type LabOptions } from './lab-cluster.test.support.ts';
 
 type Line = readonly [index: number, text: string];
 
-/** What all servers together have ever applied: the first one at an index says what everybody else's must be. */
+/** What all servers together have ever applied: the first one at an index says what every other server's must be. */
 export class Agreement {
   readonly #texts = new Map<number, string>();
 

@@ -90,7 +90,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere(items);
     await cluster.commit(command('a', items.length + 1));
     await expectEverywhere([...items, 'a.21']);
-    // Whoever lost the answer to an earlier command, and asks again, does not execute it again.
+    // A client that lost the answer to an earlier command, and asks again, does not execute it again.
     const leader = await cluster.elected();
     const { outcome } = await cluster.settled(cluster.propose(leader, command('a', 21)));
     expect(outcome).toMatchObject({ ok: true, result: [...items, 'a.21'] });

@@ -52,7 +52,7 @@ function fitted(
   } as unknown as Raw;
 }
 
-/** Does to n1 what comes to somebody's mind, and looks whether it keeps what it may not lose. */
+/** Does to n1 whatever the generator draws, and looks whether it keeps what it may not lose. */
 export class Nonsense {
   readonly cluster: ScriptedCluster;
   readonly seen = new Map<string, number>();

@@ -98,7 +98,7 @@ const message = fc.oneof(
   fc.record({ type: fc.constant('propose-refused'), term: count, ...name }),
 );
 
-/** What happens to a node: mostly that somebody says something to it. */
+/** What happens to a node: mostly that a peer says something to it. */
 export const act = fc.oneof(
   { weight: 14, arbitrary: fc.record({ do: fc.constant('receive' as const), from: member, message }) },
   fc.record({

@@ -176,7 +176,7 @@ describe('an election', () => {
   });
 
   it('won by the shorter log of a newer term overwrites a longer one', () => {
-    // n3 was elected by n4 and n5 in term 2 and wrote an entry that reached nobody; n1 and n2 know of term 1 only.
+    // n3 was elected by n4 and n5 in term 2 and wrote an entry that reached no other node; n1 and n2 know of term 1 only.
     const voted = { votedFor: 'n3' };
     const disks = {
       n1: diskOf([1], 1),

@@ -40,7 +40,7 @@ describe('who may stand for election', () => {
   });
 
   it('is told by the log’s newest configuration, applied or not', () => {
-    // n3's removal is in its log; whether it has committed n3 cannot know, and so it may be needed to elect somebody.
+    // n3's removal is in its log; whether it has committed n3 cannot know, and so it may be needed to elect a leader.
     const cluster = ledByN1();
     change(cluster, 'n1', '-n3');
     cluster.stabilize();

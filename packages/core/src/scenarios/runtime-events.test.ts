@@ -42,7 +42,7 @@ function of<Wanted extends Type>(
 
 /** A little of everything that happens to a cluster. */
 async function eventfulRun(): Promise<void> {
-  // There is no room for anybody's first snapshot.
+  // There is no room for any node's first snapshot.
   const snapshots = (): FullSnapshotStore => new FullSnapshotStore(1);
   cluster = await ledgers(3, {
     snapshots,

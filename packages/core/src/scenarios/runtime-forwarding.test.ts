@@ -156,7 +156,7 @@ describe('commands that a follower passes on', () => {
     expect(timesApplied('x')).toBe(1);
   });
 
-  /** The leader takes three commands and says so, and is cut off before anybody else has them. */
+  /** The leader takes three commands and says so, and is cut off before any other node has them. */
   async function takenAndLost(): Promise<readonly ReturnType<typeof cluster.propose>[]> {
     const { leader, follower } = await cast();
     let answered = false;
@@ -188,7 +188,7 @@ describe('commands that a follower passes on', () => {
     for (const text of ['x', 'y', 'z']) expect(timesApplied(text)).toBe(0);
   });
 
-  // A batch in which there is no command is taken for a snapshot, after which nobody can tell.
+  // A batch in which there is no command is taken for a snapshot, after which the node cannot tell.
   it('say so where the next leader opened its term in their place, too', async () => {
     const [x] = await takenAndLost();
     await one(cluster, 'next', 2);

@@ -2,7 +2,7 @@ import type { SnapshotMeta } from '../raft/types.ts';
 import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
 import { Ledger } from './lab-ledger.test.support.ts';
 
-/** While it is closed, whoever wants to pass waits. */
+/** While it is closed, a call that wants to pass waits. */
 export class Gate {
   #waiting: (() => void)[] = [];
   #isOpen = true;

@@ -12,7 +12,7 @@ afterEach(async () => {
 
 const NEWCOMERS = ['n2', 'n3', 'n4', 'n5'].map(nodeId);
 
-/** Changes the members, asking whoever leads until it is so. */
+/** Changes the members, asking the current leader until it is so. */
 async function change(type: 'add-voter' | 'remove', ids: readonly string[]): Promise<void> {
   const isDone = (): boolean => {
     const { configuration } = cluster.leader?.node?.status() ?? {};

@@ -187,7 +187,7 @@ describe('leases', () => {
       const [leader, followers] = await skewed(1 - DRIFT, 1 + DRIFT, seed);
       cluster.hub.cut.add(leader.id);
       for (const follower of followers) await cluster.restart(follower);
-      // They do not remember to whom they promised silence, and so must keep it towards everybody, themselves included.
+      // They do not remember to whom they promised silence, and so must keep it towards every node, themselves included.
       followers[0]?.node?.campaign();
       expect(await marginOf(leader, followers)).toBeGreaterThan(0);
       cluster.verify();

@@ -22,7 +22,7 @@ function configurationOf(cluster: ScriptedCluster, name: string): Configuration 
   return cluster.node(name).view.configuration;
 }
 
-/** Lets time pass on everybody who is up, and everything arrive. */
+/** Lets time pass on every node that is up, and everything arrive. */
 function pass(cluster: ScriptedCluster, ticks: number): void {
   for (let count = 0; count < ticks; count++) {
     for (const { id, alive } of cluster.nodes) if (alive) cluster.tick(id);
@@ -95,7 +95,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
       cluster.tick('n1');
       stabilizeAmong(cluster, 'n1', 'n3');
     }
-    // n1 and n3 are two of three, though n3 is to go: nobody goes and nobody comes before n4 has caught up.
+    // n1 and n3 are two of three, though n3 is to go: no member goes or comes before n4 has caught up.
     expect(textsOf(cluster.node('n1'))).toHaveLength(50);
     expect(configurationOf(cluster, 'n1')).toMatchObject({
       voters: names('n1', 'n2', 'n3'),
@@ -163,7 +163,7 @@ describe('thesis §4.2.3: a server that was removed', () => {
       cluster.tick('n1');
       stabilizeWithout(cluster, 'n4');
     }
-    // Nobody tells it any more, and it hears nothing; but everybody hears it.
+    // No node tells it any more, and it hears nothing; but every node hears it.
     let asked = 0;
     for (let count = 0; count < 100; count++) {
       for (const { id } of cluster.nodes) cluster.tick(id);

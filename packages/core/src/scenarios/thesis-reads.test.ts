@@ -44,7 +44,7 @@ function leasedByN2(): ScriptedCluster {
   return cluster;
 }
 
-/** Whether n1 answers a read at once, without a word to anybody. */
+/** Whether n1 answers a read at once, without a word to any peer. */
 function readsAlone(cluster: ScriptedCluster, id: number, now: number): boolean {
   cluster.drop();
   ask(cluster, 'n1', id, now);
@@ -204,7 +204,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(cluster.node('n1').view.configuration).toEqual(configuration([nodeId('n1')]));
   });
 
-  // n2 promised not to vote for anybody, and then votes for itself: Raft.step on `campaign` does not ask hasLiveLeader,
+  // n2 promised not to vote for any node, and then votes for itself: Raft.step on `campaign` does not ask hasLiveLeader,
   // as it does on `forget-leader` where there are leases.
   it('rest on the promise of a node that is told to campaign at once', () => {
     const cluster = leasedByN2();

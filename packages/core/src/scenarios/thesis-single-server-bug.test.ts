@@ -14,7 +14,7 @@ import {
 } from '../testing/scripting.ts';
 
 /**
- * Thesis §4.1 as it was corrected on raft-dev in July 2015. n1 begins a change that hardly anybody hears of. n2, elected
+ * Thesis §4.1 as it was corrected on raft-dev in July 2015. n1 begins a change that hardly any node hears of. n2, elected
  * by n3 and n4, begins another one and commits it with n3. If n1 can then lead again with n4, by its own change's
  * majority, what n2 committed is lost.
  */
@@ -72,7 +72,7 @@ describe('raft-dev 2015: two changes that were begun by two leaders', () => {
       // Half of the members before it are no majority of them, so the second change waits.
       const { commit, configurationIndex } = cluster.node('n2').view;
       expect(commit).toBeLessThan(configurationIndex);
-      // n1 tries to lead again with whoever may not know of n2's change.
+      // n1 tries to lead again with the nodes that may not know of n2's change.
       for (let attempt = 0; attempt < 4; attempt++) {
         cluster.step('n1', { type: 'step-down' });
         cluster.drop();

@@ -17,7 +17,7 @@ export class HubSnapshot {
     this.#to = to;
     this.#receiver = receiver;
     this.#broken = new Promise((_resolve, reject) => (this.#break = reject));
-    this.#broken.catch(() => undefined); // Whoever waits for something of the other side hears of it.
+    this.#broken.catch(() => undefined); // A call that waits for the other side gets the error.
   }
 
   concerns(node: NodeId): boolean {

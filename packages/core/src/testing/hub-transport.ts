@@ -12,7 +12,7 @@ import type { NodeId } from '../raft/types.ts';
 export interface HubPort {
   join(node: HubTransport): void;
   leave(node: HubTransport): void;
-  /** Somebody may reach others than before. */
+  /** A node may reach other peers than before. */
   introduce(): void;
   send(from: HubTransport, to: NodeId, message: Message): void;
   sendSnapshot(from: HubTransport, to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void>;

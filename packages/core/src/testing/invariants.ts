@@ -11,7 +11,7 @@ export class Invariants {
   readonly #leaders = new Map<Term, NodeId>();
   /** What was committed, by anyone, ever; the index is one less than the entry's. */
   readonly #committed: Entry[] = [];
-  /** The term that whoever was first to apply each of them was in: it committed in that term or before. */
+  /** The term of the node that first applied each of them: it committed in that term or before. */
   readonly #committedIn: Term[] = [];
   readonly #seen = new Map<
     NodeId,

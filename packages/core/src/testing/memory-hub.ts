@@ -24,7 +24,7 @@ const MESSAGE_OVERHEAD_BYTES = 100;
 export interface HubTransportOptions {
   /** What the node tells its peers. Default: nothing. */
   readonly facts?: PeerFacts;
-  /** The nodes that it talks to whoever the members are. Default: everybody. */
+  /** The nodes that it talks to whatever the membership is. Default: all. */
   readonly knows?: readonly NodeId[];
 }
 

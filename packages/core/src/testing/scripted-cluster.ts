@@ -150,7 +150,7 @@ export class ScriptedCluster {
     }
   }
 
-  /** Makes `name` leader by the ordinary way: its election timeout passes, everybody answers. */
+  /** Makes `name` leader by the ordinary way: its election timeout passes, all nodes answer. */
   elect(name: string): void {
     this.step(name, { type: 'campaign' });
     this.stabilize();

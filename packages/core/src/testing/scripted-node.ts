@@ -118,7 +118,7 @@ export class ScriptedNode {
     this.step({ type: 'persisted', sequence: write.sequence });
   }
 
-  /** Loses everything but the disk, which the oldest `completed` writes reached without anybody being told. */
+  /** Loses everything but the disk, which the oldest `completed` writes reached without the node being told. */
   crash(completed = 0): void {
     for (const write of this.#writes.slice(0, completed)) this.#store(write);
     this.#raft = null;

@@ -36,7 +36,7 @@ export class SlowLogStore implements LogStore {
     return this.#waiting.length;
   }
 
-  /** Ends the process: what waits is lost, and nobody hears of anything any more. */
+  /** Ends the process: what waits is lost, and no call is answered any more. */
   crash(): void {
     this.#ended ??= 'crashed';
     this.#waiting = [];

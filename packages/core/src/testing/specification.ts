@@ -21,11 +21,11 @@ export interface Member {
 /** A cluster after one step. */
 export interface Scene {
   readonly members: readonly Member[];
-  /** Everything that anybody ever knew to be committed. */
+  /** Everything that any node ever knew to be committed. */
   readonly everCommitted: Terms;
   /** For each of those, the term in which it committed, or a later one. */
   readonly committedIn: Terms;
-  /** Who led each term, as far as anybody was ever seen to lead it. */
+  /** Who led each term, as far as any node was ever seen to lead it. */
   readonly leaders: ReadonlyMap<number, ReadonlySet<NodeId>>;
 }
 
@@ -110,7 +110,7 @@ function isUpToDate(log: Terms, other: Terms): boolean {
   return own > others || (own === others && log.length >= other.length);
 }
 
-/** Whether every quorum of a node's configuration has somebody for whom `holds` is true. */
+/** Whether every quorum of a node's configuration has a member for which `holds` is true. */
 function meetsEveryQuorum(
   { members }: Scene,
   { configuration }: RaftView,

@@ -14,12 +14,12 @@ export const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as con
 /** A message in plain numbers, as a test writes it down. */
 export type Raw = { readonly type: Message['type'] } & Readonly<Record<string, unknown>>;
 
-/** Hands over a message that nobody need have sent, or could have. */
+/** Hands over a message that no node need have sent, or could have. */
 export function hearRaw(cluster: ScriptedCluster, name: string, from: string, message: Raw): Effect[] {
   return cluster.step(name, { type: 'receive', from: nodeId(from), message: message as unknown as Message });
 }
 
-/** A cluster with short timeouts in which n1 leads and everybody knows what is committed. */
+/** A cluster with short timeouts in which n1 leads and all nodes know what is committed. */
 export function ledByN1(options: Partial<ScriptedClusterOptions> = {}): ScriptedCluster {
   const { limits, ...others } = options;
   const cluster = new ScriptedCluster({ size: 3, ...others, limits: { ...QUICK, ...limits } });

@@ -87,7 +87,7 @@ export class UnreliableHub {
     return new HubTransport(this.#port, id, facts, null);
   }
 
-  /** Lets nodes reach only those of their own group; who is in none reaches nobody. Cuts stay. */
+  /** Lets nodes reach only those of their own group; a node that is in none is isolated. Cuts stay. */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.blocked.clear();
     const ids = [...new Set([...this.#nodes.keys(), ...groups.flat()])];

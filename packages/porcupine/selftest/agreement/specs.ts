@@ -144,7 +144,7 @@ const listSpec: Spec<readonly Value[], ListInput, ListOutput> = {
   lie: (draw, _input, recorded) => (recorded === null ? null : spoilList(recorded, draw)),
 };
 
-/** Types of its own for each; whoever takes them all cannot tell. */
+/** Each spec has types of its own, which code that takes any spec cannot know. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnySpec = Spec<any, any, any>;
 

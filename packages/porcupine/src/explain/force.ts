@@ -2,7 +2,7 @@ import { ILLEGAL } from '../model.ts';
 import type { Model, ModelHints } from '../model.ts';
 import type { Operation } from '../operation.ts';
 
-/** Stands for an answer that nobody saw, of an operation that must change the state. */
+/** Stands for an answer that no client saw, of an operation that must change the state. */
 const FORCED: unique symbol = Symbol('forced');
 
 type Forceable<O> = O | typeof FORCED;

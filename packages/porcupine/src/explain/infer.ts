@@ -16,7 +16,7 @@ import type { Trialled, TrialLimits } from './trial.ts';
  * What the answers of the others tell about an operation of unknown outcome:
  * - `applied`: no order works in which it does not take effect.
  * - `not-applied`: no order works in which it takes effect before the last completed operation of its partition
- *   was called. Later, nobody could have seen it.
+ *   was called. Later, no operation could have seen it.
  * - `undetermined`: both can be, or there was no time to find out.
  */
 export type Inference = 'applied' | 'not-applied' | 'undetermined';

@@ -9,7 +9,7 @@ export type EventOrder = (typeof EVENT_ORDERS)[number];
  * Holds times to the order of the lines.
  *
  * Processes take the time and then wait for their turn to write, so a time may lie before that of the line before it.
- * But whoever writes a second time took that time after its first line stood there, and so did all lines above it. Where
+ * But a process that writes a second time took that time after its first line stood there, and so did all lines above it. Where
  * that is not so, as in files put together from several, the lines are not in the order in which things happened.
  */
 export class ClockOrder {

@@ -12,7 +12,7 @@ export interface EdnField {
   readonly value: Edn;
   /** Offset of the value in the text. */
   readonly at: number;
-  /** Why it cannot be read. The value is its text then, for where nobody needs it. */
+  /** Why it cannot be read. The value is its text then, for fields that the checker does not need. */
   readonly fault?: HistoryTextError;
 }
 
@@ -98,7 +98,7 @@ class EdnReader {
     return fault;
   }
 
-  /** Goes on behind a value that cannot be read: a field that nobody needs may hold it. */
+  /** Goes on behind a value that cannot be read: a field that the checker does not need may hold it. */
   #passOver(from: number, end: number, expected: string, found: string): null {
     this.#at = from;
     this.#unread ??= this.#fault(expected, found);

@@ -8,7 +8,7 @@ import { HistoryTextError } from './place.ts';
 export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { readable, writable } = new DecompressionStream('gzip');
   const source = new Source(chunks);
-  // Never rejects: what goes wrong is told by whoever reads.
+  // Never rejects: the reading side reports what goes wrong.
   const fed = feed(source, writable.getWriter());
   try {
     for await (const chunk of readable) yield chunk as Uint8Array;

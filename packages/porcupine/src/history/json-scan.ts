@@ -5,7 +5,7 @@ export interface JsonFault {
   readonly expected: string;
 }
 
-/** Nothing that deep is an event; whoever nests deeper is told so. */
+/** Nothing that deep is an event; deeper nesting is reported as an error. */
 const MAX_DEPTH = 200;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;

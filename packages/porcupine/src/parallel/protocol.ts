@@ -25,7 +25,7 @@ export function createFlags(): Flags {
   return new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
 }
 
-/** What a thread found about a partition; whoever gave it the operations has them already. */
+/** What a thread found about a partition; the thread that gave it the operations has them already. */
 export type Finding = Omit<PartitionResult<unknown, unknown>, 'operations'>;
 
 /** What a thread has to say. */

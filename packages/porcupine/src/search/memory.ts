@@ -33,7 +33,7 @@ export class MemoryBudget {
     }
   }
 
-  /** Takes an array back that nobody holds any more. */
+  /** Takes an array back that is no longer in use. */
   free(array: Int32Array<ArrayBuffer>): void {
     this.give(array.byteLength);
     recycle(array);

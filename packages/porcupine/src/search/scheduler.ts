@@ -134,7 +134,7 @@ function outcomeOf<I, O>(found: FastOutcome<I, O>) {
 
 /**
  * Decides all partitions: by a fast path where one applies, and otherwise by searches that take turns, so that a
- * hard one does not hide a violation in an easy one. Limits are looked at wherever it yields; whoever runs this may
+ * hard one does not hide a violation in an easy one. Limits are looked at wherever it yields; the caller may
  * do something else where it yields.
  */
 export function* decideAll<S, I, O>(

@@ -13,7 +13,7 @@ function stepsToRefuse<S, I, O>(operations: readonly Operation<I, O>[], model: M
   return result.stats.steps;
 }
 
-/** Forty operations at once, of which nobody knows the outcome. */
+/** Forty operations at once, whose outcomes are unknown. */
 function lost<F extends string>(f: F, valueOf: (id: number) => number) {
   return Array.from({ length: 40 }, (_, id) => ({
     id,

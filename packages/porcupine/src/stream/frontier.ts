@@ -68,7 +68,7 @@ export class Frontier<S, I, O> {
     return pending;
   }
 
-  /** It becomes known what was answered, or that nobody will know. Must be told before the next return. */
+  /** It becomes known what was answered, or that it will stay unknown. Must be told before the next return. */
   resolve(pending: Pending<I, O>, isOptional: boolean): void {
     const { input, output } = pending.operation;
     const isReadOnly = this.#model.hints?.readOnly?.(input, output) === true;

@@ -9,7 +9,7 @@ import { recheck } from './recheck.ts';
 import type { Anchor } from './recheck.ts';
 
 /**
- * What keeps a key from being settled as its events come: nothing; an operation that is `open`, so that nobody knows
+ * What keeps a key from being settled as its events come: nothing; an operation that is `open`, so that the checker does not know
  * its answer yet; or too many `orders` that may have been, so that it is left to a search at the end.
  */
 export type Hold = 'nothing' | 'open' | 'orders';

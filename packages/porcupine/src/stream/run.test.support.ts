@@ -19,7 +19,7 @@ export function streamed<S, I, O>(
   return { ...model, ...codec, ...(partition === undefined ? {} : { partition }) };
 }
 
-/** A history as events; `info` tells at once, later or never what nobody will know. */
+/** A history as events; `info` tells at once, later or never what will stay unknown. */
 export function eventsOf<I, O>(operations: readonly Operation<I, O>[], rng: Rng): object[] {
   const events = operations.flatMap(({ id, input, output, call, return: end }) => {
     const event = { process: id, f: 'x' };

@@ -80,6 +80,6 @@ export interface FileSystem {
   syncDirectory(path: string): Promise<void>;
   /** Takes the lock that the file `path` stands for, creating the file; rejects with {@link LockHeldError}. */
   lock(path: string): Promise<FileLock>;
-  /** The room on the disk that holds `path`. Missing where nobody can tell. */
+  /** The room on the disk that holds `path`. Missing where the file system cannot tell. */
   space?(path: string): Promise<DiskSpace>;
 }

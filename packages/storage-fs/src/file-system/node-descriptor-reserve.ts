@@ -40,7 +40,7 @@ export class DescriptorReserve {
     }
   }
 
-  /** Closes a file in the place of whoever opened it, where one is missing here; otherwise returns false. */
+  /** Closes a file on behalf of the caller that opened it, where one is missing here; otherwise returns false. */
   takeBack(fd: number): boolean {
     if (this.#spares.length >= this.#size) return false;
     closeSync(fd);

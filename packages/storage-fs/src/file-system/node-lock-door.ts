@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 
 import { errno } from '../errors.ts';
 
-/** A socket in a directory. Whoever shares the directory on this machine, from whatever container, can tell whether it is open. */
+/** A socket in a directory. Any process that shares the directory on this machine, from whatever container, can tell whether it is open. */
 export interface Door {
   /** Its name in the directory; empty where none can be had. */
   readonly name: string;
@@ -51,7 +51,7 @@ export function isAnswered(path: string, name: string): Promise<boolean> {
   });
 }
 
-/** Removes a socket that nobody answers. */
+/** Removes a socket at which no process listens. */
 export async function removeDoor(path: string, name: string): Promise<void> {
   if (name !== '') await unlink(`${dirname(path)}/${name}`).catch(() => undefined);
 }

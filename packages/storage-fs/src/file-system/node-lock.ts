@@ -59,7 +59,7 @@ async function keepLock(path: string, handle: FileHandle): Promise<FileLock> {
     throw error;
   }
   const release = async (): Promise<void> => {
-    // The file stays: to remove it is to let two processes lock two files of one name. An empty one names nobody.
+    // The file stays: to remove it is to let two processes lock two files of one name. An empty one names no owner.
     await handle.truncate(0).finally(() => handle.close());
   };
   return { weak: false, release };

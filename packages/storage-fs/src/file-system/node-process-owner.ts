@@ -61,7 +61,7 @@ export function parseOwner(text: string): Owner | null {
 export type Whereabouts =
   /** Among the processes of this one: {@link isAlive} tells. */
   | 'here'
-  /** On this machine, in another container; its door tells. */
+  /** On this machine, in another container; its socket (`door`) tells whether it runs. */
   | 'beside'
   /** On this machine before it was started anew: gone. */
   | 'before'

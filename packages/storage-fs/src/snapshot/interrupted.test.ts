@@ -125,7 +125,7 @@ describe('a reception', () => {
       await expectSound(fileSystem, true);
       failures += failed ? 1 : 0;
     }
-    // What fails to be read of a beginning is received once more, and nobody hears of it.
+    // What fails to be read of a beginning is received once more, and no error is reported.
     expect(failures).toBeGreaterThan(calls / 2);
   });
 

@@ -19,7 +19,7 @@ export async function smallDirectory(end: 'stopped' | 'killed'): Promise<Simulat
   await snapshotStore.write(META, chunksOf(new Uint8Array(700).fill(5)));
   await logStore.compact(position(3, 1));
   await logStore.append(write(entry(29, 2, 'the last')));
-  // Behind the last sync, the watermark is written without anybody waiting for it.
+  // Behind the last sync, the watermark is written without any caller waiting for it.
   await new Promise((resolve) => setImmediate(resolve));
   if (end === 'stopped') await close();
   else fileSystem.restart();

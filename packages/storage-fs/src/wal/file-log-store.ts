@@ -30,7 +30,7 @@ interface OpenLog {
 /**
  * A {@link LogStore} on files. One sync is under way at a time; every call made meanwhile waits for the next, and one
  * sync then serves them all (group commit). The first failure is the last word: nothing is tried again, since after a
- * failed sync nobody knows what the disk holds.
+ * failed sync it is unknown what the disk holds.
  */
 export class FileLogStore implements LogStore {
   readonly #context: WalContext;
@@ -143,7 +143,7 @@ export class FileLogStore implements LogStore {
     }
   }
 
-  /** The log, or why it serves nobody. */
+  /** The log, or why it cannot be used. */
   #atWork(): OpenLog | StorageError {
     if (this.#failure !== null) return this.#failure;
     if (this.#closing !== null) return this.#closed();

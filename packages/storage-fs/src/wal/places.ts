@@ -30,7 +30,7 @@ export function distanceIn(fileBytes: number): number {
  * Both indices and places ascend, since whatever is written again is written behind.
  */
 export class Places {
-  /** Never changed but by adding to it: whoever goes along it is not disturbed. */
+  /** Never changed but by adding to it: a reader that iterates over it is not disturbed. */
   #places: Place[] = [];
   #last = 0;
 

@@ -36,7 +36,7 @@ export interface AllocatorContext {
 const MAX_SPARES = 4;
 
 /**
- * The pause between two pieces of a file, in milliseconds, while nobody waits for it: making one at a stretch would hold
+ * The pause between two pieces of a file, in milliseconds, while no append waits for it: making one at a stretch would hold
  * up what the process and the disk are there for.
  */
 const REST_MS = 4;
@@ -46,7 +46,7 @@ const PIECE_BYTES = 512 * 1024;
 /**
  * Makes the files that become segments, ahead of time and in the background. Overwriting bytes that exist costs a sync a
  * third less than appending them, and a full disk shows while there is room in the segment at hand. Space that is short
- * is asked for again and again. Some segments that nobody needs any more are kept, for the next files to be made of: their
+ * is asked for again and again. Some segments that the log no longer needs are kept, for the next files to be made of: their
  * pages are in memory and their blocks on the disk, so that they are made zeros at a fraction of what a new file costs.
  */
 export class SegmentAllocator {
@@ -58,7 +58,7 @@ export class SegmentAllocator {
   #making: Promise<void> | null = null;
   #failure: StorageError | null = null;
   #stopped = false;
-  /** Whether somebody waits for a file, or will soon. */
+  /** Whether the log waits for a file, or will soon. */
   #isUrgent = false;
   /** Ends the pause between two pieces of a file. */
   #hurry: () => void = () => undefined;
@@ -96,7 +96,7 @@ export class SegmentAllocator {
     return blank.bytes < bytes ? await this.#lengthen(blank, bytes) : blank;
   }
 
-  /** Takes a segment that nobody needs any more off its name, for good: the next file is made of it, or it is removed. */
+  /** Takes a segment that the log no longer needs off its name, for good: the next file is made of it, or it is removed. */
   async retire(path: string): Promise<void> {
     const { fileSystem, directory } = this.#context;
     if (this.#spares.length >= MAX_SPARES || this.#stopped) {

@@ -11,7 +11,7 @@ export interface SegmentFile {
   highest: number;
 }
 
-/** The files of the log, oldest first, and which of them nobody needs any more. The last one is live. */
+/** The files of the log, oldest first, and which of them are no longer needed. The last one is live. */
 export class SegmentList {
   #files: SegmentFile[] = [];
   readonly #places = new Places();

@@ -109,7 +109,7 @@ export class SegmentReader {
     const memory = this.#spare.byteLength === size ? this.#spare : Buffer.allocUnsafeSlow(size);
     const target = memory.subarray(ROOM_BYTES, ROOM_BYTES + wanted);
     const bytes = attempt('read', this.path, () => this.#file.read(target, position));
-    // Whoever comes to need it is told; most likely somebody does.
+    // The read that needs these bytes gets the error; most likely one does.
     bytes.catch(() => undefined);
     this.#spare = memory;
     this.#ahead = { memory, bytes };

@@ -127,7 +127,7 @@ export class WatermarkFile {
   readonly #path: string;
   readonly #salt: number;
   #generation: number;
-  /** A write that nobody waits for. */
+  /** A write that no caller waits for. */
   #noting: Promise<void> | null = null;
 
   private constructor(file: FileHandle, path: string, identity: StorageIdentity, generation: number) {

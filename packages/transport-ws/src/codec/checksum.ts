@@ -13,7 +13,7 @@ let slabUsed = 0;
 
 /**
  * Memory for a frame, and right behind it for its checksum. Holds anything until all of it is written, which is less work than
- * zeros for nobody.
+ * zeros that are never read.
  */
 export function frameMemory(bytes: number): Uint8Array {
   const whole = bytes + CHECKSUM_BYTES;

@@ -111,7 +111,7 @@ describe.each([
     expect([a.judged, b.judged]).toEqual([[[B, { id: 'b' }]], [[A, { id: 'a' }]]]);
     await a.transport.sendSnapshot(B, OFFER, noChunks);
     expect([a.judged.length, b.judged.length]).toEqual([2, 2]);
-    // Nobody told B where A is.
+    // B was not told where A is.
     expect([a.warnings, b.warnings]).toMatchObject([[], [{ code: 'unreachable', peer: A }]]);
   });
 

@@ -45,7 +45,7 @@ export class Dialler {
     return this.#wrap(socket, `${to} at ${address}`);
   }
 
-  /** Begins to connect to whoever listens at `address`, for a question. */
+  /** Begins to connect to whichever node listens at `address`, for a question. */
   connectToAsk(address: string): Connection {
     const { maxHeaderBytes, maxQuestionBytes } = this.#options.limits;
     const socket = this.#open(address, 'question', Math.max(maxHeaderBytes, maxQuestionBytes) + 1);
@@ -55,7 +55,7 @@ export class Dialler {
   }
 
   /**
-   * Introduces this node on a connection that it opened; `to` is null where whoever answers will do. Rejects with the
+   * Introduces this node on a connection that it opened; `to` is null where any node that answers will do. Rejects with the
    * reason for which the connection ends.
    */
   async introduce(connection: Connection, to: NodeId | null, channel: Channel): Promise<Introduction> {

@@ -74,7 +74,7 @@ export class DiallerHandshake {
   readonly #mine: Uint8Array;
   #theirs: { readonly frame: Uint8Array; readonly greeting: Greeting } | null = null;
 
-  /** `to` is null where whoever answers will do. */
+  /** `to` is null where any node that answers will do. */
   constructor(me: Identity, to: NodeId | null, channel: Channel, random: Random, maxBytes: number) {
     // A node may take another id in the meantime.
     this.#me = { ...me };
@@ -166,7 +166,7 @@ export class AcceptorHandshake {
       throw new TransportError('unknown_node', `${from} expects ${to} here, but this is ${id}`, {
         peer: from,
       });
-    // Anybody may ask a question, also this node itself.
+    // Any node may ask a question, also this node itself.
     if (this.#channel !== 'question' && (from === id || !this.#knows(from)))
       throw new TransportError('unknown_node', `${from} is not a peer of ${id}`, { peer: from });
     if (channel !== this.#channel)

@@ -75,7 +75,7 @@ afterEach(async () => {
   await world.close();
 });
 
-/** A connection that nobody has introduced yet. */
+/** A connection that has had no handshake yet. */
 async function dial(path = '/raft/v1/messages', to = node): Promise<WebSocket> {
   const socket = new WebSocket(`ws://127.0.0.1:${to.address().port}${path}`, { perMessageDeflate: false });
   attackers.push(socket);

@@ -50,7 +50,7 @@ interface Door {
   readonly queue: Queue;
 }
 
-/** The door for peers: accepts WebSockets, makes them introduce themselves, and hands them on. */
+/** The listener for peers: accepts WebSockets, makes them introduce themselves, and hands them on. */
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #http: Server | TlsServer;

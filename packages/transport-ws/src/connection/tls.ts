@@ -14,7 +14,7 @@ export interface TransportTls {
    * after the other. Default false.
    */
   readonly isOptional?: boolean;
-  /** Whether the owner of a valid certificate may be a peer. Default: everybody. */
+  /** Whether the owner of a valid certificate may be a peer. Default: all may. */
   readonly admits?: (certificate: PeerCertificate) => boolean;
 }
 

@@ -14,7 +14,7 @@ export class SharedFrames {
     this.#clock = clock;
   }
 
-  /** The frame of these messages. Nobody may change it. */
+  /** The frame of these messages. The caller must not change it. */
   encode(messages: readonly Message[]): Uint8Array {
     if (this.#last !== null && areAlike(messages, this.#last.messages)) return this.#last.frame;
     const frame = encodeMessages(messages);

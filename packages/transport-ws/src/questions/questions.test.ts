@@ -227,7 +227,7 @@ describe('whoever is asked', () => {
     b = await open(world, B, { answer: (...question) => answer(...question) });
   });
 
-  /** A connection of somebody who has proven to hold the secret, and how it ends. */
+  /** A connection of a node that has proven to hold the secret, and how it ends. */
   async function introduced(): Promise<{ socket: WebSocket; closed: Promise<number>; heard: Buffer[] }> {
     const socket = new WebSocket(`ws://${b.address}/raft/v1/question`, { perMessageDeflate: false });
     const closed = new Promise<number>((resolve) => socket.on('close', resolve).on('error', () => undefined));

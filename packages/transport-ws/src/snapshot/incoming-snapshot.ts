@@ -81,7 +81,7 @@ export class IncomingSnapshot {
     this.#received += body.byteLength;
     if (this.#received > this.#credit)
       throw badFrame(`expected at most ${this.#credit} bytes of the snapshot by now, got ${this.#received}`);
-    // What was on its way when the handler had settled already is of no use to anybody.
+    // What was on its way when the handler had settled already is of no use.
     if (this.#phase === 'chunks' && body.byteLength > 0) this.#chunks.push(body);
   }
 
@@ -98,7 +98,7 @@ export class IncomingSnapshot {
     let answer: Uint8Array;
     try {
       const offset = await this.#handler.onSnapshotOffer(this.#from, offer);
-      // Nobody is there to send it.
+      // The sender has gone.
       if (!this.#pipe.open) return;
       this.#phase = 'chunks';
       this.#pipe.send(buildNumberFrame('accepted', offset));

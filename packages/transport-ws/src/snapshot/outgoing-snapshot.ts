@@ -35,7 +35,7 @@ export class OutgoingSnapshot {
         else reject(error);
       };
     });
-    this.#outcome.catch(() => undefined); // Whoever awaits `send` hears of it.
+    this.#outcome.catch(() => undefined); // The caller that awaits `send` gets the error.
     void pipe.ended.then((reason) => this.#settle(reason));
   }
 

@@ -85,7 +85,7 @@ async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
 
 const echo = (question: unknown, from: NodeId): Promise<unknown> => Promise.resolve({ question, from });
 
-/** Objects to whoever tells another `home` than `home()`. */
+/** Objects to a peer that tells another `home` than `home()`. */
 function sameHome(home: () => string): (peer: NodeId, facts: PeerFacts) => PeerRejection | null {
   return (peer, facts) =>
     facts['home'] === home() ? null : { code: 'wrong_cluster', message: `${peer} is not from ${home()}` };
@@ -272,7 +272,7 @@ describe('judges in memory', () => {
 
 describe('two processes of one id in memory', () => {
   const newest = { starts: 1 };
-  /** As a server's judge: whoever shows an earlier start than one that was seen is refused. */
+  /** As a server's judge: a peer that shows an earlier start than one that was seen is refused. */
   const judge = (_peer: NodeId, { start }: PeerFacts): PeerRejection | null => {
     if (Number(start) < newest.starts) return { code: 'outdated', message: 'an earlier start' };
     newest.starts = Number(start);

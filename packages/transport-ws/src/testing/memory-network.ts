@@ -59,13 +59,13 @@ export class MemoryNetwork {
   readonly #limits: TransportLimits;
   readonly #detectAfterMs: number;
   #conditions: LinkConditions;
-  /** Everybody who is started, by places. */
+  /** All transports that are started, by places. */
   readonly #nodes = new Map<NodeId, MemoryTransport>();
   /** Who can be asked where. */
   readonly #doors = new Map<string, MemoryTransport>();
   /** Where each id was first: links, cuts and conditions stay those of the id with which a transport was made. */
   readonly #places = new Map<NodeId, NodeId>();
-  /** Whether somebody is started under the id of a node that has its place elsewhere. */
+  /** Whether a transport is started under the id of a node that has its place elsewhere. */
   #hasDoubles = false;
   /** Who was refused by whom and will try again. */
   readonly #refused = new Set<string>();
@@ -84,7 +84,7 @@ export class MemoryNetwork {
 
   /**
    * A new transport for `id`. After its end, another one with the same id stands for the restarted node. With `knows`, it
-   * talks to those nodes and to the members that `setPeers` names, and refuses all others; without, to everybody. One with
+   * talks to those nodes and to the members that `setPeers` names, and refuses all others; without, to all nodes. One with
    * an address can be asked questions there, and may judge its peers.
    */
   transport(id: NodeId, facts?: PeerFacts, knows?: readonly NodeId[] | null): MemoryTransport;
@@ -113,7 +113,7 @@ export class MemoryNetwork {
     );
   }
 
-  /** Changes all links, also those that nobody used yet. */
+  /** Changes all links, also those that no node used yet. */
   setConditions(conditions: Partial<LinkConditions>): void {
     this.#conditions = changeConditions(this.#conditions, conditions);
     for (const links of this.#links.values()) for (const link of links.values()) link.change(conditions);
@@ -148,7 +148,7 @@ export class MemoryNetwork {
     this.#introduceAll();
   }
 
-  /** Cuts `id` off from everybody, both ways. */
+  /** Cuts `id` off from all other nodes, both ways. */
   isolate(id: NodeId): void {
     for (const other of this.#everywhere()) {
       if (other === this.#placeOf(id)) continue;
@@ -355,7 +355,7 @@ export class MemoryNetwork {
     });
   }
 
-  /** Resolves with the answer of whoever is open at `address`. */
+  /** Resolves with the answer of the transport that is open at `address`. */
   async #ask(
     from: MemoryTransport,
     address: string,
@@ -365,7 +365,7 @@ export class MemoryNetwork {
     parseAddress(address);
     const frame = questionFrame(question, this.#limits);
     const asked = this.#doors.get(address);
-    // Without anybody there, the way is as long as to the node itself.
+    // Without a transport there, the way is as long as to the node itself.
     const to = asked ?? from;
     const there = this.#link(from.place, to.place);
     const back = this.#link(to.place, from.place);
@@ -391,7 +391,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** Who takes what `from` sends to `to`; null when nobody does. */
+  /** The handler of what `from` sends to `to`; null when there is none. */
   #handlerFor(from: MemoryTransport, to: NodeId): TransportHandler | null {
     const receiver = this.#find(from, to);
     if (receiver?.knows(from.id) !== true) return null;

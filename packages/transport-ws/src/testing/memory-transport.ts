@@ -18,7 +18,7 @@ export interface MemoryTransportOptions extends Partial<Omit<PeerHooks, 'facts'>
   readonly address: string;
   /** A function is asked anew at each introduction. */
   readonly facts?: PeerFacts | PeerHooks['facts'];
-  /** It refuses all but these and the members that `setPeers` names. Default: it refuses nobody. */
+  /** It refuses all but these and the members that `setPeers` names. Default: it refuses no node. */
   readonly knows?: readonly NodeId[];
   /** Whether its process runs: one that stands still neither introduces itself nor judges others. Default: always. */
   readonly isAwake?: () => boolean;
@@ -44,7 +44,7 @@ export class MemoryTransport implements Transport {
   readonly place: NodeId;
   /** @internal */
   readonly isAwake: () => boolean;
-  /** @internal Null where nobody can ask it. */
+  /** @internal Null where it cannot be asked. */
   readonly address: string | null;
   /** @internal Null where it answers no questions. */
   readonly answer: PeerHooks['answer'] | null;
@@ -52,7 +52,7 @@ export class MemoryTransport implements Transport {
   readonly #facts: () => PeerFacts;
   readonly #judge: PeerHooks['judge'] | null;
   readonly #onObjection: PeerHooks['onObjection'];
-  /** Null where everybody is known. */
+  /** Null where every node is known. */
   readonly #given: Map<NodeId, string | null> | null;
   #id: NodeId;
   #told: ReadonlyMap<NodeId, string | null> = new Map();
@@ -190,7 +190,7 @@ export class MemoryTransport implements Transport {
     this.#network.named(this);
   }
 
-  /** Asks whoever is open at `address`, as the transport over sockets does. */
+  /** Asks the transport that is open at `address`, as the transport over sockets does. */
   async ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown> {
     if (!this.#isOpen || this.#closed) throw this.#notOpen();
     return this.#network.ask(this, address, question, timeoutMs);
@@ -210,7 +210,7 @@ export class MemoryTransport implements Transport {
 
   /** Adds a peer that stays one whether it is a member or not, until {@link removePeer}. */
   setPeer(peer: NodeId, address: string): void {
-    if (this.#given === null || peer === this.#id) return; // Everybody is known anyhow.
+    if (this.#given === null || peer === this.#id) return; // Every node is known anyhow.
     const isNew = !this.knows(peer);
     this.#given.set(peer, address);
     if (isNew) this.#changePeers();
@@ -223,7 +223,7 @@ export class MemoryTransport implements Transport {
     this.#changePeers();
   }
 
-  /** Whoever is part of the network is reached by name; addresses are only told to those who ask for them. */
+  /** Every node that is part of the network is reached by name; addresses are only told to those who ask for them. */
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void {
     const before = this.#told;
     this.#told = new Map(peers);
@@ -236,7 +236,7 @@ export class MemoryTransport implements Transport {
     if (this.handler !== null) this.#network.peersChanged(this);
   }
 
-  /** Where `peer` was when it last introduced itself, or else where others say; null when nobody has said so. */
+  /** Where `peer` was when it last introduced itself, or else where others say; null when no address is known. */
   addressOf(peer: NodeId): string | null {
     return this.#known.get(peer)?.address ?? this.toldAddressOf(peer);
   }

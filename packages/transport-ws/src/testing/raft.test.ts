@@ -177,7 +177,7 @@ describe('A cluster over sockets whose members change', () => {
     const leader = (): RaftNode<number> => cluster.leader() as RaftNode<number>;
     for (let n = 0; n < 50; n++) await propose(leader(), `item ${n}`);
 
-    // The newcomer knocks, and is refused, before anybody adds it.
+    // The newcomer knocks, and is refused, before the leader adds it.
     await start(D, portD, addresses, []);
     await until('a refusal', () => warnings.some((warning) => warning.startsWith('d: unknown_node')));
     await leader().changeMembership([{ type: 'add-voter', id: D, address: at(portD) }]);

@@ -6,7 +6,7 @@ import type { TransportTls } from '../connection/tls.ts';
 
 /** A server that opens no WebSocket, as a node does where it does not know the path. */
 export class RefusingServer {
-  /** How often somebody tried. */
+  /** How often a peer tried. */
   requests = 0;
   readonly #server: Server;
 

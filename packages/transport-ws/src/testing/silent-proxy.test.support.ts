@@ -9,7 +9,7 @@ export class SilentProxy {
   #silent = false;
   #throttle: { readonly bytes: number; readonly everyMs: number } | null = null;
 
-  /** `targetPort` gives null where nobody listens. */
+  /** `targetPort` gives null where no server listens. */
   constructor(targetPort: () => number | null) {
     this.#server = createServer((near) => {
       this.accepted++;

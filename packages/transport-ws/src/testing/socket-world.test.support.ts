@@ -27,7 +27,7 @@ export class SocketWorld {
     this.#defaults = defaults;
   }
 
-  /** A transport that knows nobody and is not started. */
+  /** A transport that knows no peer and is not started. */
   create(id: NodeId, options: Partial<WebSocketTransportOptions> = {}): WebSocketTransport {
     const transport = createWebSocketTransport({
       id,
@@ -59,7 +59,7 @@ export class SocketWorld {
     for (const [peer, other] of this.#open) if (peer !== id) other.setPeer(id, this.addressOf(id));
   }
 
-  /** The same transport, which joins the others when somebody starts it. */
+  /** The same transport, which joins the others when the test starts it. */
   joining(id: NodeId, transport: WebSocketTransport): Transport {
     return {
       start: (handler) => this.join(id, transport, handler),
@@ -71,7 +71,7 @@ export class SocketWorld {
     };
   }
 
-  /** Where `id` is, or was last, or, before its first start, where nobody is. */
+  /** Where `id` is, or was last, or, before its first start, an unused address. */
   addressOf(id: NodeId): string {
     return formatAddress({ host: '127.0.0.1', port: this.#ports.get(id) ?? 1 });
   }

@@ -62,7 +62,7 @@ export class ElectionModel {
   #mayStand(step: Step, log: LogModel): boolean {
     const { input, before, after } = step;
     const isMember = [...after.configuration.voters, ...after.configuration.outgoing].includes(after.id);
-    // Whoever a change that is under way removes may be the only one that knows of it (thesis §4.2.2).
+    // A node that a change under way removes may be the only one that knows of it (thesis §4.2.2).
     if (before.lost !== null || (!isMember && after.configurationIndex <= after.commit)) return false;
     if (input.type === 'campaign') return true;
     if (input.type === 'tick') return decides(before.configuration, (voter) => voter === before.id);
@@ -118,7 +118,7 @@ function asksForPreVotes({ effects }: Step): boolean {
   return effects.some((effect) => effect.type === 'send' && effect.message.type === 'pre-vote-request');
 }
 
-/** The term that whoever hears this must know from then on; null where it binds nobody. */
+/** The term that the receiver must know from then on; null where it does not bind the receiver. */
 function termToldBy(input: Input): number | null {
   if (input.type === 'snapshot-offered') return input.term;
   if (input.type !== 'receive') return null;

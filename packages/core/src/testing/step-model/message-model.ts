@@ -26,7 +26,7 @@ function isTrue(
     case 'pre-vote-request':
       return message.term === now.term + 1 || now.role === 'candidate';
     case 'vote-request':
-      // What it stands with, and its vote for itself, must outlive a crash before anybody grants it.
+      // What it stands with, and its vote for itself, must outlive a crash before a voter grants it.
       return (
         now.role === 'candidate' &&
         message.term === now.term &&

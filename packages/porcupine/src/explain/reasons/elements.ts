@@ -103,7 +103,7 @@ export interface Pair<I, O> {
 
 /**
  * The first pair of elements that meets a condition, of which the core holds at least one operation that put one in.
- * Elements that are not unique, and all elements if somebody took out one that is not known, are left out: which one
+ * Elements that are not unique, and all elements if an operation took out one that is not known, are left out: which one
  * was meant cannot be told.
  */
 export function findPair<I, O>(

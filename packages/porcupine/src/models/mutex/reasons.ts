@@ -63,7 +63,7 @@ function releasedByNobody({ key, operations }: MutexViolation, release: MutexOpe
   return { kind: 'wrong-release', sentence: `${name(release)}${onKey(key)} succeeded, but ${why}` };
 }
 
-/** Refused, although nobody else can have had it. */
+/** Refused, although no other process can have had it. */
 function refusedForNothing({ key, operations }: MutexViolation, refused: MutexOperation): Reason | undefined {
   if (refused.output !== false) return undefined;
   const { f, owner } = refused.input;

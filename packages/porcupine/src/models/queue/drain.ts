@@ -28,7 +28,7 @@ export function isDrain({ input }: QueueOperation): boolean {
   return input.f === 'dequeue' && input.drain?.step === -1;
 }
 
-/** Nobody knows how many it took: at most all there are. */
+/** It is unknown how many it took: at most all there are. */
 function lost(operations: readonly QueueOperation[], drain: QueueOperation): QueueOperation[] {
   const { key } = drain.input;
   const enqueues = operations.filter(({ input }) => input.f === 'enqueue' && input.key === key);

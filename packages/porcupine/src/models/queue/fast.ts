@@ -55,7 +55,7 @@ interface Item {
   dequeue: QueueOperation | undefined;
 }
 
-/** An item of unknown fate that nobody took can as well be left out: nothing that was taken came after it. */
+/** An item of unknown fate that no dequeue took can as well be left out: nothing that was taken came after it. */
 function isThere({ enqueue, dequeue }: Item): boolean {
   return !isOptional(enqueue) || dequeue !== undefined;
 }

@@ -62,7 +62,7 @@ function holdsAll(values: ReadonlySet<Value>, others: readonly Value[]): boolean
 }
 
 /**
- * Values know nothing of one another: where nobody reads a whole set, each value of it is checked on its own.
+ * Values know nothing of one another: where no operation reads a whole set, each value of it is checked on its own.
  */
 function partition(
   operations: readonly Operation<SetInput, SetOutput>[],

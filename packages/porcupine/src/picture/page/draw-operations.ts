@@ -10,7 +10,7 @@ import type { Row } from './rows.ts';
 const narrow = 2;
 /** Bars narrower than this hold no words. */
 const readable = 36;
-/** How far an operation whose end nobody knows is drawn on, at most. */
+/** How far an operation whose end is unknown is drawn on, at most. */
 const tail = 90;
 
 /** Says what operations are, in their bars; upon everything else, so that it can be read. */
@@ -127,7 +127,7 @@ function isHollow({ context: { model, selection } }: Frame, number: number): boo
   return model.outcome[number] === ok && model.placed[number] === 0 && model.blocked[number] === 0;
 }
 
-/** Nobody knows whether and when it took effect: the bar fades. */
+/** It is unknown whether and when it took effect: the bar fades. */
 function openEnd({ ctx }: Frame, colour: string, x: number, end: number): CanvasGradient {
   const paint = ctx.createLinearGradient(x, 0, Math.max(Math.min(end, x + tail), x + 1), 0);
   paint.addColorStop(0, colour);

@@ -1,5 +1,5 @@
 interface Surroundings {
-  /** Milliseconds since the epoch, whenever anybody asks. */
+  /** Milliseconds since the epoch, at every reading of the clock. */
   readonly time: number;
   /** What every throw of the dice comes to. */
   readonly chance: number;

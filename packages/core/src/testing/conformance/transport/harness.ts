@@ -22,7 +22,7 @@ export interface TransportHarness {
 
 /** A {@link TransportHarness} whose network can fail. */
 export interface TransportFaultHarness extends TransportHarness {
-  /** From now on nothing passes between `id` and all others, either way, and nobody is told. */
+  /** From now on nothing passes between `id` and all others, either way, and no node is told. */
   isolate(id: NodeId): void;
   /** Ends {@link isolate}. */
   rejoin(id: NodeId): void;
