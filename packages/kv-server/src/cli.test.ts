@@ -14,7 +14,7 @@ import { fetchWhenAvailable } from './testing/fetch-when-available.ts';
 import { ServerProcess } from './testing/server-process.ts';
 import { VERSION } from './version.ts';
 
-const NOBODY = 65_534;
+const UNPRIVILEGED_UID = 65_534;
 let home: string;
 let bundle: string;
 let directory: string;
@@ -124,7 +124,7 @@ describe('the command line', () => {
     await chmod(home, 0o755);
     await chmod(directory, 0o555);
     // The superuser may write anywhere.
-    const uid = process.getuid?.() === 0 ? NOBODY : undefined;
+    const uid = process.getuid?.() === 0 ? UNPRIVILEGED_UID : undefined;
     const program = new ServerProcess(bundle, nodeFlags(join(directory, 'n1')), {}, uid);
     programs.add(program);
     expect(await program.exited()).toBe(73);
@@ -141,7 +141,7 @@ describe('the command line', () => {
     expect(await put(url, 'a', '1')).toBe(200);
   });
 
-  it('ends with 65 on data of another cluster, of nobody, or corrupt', async () => {
+  it('ends with 65 on data of another cluster, of another program, or corrupt', async () => {
     const first = node();
     await put(await clientUrl(first), 'a', '1');
     await first.stop();
@@ -288,7 +288,7 @@ describe('a daemon', () => {
     const program = node();
     const url = await clientUrl(program);
     await put(url, 'a', '1');
-    // It looks ten times a second whether it has caught up.
+    // The node checks ten times a second whether it has caught up.
     await get(url, 'a');
     await until('the server to be ready', async () => (await fetch(`${url}/readyz`)).ok);
     const ready = (await (await fetch(`${url}/readyz?verbose`)).json()) as {

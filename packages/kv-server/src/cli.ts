@@ -10,7 +10,7 @@ const USAGE = `Usage: seaworthy-server [run] [flags]     one node of a cluster
        seaworthy-server <command> --help  the flags of a command
 `;
 
-/** Each command loads only what it needs: to read all of it takes longer than to start. */
+/** Each command imports only what it needs: loading all modules takes longer than the start itself. */
 async function main([command = 'run', ...rest]: readonly string[]): Promise<number> {
   if (command === 'run') return await (await import('./commands/run/run.ts')).run(rest);
   if (command === 'up') return await (await import('./commands/up/up.ts')).up(rest);

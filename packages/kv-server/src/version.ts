@@ -13,5 +13,5 @@ function versionOf(manifest: string): string {
   return version;
 }
 
-/** The release of etcd that this one behaves as: clients turn features on by it. */
+/** The etcd version that the server reports; clients enable features by it. */
 export const ETCD_VERSION = '3.4.31';

@@ -17,12 +17,12 @@ function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
   const clock = new VirtualClock();
   const way = new BulkThrottle(clock, maxDelayMs);
   const credit = new ClientCredit();
-  const ask = (times: number, tookMs: number, { request = PUT, alwaysWritable = 1 } = {}): void => {
+  const ask = (times: number, tookMs: number, { request = PUT, concurrent = 1 } = {}): void => {
     const encoded = encodeCommand(request);
     const read = new CommandReader().read(encoded);
     for (let time = 0; time < times; time++) {
       clock.advance(10);
-      const responders = Array.from({ length: alwaysWritable }, () =>
+      const responders = Array.from({ length: concurrent }, () =>
         way.follow(credit, read, encoded.length, true, () => undefined),
       );
       clock.advance(tookMs);
@@ -34,7 +34,7 @@ function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
 }
 
 describe('bulk work', () => {
-  it('gives way while a light client is held up, keeps an eighth, and gets all back', () => {
+  it('is throttled while a light client is delayed, keeps an eighth, and gets all back', () => {
     const { clock, way, ask } = scene();
     ask(100, 20);
     expect(way.share).toBe(1 / 8);
@@ -51,10 +51,10 @@ describe('bulk work', () => {
     }
   });
 
-  it.each<[string, Parameters<typeof scene>[0], { request?: Request; alwaysWritable?: number }]>([
+  it.each<[string, Parameters<typeof scene>[0], { request?: Request; concurrent?: number }]>([
     ['that is turned off', { maxDelayMs: 0 }, {}],
     ['all writes take long', { usualMs: 15 }, {}],
-    ['the client has many requests open itself', {}, { alwaysWritable: 100 }],
+    ['the client has many requests open itself', {}, { concurrent: 100 }],
     ['the client writes much', {}, { request: { op: 'put', key, value: new Uint8Array(100_000) } }],
   ])('goes on where %s', (_, options, how) => {
     const { way, ask } = scene(options);
@@ -69,10 +69,10 @@ describe('bulk work', () => {
     expect(way.share).toBe(1);
   });
 
-  it('gives way to a client whose requests have piled up during a stall', () => {
+  it('is throttled for a client whose requests have piled up during a stall', () => {
     const { way, ask } = scene();
-    ask(1, 500, { alwaysWritable: 50 });
-    ask(20, 40, { alwaysWritable: 4 });
+    ask(1, 500, { concurrent: 50 });
+    ask(20, 40, { concurrent: 4 });
     expect(way.share).toBeLessThan(1 / 4);
   });
 

@@ -5,44 +5,46 @@ import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { ClientCredit } from './client-credit.ts';
 
 export const DEFAULT_QUEUE_DELAY_MS = 5;
-/** Bulk work rests at most so many times as long as it worked. */
+/** Bulk work rests at most this many times as long as it worked. */
 const MAX_REST = 7;
-/** No more counts as the work of a turn, and of a write: the remainder was that of others. */
+/** Caps on the time that counts as the work of one tick, and of one write: the excess was other work. */
 const MAX_TICK_MS = 2;
 const MAX_WRITE_MS = 30;
-/** What a request that was held up adds to the rest. Those in time take from it, so that one in a hundred may be late. */
+/**
+ * Each late request adds this to the rest factor. Punctual ones reduce it, so one in a hundred may be late.
+ */
 const REST_PER_DELAY = 0.5;
 const LATE_SHARE = 0.01;
-/** How soon half of the rest is forgotten. */
+/** Half-life of the rest factor. */
 const HALF_LIFE_MS = 2_000;
-/** Less is not worth a timer; so a single delay, which may have any reason, changes nothing. */
+/** A smaller factor is not worth a timer. A single late request, which may have any cause, stays below it. */
 const MIN_REST = 0.6;
-/** The quickest answer is remembered for one to two such periods: disks and ways between the nodes change. */
+/** The minimum latency is kept for one to two such periods, because disks and network paths change. */
 const PERIOD_MS = 30_000;
 
-/** When work that is done in pieces goes on. A clock will do: then it gives way to nobody. */
+/** Schedules the next step of work that is done in steps. A `Clock` is a scheduler that never throttles. */
 export interface Scheduler {
-  /** The part of a whole piece that may be done at a time. Default 1. */
+  /** The fraction of a full step that may be done at a time. Default 1. */
   readonly share?: number;
-  /** Called when a piece begins; calls `run` when it is time for the next. */
+  /** Called when a step begins; calls `run` when the next step is due. */
   defer(run: () => void): void;
 }
 
 /**
- * Lets bulk work give way while it holds up clients that ask for little. As in LEDBAT (RFC 6817), what a request takes beyond the
- * quickest of its kind is taken for time in queues, wherever those are: in this process, at a disk, or at a follower. Bulk work that
- * disturbs nobody is not slowed.
+ * Delay-based throttle that keeps bulk work from starving light clients. As in LEDBAT (RFC 6817), a request's
+ * latency above the minimum for its kind counts as queueing delay, whether in this process, at a disk or at a
+ * follower. Bulk work that delays no light client is not slowed.
  */
 export class BulkThrottle implements Scheduler {
   readonly #clock: Clock;
   readonly #maxDelayMs: number;
   readonly #reads = new MinLatency();
   readonly #writes = new MinLatency();
-  /** As it was at {@link #answeredAt}. */
+  /** The rest factor (pause per unit of work) as of {@link #answeredAt}. */
   #rest = 0;
   #answeredAt = 0;
 
-  /** With `maxDelayMs` 0 nobody gives way. */
+  /** A `maxDelayMs` of 0 turns the throttle off. */
   constructor(clock: Clock, maxDelayMs: number = DEFAULT_QUEUE_DELAY_MS) {
     this.#clock = clock;
     this.#maxDelayMs = maxDelayMs === 0 ? Infinity : maxDelayMs;
@@ -53,7 +55,10 @@ export class BulkThrottle implements Scheduler {
     return 1 / (1 + this.#restNow());
   }
 
-  /** Times a request that is being taken, if none of its connection is. Returns what is to settle it. */
+  /**
+   * Samples a request's latency, one per connection at a time. Returns the callback to use instead of
+   * `respond`.
+   */
   follow(
     credit: ClientCredit,
     request: CommandReader,
@@ -63,7 +68,7 @@ export class BulkThrottle implements Scheduler {
   ): ReplyCallback {
     if (request.op === 'watch' || !credit.countRequest(bytes)) return respond;
     const isRead = request.op === 'get' || request.op === 'query';
-    // What is answered on the spot has met no queue.
+    // A serializable read is answered locally, so its latency says nothing about queues.
     const kind = !isRead ? this.#writes : request.isSerializable ? null : this.#reads;
     return this.#timing(credit, isLightClient ? kind : null, respond);
   }
@@ -74,7 +79,7 @@ export class BulkThrottle implements Scheduler {
     this.#clock.defer(() => this.#afterRest(since, MAX_TICK_MS, run));
   }
 
-  /** Bulk writes were under way from `since` until now: calls `run` when there may be more, which is at once as a rule. */
+  /** Bulk writes were in flight from `since` until now. Calls `run` when more may start, usually at once. */
   afterWrite(since: number, run: () => void): void {
     this.#afterRest(since, MAX_WRITE_MS, run);
   }
@@ -96,7 +101,7 @@ export class BulkThrottle implements Scheduler {
 
   #answered(kind: MinLatency, tookMs: number, now: number): void {
     const minLatencyMs = kind.with(tookMs, now);
-    // Slow disks and long ways vary more by themselves.
+    // The threshold grows with the minimum, because slow disks and long network paths have more jitter.
     const isLate = tookMs - minLatencyMs > Math.max(this.#maxDelayMs, minLatencyMs);
     const rest = this.#restAt(now) + REST_PER_DELAY * (isLate ? 1 : -LATE_SHARE);
     this.#rest = Math.max(0, Math.min(MAX_REST, rest));
@@ -107,7 +112,7 @@ export class BulkThrottle implements Scheduler {
     if (this.#rest < MIN_REST) return 0;
     const rest = this.#restAt(this.#clock.monotonicNow());
     if (rest >= MIN_REST) return rest;
-    // From here on nobody needs to ask the clock.
+    // Resetting the factor saves later calls from reading the clock.
     return (this.#rest = 0);
   }
 
@@ -116,7 +121,7 @@ export class BulkThrottle implements Scheduler {
   }
 }
 
-/** The least of recent times. */
+/** The minimum of recent latencies (LEDBAT's base delay). */
 class MinLatency {
   #ofThisPeriod = Infinity;
   #ofLastPeriod = Infinity;

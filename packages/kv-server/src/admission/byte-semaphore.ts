@@ -4,22 +4,25 @@ interface Waiting {
 }
 
 /**
- * Lets only so much be on its way into the log at a time; the rest waits here, in its order. What is let past it does not wait for
- * megabytes, or thousands of writes, of somebody else.
+ * A FIFO semaphore that limits the bytes on their way into the log. Writes that bypass it therefore never
+ * queue behind megabytes, or thousands of writes, of another client.
  */
 export class ByteSemaphore {
-  readonly #most: number;
+  readonly #capacity: number;
   readonly #share: () => number;
   #inFlight = 0;
   #waiting: Waiting[] = [];
 
-  /** `share`: the part of `most` that holds at the moment. */
-  constructor(most: number, share: () => number = () => 1) {
+  /** `share` returns the fraction of the capacity that currently applies. */
+  constructor(capacity: number, share: () => number = () => 1) {
     this.#share = share;
-    this.#most = most;
+    this.#capacity = capacity;
   }
 
-  /** Calls `begin` when it is this one's turn, and says whether that was at once. {@link ended} follows. */
+  /**
+   * Calls `begin` once the bytes are acquired; returns whether that was at once. Release them with {@link
+   * ended}.
+   */
   take(bytes: number, begin: () => void): boolean {
     if (this.#waiting.length > 0 || !this.#hasCapacity(bytes)) {
       this.#waiting.push({ bytes, begin });
@@ -40,6 +43,6 @@ export class ByteSemaphore {
   }
 
   #hasCapacity(bytes: number): boolean {
-    return this.#inFlight === 0 || this.#inFlight + bytes <= this.#most * this.#share();
+    return this.#inFlight === 0 || this.#inFlight + bytes <= this.#capacity * this.#share();
   }
 }

@@ -1,42 +1,44 @@
-/** A light client has saved up so much time. */
+/** A client with at least this much credit is light. */
 const LIGHT_MS = 250;
-/** No more of the past counts, for it or against it. */
-const REMEMBERED_MS = 2_000;
-/** What a request takes of the savings, and once more for so many bytes: light clients stay below 500 requests or KiB a second. */
+/** Cap on both credit and debt. */
+const MAX_CREDIT_MS = 2_000;
+/** The cost of a request, and of each KiB in it: light clients stay below 500 requests or KiB a second. */
 const MS_PER_REQUEST = 2;
 const BYTES_PER_REQUEST = 1_024;
-/** Who has more requests under way waits for its own ones. */
+/** With more requests in flight, a client mostly waits behind its own. */
 const FEW_REQUESTS = 32;
 
 /**
- * How a connection is used: it saves up the time that passes, and spends it on requests. Savings make a light client. A new
- * connection has none, so nobody gains by connecting again.
+ * A token bucket that tells light clients from bulk clients: a connection earns credit as time passes and
+ * spends it on requests. A new connection has no credit, so reconnecting gains nothing.
  */
 export class ClientCredit {
   #isOccupied = false;
-  /** What was asked for since the request that is being timed came; 0: none is. */
+  /** The load received since the sampled request arrived; 0 if no request is being sampled. */
   #load = 0;
   #hasScanned = false;
-  #savedMs = 0;
+  #creditMs = 0;
   #countedAt: number | null = null;
 
   get isLight(): boolean {
-    return this.#savedMs >= LIGHT_MS;
+    return this.#creditMs >= LIGHT_MS;
   }
 
-  /** Counts a request, and says whether it is to be timed: one at a time is, until {@link timed}. */
+  /** Counts a request, and returns whether to sample its latency: one at a time, until {@link timed}. */
   countRequest(bytes: number): boolean {
     const isFirst = this.#load === 0;
     this.#load += 1 + bytes / BYTES_PER_REQUEST;
     return isFirst;
   }
 
-  /** It has asked for a range. That takes long by itself, and would give way to itself. */
+  /**
+   * Records a range scan. Scans are slow by themselves; as latency samples they would throttle themselves.
+   */
   countScan(): void {
     this.#hasScanned = true;
   }
 
-  /** Says whether the time of that request tells how light clients fare. */
+  /** Ends the sample. Returns whether its latency is representative of light clients. */
   timed(now: number): boolean {
     const load = this.#load;
     const isSmall = load <= FEW_REQUESTS && !this.#hasScanned;
@@ -63,13 +65,13 @@ export class ClientCredit {
   }
 
   #save(ms: number): void {
-    this.#savedMs = Math.max(-REMEMBERED_MS, Math.min(REMEMBERED_MS, this.#savedMs + ms));
+    this.#creditMs = Math.max(-MAX_CREDIT_MS, Math.min(MAX_CREDIT_MS, this.#creditMs + ms));
   }
 }
 
 const credits = new WeakMap<object, ClientCredit>();
 
-/** The same for all requests that come over a connection. */
+/** The credit that all requests of a connection share. */
 export function creditOf(connection: object): ClientCredit {
   let credit = credits.get(connection);
   if (credit === undefined) credits.set(connection, (credit = new ClientCredit()));

@@ -5,14 +5,14 @@ import { ConnectionLimiter, type TrackedConnection } from './connection-limiter.
 import { connectionsWithin, descriptorLimit } from './descriptors.ts';
 
 let clock: VirtualClock;
-let dismissed: string[];
+let evicted: string[];
 
 beforeEach(() => {
   clock = new VirtualClock();
-  dismissed = [];
+  evicted = [];
 });
 
-class Caller implements TrackedConnection {
+class FakeConnection implements TrackedConnection {
   lastRequestAt: number | null = null;
   isWaiting = false;
   isPaused = false;
@@ -27,67 +27,71 @@ class Caller implements TrackedConnection {
   }
 
   evict(): void {
-    dismissed.push(this.name);
+    evicted.push(this.name);
   }
 }
 
-describe('places', () => {
+describe('connection slots', () => {
   it('are given until there are none', () => {
     const limiter = new ConnectionLimiter(clock, 2);
-    const [a, b, c] = ['a', 'b', 'c'].map((name) => new Caller(name)) as [Caller, Caller, Caller];
+    const [a, b, c] = ['a', 'b', 'c'].map((name) => new FakeConnection(name)) as [
+      FakeConnection,
+      FakeConnection,
+      FakeConnection,
+    ];
     expect([a, b, c].map((tracked) => limiter.take(tracked))).toEqual([true, true, false]);
     limiter.leave(a);
     expect(limiter.take(c)).toBe(true);
     expect(limiter.taken).toBe(2);
   });
 
-  it('of those that never ask for anything go to newcomers, the oldest first', () => {
+  it('of connections without a request go to new ones, the oldest first', () => {
     const limiter = new ConnectionLimiter(clock, 3);
-    const polite = new Caller('polite');
+    const polite = new FakeConnection('polite');
     limiter.take(polite);
     polite.asks();
-    limiter.take(new Caller('first'));
-    limiter.take(new Caller('second'));
+    limiter.take(new FakeConnection('first'));
+    limiter.take(new FakeConnection('second'));
     clock.advance(99);
-    expect(limiter.take(new Caller('early'))).toBe(false);
+    expect(limiter.take(new FakeConnection('early'))).toBe(false);
     clock.advance(1);
-    expect(limiter.take(new Caller('third'))).toBe(true);
-    expect(limiter.take(new Caller('fourth'))).toBe(true);
-    expect(limiter.take(new Caller('fifth'))).toBe(false);
-    expect(dismissed).toEqual(['first', 'second']);
+    expect(limiter.take(new FakeConnection('third'))).toBe(true);
+    expect(limiter.take(new FakeConnection('fourth'))).toBe(true);
+    expect(limiter.take(new FakeConnection('fifth'))).toBe(false);
+    expect(evicted).toEqual(['first', 'second']);
   });
 
-  it('of those that had their last answer go first', () => {
+  it('of connections that had their final response go first', () => {
     const limiter = new ConnectionLimiter(clock, 2);
-    const leaving = new Caller('leaving');
-    limiter.take(new Caller('silent'));
+    const leaving = new FakeConnection('leaving');
+    limiter.take(new FakeConnection('silent'));
     limiter.take(leaving);
     limiter.leaves(leaving);
     expect(limiter.taken).toBe(2);
     clock.advance(200);
-    expect(limiter.take(new Caller('third'))).toBe(true);
-    expect(dismissed).toEqual(['leaving']);
+    expect(limiter.take(new FakeConnection('third'))).toBe(true);
+    expect(evicted).toEqual(['leaving']);
   });
 
-  it('of those that nothing was read from lately are not taken for silent', () => {
+  it('of paused connections are not mistaken for unused', () => {
     const limiter = new ConnectionLimiter(clock, 2);
-    const [paused, silent] = [new Caller('held up'), new Caller('silent')];
+    const [paused, silent] = [new FakeConnection('held up'), new FakeConnection('silent')];
     limiter.take(paused);
     limiter.take(silent);
     paused.isPaused = true;
     clock.advance(100);
-    expect(limiter.take(new Caller('third'))).toBe(true);
-    expect(dismissed).toEqual(['silent']);
+    expect(limiter.take(new FakeConnection('third'))).toBe(true);
+    expect(evicted).toEqual(['silent']);
     paused.isPaused = false;
-    expect(limiter.take(new Caller('fourth'))).toBe(false);
+    expect(limiter.take(new FakeConnection('fourth'))).toBe(false);
   });
 
-  it('of those that have not asked for long go next, but never while an answer is due', () => {
+  it('of long-idle connections go next, but never while an answer is due', () => {
     const limiter = new ConnectionLimiter(clock, 3);
-    const [waiting, idle, busy] = ['waiting', 'idle', 'busy'].map((name) => new Caller(name)) as [
-      Caller,
-      Caller,
-      Caller,
+    const [waiting, idle, busy] = ['waiting', 'idle', 'busy'].map((name) => new FakeConnection(name)) as [
+      FakeConnection,
+      FakeConnection,
+      FakeConnection,
     ];
     for (const tracked of [waiting, idle, busy]) {
       limiter.take(tracked);
@@ -96,25 +100,25 @@ describe('places', () => {
     waiting.isWaiting = true;
     clock.advance(9_999);
     busy.asks();
-    expect(limiter.take(new Caller('early'))).toBe(false);
+    expect(limiter.take(new FakeConnection('early'))).toBe(false);
     clock.advance(1);
-    expect(limiter.take(new Caller('late'))).toBe(true);
-    expect(dismissed).toEqual(['idle']);
-    expect(limiter.take(new Caller('later'))).toBe(false);
+    expect(limiter.take(new FakeConnection('late'))).toBe(true);
+    expect(evicted).toEqual(['idle']);
+    expect(limiter.take(new FakeConnection('later'))).toBe(false);
   });
 
   it('are found among thousands that are in use', () => {
     const limiter = new ConnectionLimiter(clock, 10_000);
-    const guests = Array.from({ length: 10_000 }, (_, number) => new Caller(String(number)));
-    for (const tracked of guests) {
+    const connections = Array.from({ length: 10_000 }, (_, number) => new FakeConnection(String(number)));
+    for (const tracked of connections) {
       limiter.take(tracked);
       tracked.asks();
     }
     clock.advance(10_000);
-    for (const tracked of guests) if (tracked.name !== '7777') tracked.asks();
+    for (const tracked of connections) if (tracked.name !== '7777') tracked.asks();
     let tries = 1;
-    while (!limiter.take(new Caller('newcomer'))) tries++;
-    expect(dismissed).toEqual(['7777']);
+    while (!limiter.take(new FakeConnection('newcomer'))) tries++;
+    expect(evicted).toEqual(['7777']);
     expect(tries).toBeLessThan(400);
   });
 });

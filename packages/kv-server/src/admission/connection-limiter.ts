@@ -1,39 +1,44 @@
 import type { Clock } from '@seaworthy/core';
 
-/** A connection of a client that has a place. */
+/** A client connection that holds a slot of the {@link ConnectionLimiter}. */
 export interface TrackedConnection {
-  /** When it last asked for something, on the server's clock; null if it never did. */
+  /** When its last request arrived, on the server's clock; null if it has sent none. */
   readonly lastRequestAt: number | null;
   /** Whether it waits for an answer. */
   readonly isWaiting: boolean;
-  /** Whether nothing is read from it now, so that it may have asked without being heard. */
+  /** Whether reading is paused, so that it may have sent a request that the server has not seen. */
   readonly isPaused: boolean;
-  /** Ends the connection, on which nothing is under way. */
+  /** Closes the connection, which has no request in flight. */
   evict(): void;
 }
 
-/** Who had its last answer may lose its place after this time, in milliseconds: it may still be sending what nobody wants. */
+/**
+ * A connection may be evicted this long after its final response; it may still be sending an unwanted body.
+ */
 const LEAVING_MS = 200;
-/** So may who has not asked for anything after this time. */
+/** A connection that never sent a request may be evicted after this long. */
 const SILENT_MS = 100;
-/** And who did, this long after the last time. */
+/** Any other connection may be evicted this long after its last request. */
 const IDLE_MS = 10_000;
-/** So many are looked at for each newcomer. */
+/** Bounds the search for a connection to evict, per new connection. */
 const MAX_CANDIDATES = 32;
 
 /**
- * The connections that a server has room for. When all places are taken, a newcomer gets that of somebody who does nothing with
- * it: of those that had their last answer, else of those that never asked for anything, the one that came first; else one that has
- * not asked for long.
+ * Connection limit with eviction, so that idle connections cannot lock clients out. At the limit, a new
+ * connection replaces the oldest one that has had its final response, else the oldest that never sent a
+ * request, else one that has been idle for long.
  */
 export class ConnectionLimiter {
   readonly #clock: Clock;
   readonly #count: number;
-  /** Those that had not asked for anything when they were last looked at, and when they came; the first one first. */
+  /** Connections that had sent no request when last examined, with their arrival times; oldest first. */
   readonly #silent = new Map<TrackedConnection, number>();
-  /** Those that had, in about the order of their last requests: who asked since it was looked at goes to the end then. */
-  readonly #known = new Set<TrackedConnection>();
-  /** Those that had their last answer, and when. */
+  /**
+   * Connections that have sent a request, in approximate LRU order: an active one moves to the end when
+   * examined.
+   */
+  readonly #active = new Set<TrackedConnection>();
+  /** Connections that have had their final response, with its time. */
   readonly #leaving = new Map<TrackedConnection, number>();
 
   constructor(clock: Clock, count: number) {
@@ -42,10 +47,10 @@ export class ConnectionLimiter {
   }
 
   get taken(): number {
-    return this.#silent.size + this.#known.size + this.#leaving.size;
+    return this.#silent.size + this.#active.size + this.#leaving.size;
   }
 
-  /** Gives a place to a newcomer, or says that there is none. */
+  /** Gives a new connection a slot; false if none is free and no connection can be evicted. */
   take(tracked: TrackedConnection): boolean {
     if (this.taken >= this.#count && !this.#evictOne()) return false;
     this.#silent.set(tracked, this.#clock.monotonicNow());
@@ -54,14 +59,14 @@ export class ConnectionLimiter {
 
   /** The connection had its last answer, and should end soon. */
   leaves(tracked: TrackedConnection): void {
-    if (this.#silent.delete(tracked) || this.#known.delete(tracked))
+    if (this.#silent.delete(tracked) || this.#active.delete(tracked))
       this.#leaving.set(tracked, this.#clock.monotonicNow());
   }
 
-  /** The connection is over. */
+  /** Frees the slot of a closed connection. */
   leave(tracked: TrackedConnection): void {
     this.#silent.delete(tracked);
-    this.#known.delete(tracked);
+    this.#active.delete(tracked);
     this.#leaving.delete(tracked);
   }
 
@@ -87,7 +92,7 @@ export class ConnectionLimiter {
       const hasRequested = tracked.lastRequestAt !== null;
       if (!hasRequested && !tracked.isPaused) return now - since < SILENT_MS ? null : tracked;
       this.#silent.delete(tracked);
-      if (hasRequested) this.#known.add(tracked);
+      if (hasRequested) this.#active.add(tracked);
       else this.#silent.set(tracked, now);
       if (!hasRequested && ++paused === MAX_CANDIDATES) return null;
     }
@@ -97,11 +102,11 @@ export class ConnectionLimiter {
   #longIdle(): TrackedConnection | null {
     const now = this.#clock.monotonicNow();
     let examined = 0;
-    for (const tracked of this.#known) {
+    for (const tracked of this.#active) {
       if (!tracked.isWaiting && now - (tracked.lastRequestAt ?? 0) >= IDLE_MS) return tracked;
       if (++examined === MAX_CANDIDATES) return null;
-      this.#known.delete(tracked);
-      this.#known.add(tracked);
+      this.#active.delete(tracked);
+      this.#active.add(tracked);
     }
     return null;
   }

@@ -1,6 +1,6 @@
 /**
- * So many descriptors are kept from clients: for the files of log and snapshots, and for the connections of peers, with
- * 64 that introduce themselves and 64 that ask a question at a time.
+ * File descriptors that clients may not use: they are for log and snapshot files and for peer connections, of
+ * which 64 may be in their handshake and 64 may carry a peer request at a time.
  */
 const RESERVED = 256;
 
@@ -11,17 +11,17 @@ export function descriptorLimit(): number {
   return (limit ??= findLimit());
 }
 
-/** Takes milliseconds. */
+/** Takes milliseconds, so the result is cached. */
 function findLimit(): number {
   const { report } = process;
-  // It would ask for the names of all addresses that this process talks to.
+  // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(report, { excludeNetwork: true });
   const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft?: unknown } } };
   const soft = userLimits?.open_files?.soft;
   return typeof soft === 'number' ? soft : Infinity;
 }
 
-/** How many connections of clients leave enough descriptors for all else; where there are very few, half of them. */
+/** The number of client connections that leaves the reserve free, but at least half of a very low limit. */
 export function connectionsWithin(limit: number): number {
   return Math.max(1, Math.floor(Math.max(limit - RESERVED, limit / 2)));
 }

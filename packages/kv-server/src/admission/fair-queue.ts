@@ -1,10 +1,13 @@
-/** Who waits: the address of a client, and the user that it claims to be. */
+/** The owner of a queued item: a client's address, and the user that the client claims to be. */
 export type Requester = readonly [address: string, user: string];
 
-/** A bounded queue that serves addresses in turn, and the users of an address in turn, so that no party delays the others by much. */
+/**
+ * Fair queueing: a bounded queue that serves addresses round robin, and likewise the users of each address,
+ * so that one requester's flood cannot starve the others.
+ */
 export class FairQueue<Item> {
   readonly #capacity: number;
-  /** A `Map` iterates in order of insertion, which thereby is the order of the turns. No map or list in it is empty. */
+  /** The maps' insertion order is the round-robin order. No inner map or list is empty. */
   readonly #byAddress = new Map<string, Map<string, Item[]>>();
   #size = 0;
 
@@ -12,14 +15,14 @@ export class FairQueue<Item> {
     this.#capacity = capacity;
   }
 
-  /** Adds an item. Where the queue is full, returns the one that has to go: the newest of the party that has the most. */
+  /** Adds an item. If the queue is full, drops and returns the newest item of the requester with the most. */
   add([address, user]: Requester, item: Item): Item | undefined {
     const byUser = this.#byAddress.get(address) ?? new Map<string, Item[]>();
     this.#byAddress.set(address, byUser.set(user, [...(byUser.get(user) ?? []), item]));
     return ++this.#size > this.#capacity ? this.#drop() : undefined;
   }
 
-  /** Removes the item whose turn it is. */
+  /** Removes the next item in round-robin order. */
   take(): Item | undefined {
     for (const [address, byUser] of this.#byAddress)
       for (const [user, items] of byUser) {
@@ -45,7 +48,7 @@ export class FairQueue<Item> {
   }
 }
 
-/** Of several that are as large, the last one. */
+/** The largest entry; the last one in a tie. */
 function largest<Value>(map: ReadonlyMap<string, Value>, sizeOf: (value: Value) => number): [string, Value] {
   return [...map].reduce((best, next) => (sizeOf(next[1]) >= sizeOf(best[1]) ? next : best));
 }

@@ -99,7 +99,7 @@ describe('requests over WebSocket', () => {
     expect(await client.reply(client.put(10))).toMatchObject({ ok: true });
   });
 
-  it('that come by the thousands are taken in turns, in their order', async () => {
+  it('that come by the thousands are spread over ticks, in order', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     const request = { op: 'append', key: Buffer.from('a'), value: Buffer.from('x') } as const;

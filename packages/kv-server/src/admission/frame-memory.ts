@@ -2,20 +2,20 @@ import type { Duplex } from 'node:stream';
 
 import type { RequestMemory, MemoryReservation } from './request-memory.ts';
 
-/** Frames up to about this size take no memory before they are complete. */
+/** Frames up to about this size need no reservation while they arrive. */
 const SMALL_BYTES = 65_536;
 
-/** How a frame that arrives is held up, and given up. */
+/** Flow control of the connection on which a frame arrives. */
 export interface FrameControl {
   pause(): void;
   resume(): void;
-  /** The frame takes too long while others wait for its memory. */
+  /** Called when the frame arrives too slowly while other requests wait for its memory. */
   giveUp(): void;
 }
 
 /**
- * Sees to it that a large frame does not arrive before there is memory for it. Nobody knows how long it will be, so it takes what
- * the longest one may have.
+ * Backpressure for large WebSocket frames: pauses the connection until memory for the frame is reserved. The
+ * frame's length is not known here, so the reservation is for the maximum.
  */
 export class FrameMemory {
   readonly #memory: RequestMemory;
@@ -30,7 +30,7 @@ export class FrameMemory {
     this.#memory = memory;
     this.#maxFrameBytes = maxFrameBytes;
     this.#control = control;
-    // Before the listener that takes frames apart: it may find one complete.
+    // Must run before the frame parser's listener, which may call `complete` for this very chunk.
     stream.prependListener('data', (piece: Buffer) => {
       this.#bytes += piece.length;
       if (this.#bytes > SMALL_BYTES && this.#reservation === null && !this.#isWaiting) this.#reserveOrPause();
@@ -38,14 +38,14 @@ export class FrameMemory {
     stream.once('close', () => this.complete());
   }
 
-  /** The frame is there, and whoever takes it answers for its memory. */
+  /** Frees the reservation of a complete frame; the frame's handler accounts for its memory from here on. */
   complete(): void {
     this.#bytes = 0;
     this.#reservation?.free();
     this.#reservation = null;
   }
 
-  /** So many bytes were a ping or its answer. Over days they would add up to a large frame that never ends. */
+  /** Discounts a ping or pong. Over days, their bytes would add up to a large frame that never ends. */
   passOver(bytes: number): void {
     this.#bytes -= bytes;
     if (this.#bytes <= 0) this.complete();

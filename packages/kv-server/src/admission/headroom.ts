@@ -16,16 +16,19 @@ const GRACE_BYTES = 16 * 1_048_576;
 type Work<T> = (reserve: (bytes: number) => void) => Promise<T>;
 
 /**
- * The memory that is left for work whose size no option limits: long answers and open backups. A server has one. Its thresholds are
- * shares of the usable memory, and it acts in two stages:
+ * Memory-based admission control for work whose size no option limits (long answers and open backups), so
+ * that it cannot get the process killed. A server has one. The thresholds are shares of the usable memory, in
+ * two stages:
  *
- * - Memory is short above `SHORT_SHARE`, which leaves work under way room to grow. Long ranges of etcd's API wait for their turn.
- *   Answers of `LONG_ANSWER_BYTES` or more to reads are refused after `GRACE_BYTES` of them, with which reads under way can end.
- * - Memory is exhausted above all of it. Long ranges are refused, and open backups end.
+ * - Memory is short above `SHORT_SHARE`, which leaves running work space to grow. Long ranges of etcd's API
+ *   are queued. Read answers of `LONG_ANSWER_BYTES` or more are refused after `GRACE_BYTES` of them, which
+ *   lets reads in flight finish.
+ * - Memory is exhausted above 100 %. Long ranges are refused, and open backups end.
  *
- * A store that fills the memory by itself must still be read and backed up. So one range always has its turn and `FEW_WAITING` may
- * wait; answers are refused only if more than `ANSWERS_SHARE` is in use beside the store, and backups end only above `BACKUPS_SHARE`.
- * What ranges have reserved counts as in use, except for those two shares and for answers, which are made already.
+ * A store that fills the memory by itself must still be read and backed up. So one range may always run and
+ * `FEW_WAITING` may wait; answers are refused only if more than `ANSWERS_SHARE` is in use beside the store,
+ * and backups end only above `BACKUPS_SHARE`. Reservations of ranges count as used memory, except for those
+ * two shares and for answers, which already exist.
  */
 export class Headroom {
   readonly #usableBytes: number;
@@ -36,23 +39,25 @@ export class Headroom {
   /** The oldest first. */
   readonly #waiting: { readonly bytes: number; readonly begin: () => void }[] = [];
 
-  /** `memoryBytes`: what the server may use; without it there is always room. `used` is given by tests. */
+  /** `memoryBytes` is the server's memory limit; without it nothing is refused. Tests replace `used`. */
   constructor(memoryBytes = Infinity, used: () => number = usedBytes) {
     this.#usableBytes = (memoryBytes - UNCOUNTED_BYTES) * USABLE_SHARE;
     this.#used = used;
   }
 
-  /** Whether the memory in use, and what is reserved, is more than there is. */
+  /** Whether used plus reserved memory exceeds the usable memory. */
   get isExhausted(): boolean {
     return this.#usableBytes < Infinity && this.#used() + this.#reserved > this.#usableBytes;
   }
 
-  /** Whether memory has run out, and not for the `storeBytes` alone. */
+  /** Whether memory is exhausted, and not because of `storeBytes` alone. */
   isExhaustedBeside(storeBytes: number): boolean {
     return this.isExhausted && this.#used() - storeBytes > this.#usableBytes * BACKUPS_SHARE;
   }
 
-  /** Whether a read may keep an answer of so many `bytes` until its client takes it. Each connection has a limit, but not their sum. */
+  /**
+   * Whether an answer of `bytes` may be buffered for its client. Per-connection limits do not bound the sum.
+   */
   admitsAnswer(bytes: number, store: { readonly heldBytes: number }): boolean {
     if (bytes < LONG_ANSWER_BYTES || this.#usableBytes === Infinity) return true;
     const used = this.#used();
@@ -62,14 +67,15 @@ export class Headroom {
     return this.#overdrawn <= GRACE_BYTES;
   }
 
-  /** Whether memory has run out while many wait for their turn, so that no more should. */
+  /** Whether memory is exhausted and the queue is long, so that further work is refused. */
   get #isOverrun(): boolean {
     return this.#waiting.length >= FEW_WAITING && this.isExhausted;
   }
 
   /**
-   * Like {@link during}, with `bytes` reserved from the start. Waits until there is room for them, or no other work is under way.
-   * Returns null without running `work` if memory has run out and many wait: finished answers may not have been sent yet.
+   * Like {@link during}, with `bytes` reserved from the start. Waits until they fit, or no other work is
+   * running. Returns null without running `work` if memory is exhausted and the queue is long: finished
+   * answers may not have been sent yet.
    */
   async withReservation<T>(bytes: number, work: Work<T>): Promise<T | null> {
     if (this.#isOverrun) return null;
@@ -93,7 +99,10 @@ export class Headroom {
     return fits;
   }
 
-  /** Runs `work`, which says through `reserve` how many more bytes it is going to need. They are free again when it ends. */
+  /**
+   * Runs `work`, which calls `reserve` for the bytes that it is about to need. They are released when it
+   * ends.
+   */
   async during<T>(work: Work<T>): Promise<T> {
     let own = 0;
     try {

@@ -1,33 +1,34 @@
-/** How long writes may wait, and how many at least. Amounts are of whatever is counted. */
+/** Limits of a {@link LoadShedder}. Amounts are in the caller's unit: writes or bytes. */
 export interface LoadShedderOptions {
-  /** So long may what waits take, in milliseconds. */
+  /** The target for the time that a write waits, in milliseconds. */
   readonly maxWaitMs: number;
-  /** So much may wait before anybody knows how long that takes. */
+  /** The queue limit until a wait has been measured. */
   readonly initialLimit: number;
-  /** So much may wait however long it takes. */
+  /** The queue limit never falls below this amount. */
   readonly minLimit: number;
 }
 
-/** Nothing at all was done for so many times the patience: nobody knows whether it ever will be. */
+/** After this many times `maxWaitMs` without progress, the queue counts as stalled and admits nothing. */
 const STALL_FACTOR = 4;
 
-/** One entry of a line. */
+/** One admitted entry of the queue. */
 export interface Ticket {
   readonly amount: number;
   readonly since: number;
-  /** What waited then, this entry included. */
+  /** The amount queued at admission, this entry included. */
   readonly ahead: number;
 }
 
 /**
- * Writes that wait to be done, in about their order. From how long those took that are done it knows how much can be done in time;
- * more should not be taken, for whoever sent it would give up without knowing what became of it.
+ * Load shedding with an adaptive queue limit. From the waits of finished writes, which complete in roughly
+ * FIFO order, it estimates how much can be done within `maxWaitMs`. Further writes should be refused at once:
+ * their clients would time out with an unknown outcome.
  */
 export class LoadShedder {
   readonly #options: LoadShedderOptions;
   #limit: number;
   #waiting = 0;
-  /** When something was done last, or since when there is something to do. */
+  /** When a write last finished, or when the queue stopped being empty. */
   #progressAt = 0;
 
   constructor(options: LoadShedderOptions) {
@@ -47,7 +48,7 @@ export class LoadShedder {
     return { amount, since: now, ahead: this.#waiting };
   }
 
-  /** It was not done, which says nothing about how long it takes. */
+  /** Removes a failed write, whose wait says nothing about throughput. */
   giveUp({ amount }: Ticket): void {
     this.#waiting -= amount;
   }
@@ -58,7 +59,7 @@ export class LoadShedder {
     const { maxWaitMs, minLimit } = this.#options;
     const waitedMs = Math.max(1, now - since);
     const inTime = (ahead * maxWaitMs) / waitedMs;
-    // A short line that was quick says little about how fast a long one would be.
+    // Only a late write lowers the limit: a short, fast queue says little about a long one.
     this.#limit = Math.max(waitedMs > maxWaitMs ? minLimit : this.#limit, inTime);
   }
 }

@@ -5,7 +5,7 @@ const MIB = 1_048_576;
 /** Node.js, the code, connections, and garbage that waits to be collected. */
 export const RUNTIME_BYTES: number = 128 * MIB;
 export const DEFAULT_LOG_MEMORY_BYTES: number = 32 * MIB;
-/** How far the log of a small store grows between two snapshots unless the node is told otherwise. */
+/** Default growth of a small store's log between two snapshots. */
 const DEFAULT_REPLAY_BYTES = 160 * MIB;
 /** Pages may hold this much of replaced values, however small the store is. */
 const SPARE_BYTES = 16 * MIB;
@@ -30,7 +30,7 @@ export interface NodeBuffers {
   readonly snapshotEveryBytes?: number;
 }
 
-/** The defaults of a node with `memoryBytes`: smaller than usual where there is little. */
+/** Default buffer sizes for a node with `memoryBytes`; smaller than usual if memory is scarce. */
 export function buffersFor(memoryBytes: number): NodeBuffers {
   const part = (divisor: number): number => Math.max(MIB, Math.floor(memoryBytes / divisor));
   return {
@@ -46,7 +46,7 @@ export function stateMemoryOf(memoryBytes: number, buffers: Partial<NodeBuffers>
   return Math.max(0, Math.floor(memoryBytes - RUNTIME_BYTES - maxRequestMemoryBytes - maxLogMemoryBytes));
 }
 
-/** `settings` with the limits that they leave open, for members that have `stateMemory` each. */
+/** `settings` with unset limits filled in, for members that have `stateMemory` each. */
 export function settingsWithin(stateMemory: number, settings: Settings): Settings {
   const { maxAnswerMemoryBytes = answerMemoryOf(stateMemory) } = settings;
   if (settings.quotaBytes !== undefined) return { ...settings, maxAnswerMemoryBytes };
@@ -54,7 +54,10 @@ export function settingsWithin(stateMemory: number, settings: Settings): Setting
   return { ...settings, maxAnswerMemoryBytes, quotaBytes, quotaCountsOverhead: true };
 }
 
-/** Why a node with `stateMemory` may run out of memory under `settings` before its store is full; null if they fit. */
+/**
+ * Why a node with `stateMemory` may run out of memory under `settings` before its store is full; null if they
+ * fit.
+ */
 export function whyNotFitting(stateMemory: number, settings: Settings): string | null {
   const { quotaBytes } = settings;
   const fitting = Math.max(0, quotaThatFits(stateMemory, settings));

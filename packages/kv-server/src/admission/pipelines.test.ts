@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 
 import { Pipelines } from './pipelines.ts';
 
-/** Like a socket of Node's server, which is read from again after each request. */
+/** Like a socket of Node's server, which is resumed after each request. */
 class FakeSocket extends EventEmitter {
   destroyed = false;
   isRead = true;

@@ -1,15 +1,16 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** When so many requests wait behind the one that is handled, nothing more is read from their connection. */
+/** Reading from a connection pauses when this many requests wait behind the current one. */
 const MANY_BEHIND = 64;
 
 /**
- * Lets each connection have one request handled at a time. Answers go out in the order of the requests anyway; but whoever sends
- * thousands ahead of the first answer would have others wait behind all of them.
+ * Handles pipelined HTTP/1 requests one at a time per connection. Responses go out in request order anyway,
+ * and a client that pipelines thousands of requests would otherwise make other clients wait behind all of
+ * them.
  */
 export class Pipelines {
-  /** What came over a connection while a request of it was being handled. */
+  /** Per connection, the requests that arrived while an earlier one was being handled. */
   readonly #behind = new WeakMap<Socket, Pipeline>();
 
   /** Calls `handle` when `response` is the next one that its connection is to send. */
@@ -38,7 +39,7 @@ class Pipeline {
   readonly #socket: Socket;
   readonly #waiting: (() => void)[] = [];
   #isFull = false;
-  /** Node reads on by itself after each request. */
+  /** Node resumes the socket after each request, so it must be paused again. */
   readonly #pause = (): void => void this.#socket.pause();
 
   constructor(socket: Socket) {

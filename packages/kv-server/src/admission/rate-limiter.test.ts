@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest';
 
 import { RateLimiter, type RateLimits } from './rate-limiter.ts';
 
-/** How many requests per second each caller gets through in ten seconds, with so many attempts every 10 ms. */
+/**
+ * How many requests per second each caller gets through in ten seconds, with so many attempts every 10 ms.
+ */
 function through(
   limits: RateLimits,
   attempts: Readonly<Record<string, number>>,
@@ -48,7 +50,7 @@ describe('a rate limit', () => {
     expect(limiter.take('a', 0)).toBe(0);
   });
 
-  it('is not there unless somebody sets one', () => {
+  it('does not exist unless one is set', () => {
     const clock = new VirtualClock();
     expect([RateLimiter.of(clock, undefined), RateLimiter.of(clock, { burstMs: 5 })]).toEqual([null, null]);
     expect(RateLimiter.of(clock, { bytes: 5 })).not.toBeNull();

@@ -8,7 +8,7 @@ export interface RateLimits {
   /** Requests of all callers together. */
   readonly requests?: number | undefined;
   readonly bytes?: number | undefined;
-  /** So much may come at once, as what comes in so many milliseconds. Default 1,000. */
+  /** The allowed burst, in milliseconds' worth of the rate. Default 1,000. */
   readonly burstMs?: number | undefined;
 }
 
@@ -16,21 +16,21 @@ type Unit = 'requests' | 'bytes';
 
 const UNITS: readonly Unit[] = ['requests', 'bytes'];
 const DEFAULT_BURST_MS = 1_000;
-/** Callers that were silent for so long are forgotten, and do not count when all share a limit. */
+/** A caller that is idle for this long is forgotten, and no longer counts when a total limit is divided. */
 const FORGET_MS = 1_000;
 
-/** Until when, on the server's clock, what was taken is paid for at the rate of a limit. */
+/** GCRA's theoretical arrival times: until when, on the server's clock, past requests use up each limit. */
 interface Account {
-  /** By the limit for each caller. */
+  /** For the per-caller limit. */
   readonly own: Record<Unit, number>;
-  /** By an even share of what all may send. */
+  /** For the caller's even share of the total limit. */
   readonly share: Record<Unit, number>;
   lastAt: number;
 }
 
 /**
- * Holds callers to so many requests and bytes per second (the "generic cell rate algorithm"). Where all together send more than they may,
- * those are refused that take more than an even share.
+ * Limits requests and bytes per second with the generic cell rate algorithm (GCRA). When the total limit is
+ * exceeded, only callers above an even share are refused.
  */
 export class RateLimiter {
   readonly #clock: Clock;
@@ -46,14 +46,14 @@ export class RateLimiter {
     this.#burstMs = limits.burstMs ?? DEFAULT_BURST_MS;
   }
 
-  /** Null where nothing is limited, so that nobody needs to ask. */
+  /** Null if no limit is set, so that the request path can skip the check. */
   static of(clock: Clock, limits: RateLimits | undefined): RateLimiter | null {
     const { requestsEach, bytesEach, requests, bytes } = limits ?? {};
     const isLimited = [requestsEach, bytesEach, requests, bytes].some((limit) => limit !== undefined);
     return limits !== undefined && isLimited ? new RateLimiter(clock, limits) : null;
   }
 
-  /** Lets a request of so many bytes pass and returns 0, or else after how many milliseconds it may. */
+  /** Admits a request and returns 0, or returns the milliseconds after which to retry. */
   take(caller: string, bytes: number): number {
     const now = this.#clock.monotonicNow();
     if (now - this.#forgotAt >= FORGET_MS) this.#forget(now);
@@ -64,7 +64,10 @@ export class RateLimiter {
     return 0;
   }
 
-  /** Counts bytes of a request that has passed before its size was known. The caller's next requests wait for them. */
+  /**
+   * Charges the bytes of a request that was admitted before its size was known. This delays the caller's next
+   * ones.
+   */
   charge(caller: string, bytes: number): void {
     const now = this.#clock.monotonicNow();
     this.#pay('bytes', bytes, this.#accountOf(caller, now), now);

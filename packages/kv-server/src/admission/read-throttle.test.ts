@@ -23,20 +23,20 @@ class FakeSocket extends EventEmitter {
 
 function setUp(count: number) {
   const clock = new VirtualClock();
-  const turns = new ReadThrottle(clock);
+  const throttle = new ReadThrottle(clock);
   const sockets = Array.from({ length: count }, () => new FakeSocket());
-  for (const socket of sockets) turns.join(socket as unknown as Socket);
+  for (const socket of sockets) throttle.join(socket as unknown as Socket);
   const begin = (at: number, length: number): EventEmitter => {
     const response = new EventEmitter();
     const request = { socket: sockets[at], headers: { 'content-length': String(length) } };
-    turns.begins(request as unknown as IncomingMessage, response as unknown as ServerResponse);
+    throttle.begins(request as unknown as IncomingMessage, response as unknown as ServerResponse);
     return response;
   };
   const read = (): number => sockets.filter(({ isRead }) => isRead).length;
-  return { clock, turns, sockets, begin, read };
+  return { clock, throttle, sockets, begin, read };
 }
 
-it('few large requests begin in a turn, and everybody else is read from again in turn', () => {
+it('few large requests begin in a tick, and the other connections are resumed in batches', () => {
   const { clock, sockets, begin, read } = setUp(100);
   const answers = Array.from({ length: 8 }, (_, at) => begin(at, 1_000_000));
   expect(read()).toBe(8);
@@ -48,18 +48,18 @@ it('few large requests begin in a turn, and everybody else is read from again in
   expect(read()).toBe(8);
 });
 
-it('small requests never keep anybody waiting', () => {
+it('small requests pause no connection', () => {
   const { begin, read } = setUp(100);
   for (let at = 0; at < 100; at++) begin(at, 1_000);
   expect(read()).toBe(100);
 });
 
-it('who was answered for good, or speaks HTTP no more, is left alone', () => {
-  const { turns, sockets, begin } = setUp(12);
+it('a connection that has ended or was upgraded is not paused', () => {
+  const { throttle, sockets, begin } = setUp(12);
   const answer = begin(8, 0);
   (sockets[8] as FakeSocket).writableEnded = true;
   answer.emit('close');
-  turns.leave(sockets[9] as unknown as Socket);
+  throttle.leave(sockets[9] as unknown as Socket);
   (sockets[10] as FakeSocket).emit('close');
   for (let at = 0; at < 8; at++) begin(at, 1_000_000);
   expect(sockets.slice(8).map(({ isRead }) => isRead)).toEqual([true, true, true, false]);

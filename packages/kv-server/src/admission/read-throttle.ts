@@ -3,21 +3,24 @@ import type { Socket } from 'node:net';
 
 import type { Clock } from '@seaworthy/core';
 
-/** With the head of a request, up to 128 KiB of its body are read before anybody can refuse it; of a shorter body that is little. */
+/**
+ * Node reads up to 128 KiB of a body with the headers, before it can be refused. Bodies up to this size are
+ * cheap.
+ */
 const SHORT_BYTES = 16_384;
-/** So many requests with longer ones may begin in one turn of the event loop. */
+/** Requests with longer bodies that may begin in one tick of the event loop. */
 const PER_TICK = 8;
-/** So many connections are read from again in a turn, as most of them may have nothing to say. */
+/** Connections resumed per tick; more than `PER_TICK`, because most may have nothing to send. */
 const RESUMED_PER_TICK = 32;
 
 /**
- * Lets few large requests begin in one turn of the event loop. When a thousand arrive together, what is read of them before they are
- * refused would keep peers waiting for a large part of a second. So as soon as it is enough for a turn, connections on which nothing
- * is under way are not read from; they have their turns one after the other.
+ * Throttles how many large HTTP requests begin in one tick of the event loop. When a thousand arrive
+ * together, the bytes read before they are refused would stall peer traffic for a large part of a second. So
+ * once a tick's quota is used, idle connections are paused, and later resumed in batches.
  */
 export class ReadThrottle {
   readonly #clock: Clock;
-  /** Connections on which nothing is under way. */
+  /** Connections without a request in flight. */
   readonly #idle = new Set<Socket>();
   #paused: Socket[] = [];
   #begun = 0;
@@ -27,18 +30,18 @@ export class ReadThrottle {
     this.#clock = clock;
   }
 
-  /** A connection is read from. */
+  /** Starts tracking a connection. */
   join(socket: Socket): void {
     this.#idle.add(socket);
     socket.once('close', () => this.#idle.delete(socket));
   }
 
-  /** A connection is no longer one of HTTP. */
+  /** Stops tracking a connection that no longer speaks HTTP. */
   leave(socket: Socket): void {
     this.#idle.delete(socket);
   }
 
-  /** The head of a request came. */
+  /** Called when the headers of a request have arrived. */
   begins({ socket, headers }: IncomingMessage, response: ServerResponse): void {
     this.#idle.delete(socket);
     response.once('close', () => {

@@ -1,40 +1,41 @@
-/** Carries out a query, or, where nobody wants its answer any more, ends it otherwise. */
+/** Runs a query, or cancels it if `isWanted` is false because the client is gone. */
 export type RunQuery = (isWanted: boolean) => void;
 
 /**
- * The queries of one client, whose answers may be a thousand times as long as the questions. Each is carried out only when the client has
- * taken most of what there is for it; so answers never fill the memory, however many were asked for at once.
+ * Backpressure for one client's queries, whose answers may be a thousand times as long as the requests. A
+ * query runs only when the client has read most of the earlier answers, so unsent answers cannot fill the
+ * memory.
  */
 export class ReplyBackpressure {
   readonly #hasCapacity: () => boolean;
   #waiting: RunQuery[] = [];
-  /** How many at the beginning of that list have had their turn. */
+  /** How many queries at the head of `#waiting` have already run. */
   #done = 0;
-  #isGoingOn = false;
+  #isResuming = false;
   #isClosed = false;
 
-  /** `hasCapacity` says whether there may be another answer. */
+  /** `hasCapacity` returns whether the connection can buffer another answer. */
   constructor(hasCapacity: () => boolean) {
     this.#hasCapacity = hasCapacity;
   }
 
-  /** Calls `run` when it is its turn. */
+  /** Calls `run`, in FIFO order, once the connection has capacity. */
   readonly take = (run: RunQuery): void => {
     if (this.#isClosed) run(false);
     else if (this.#waiting.length === 0 && this.#hasCapacity()) run(true);
     else this.#waiting.push(run);
   };
 
-  /** The client may have taken something. */
+  /** Call when the client may have read some answers. */
   resume(): void {
-    // An answer may have the client served, which ends up here again.
-    if (this.#isGoingOn || this.#waiting.length === 0) return;
-    this.#isGoingOn = true;
+    // Sending an answer may re-enter this method.
+    if (this.#isResuming || this.#waiting.length === 0) return;
+    this.#isResuming = true;
     while (this.#done < this.#waiting.length && this.#hasCapacity())
       (this.#waiting[this.#done++] as RunQuery)(true);
-    // A slow client lets one go on at a time: to copy the list for each would take quadratic time.
+    // A slow client releases one query at a time; copying the list for each would take quadratic time.
     if (2 * this.#done >= this.#waiting.length) this.#waiting = this.#takeWaiting();
-    this.#isGoingOn = false;
+    this.#isResuming = false;
   }
 
   /** The client is gone. */

@@ -44,7 +44,7 @@ describe('memory for requests', () => {
     expect(memory.receive(MIB, never)).toBeNull();
   });
 
-  it('goes to those who wait for it in their order, also when nobody gives any back', () => {
+  it('goes to waiting requests in order, also when none is released', () => {
     const clock = new VirtualClock();
     const memory = new RequestMemory(clock, 4 * MIB);
     const served: string[] = [];
@@ -64,7 +64,7 @@ describe('memory for requests', () => {
   });
 });
 
-it('a pace lets so much pass in a turn, and the rest in its order', () => {
+it('a tick budget admits its amount per tick, and the rest later in order', () => {
   const clock = new VirtualClock();
   const budget = new TickBudget(clock, 10);
   const passed: string[] = [];
@@ -76,11 +76,11 @@ it('a pace lets so much pass in a turn, and the rest in its order', () => {
   expect(passed).toEqual(['a', 'b']);
   clock.runDeferred();
   expect(passed).toEqual(['a', 'b', 'c', 'd', 'e']);
-  pass('larger than a turn', 100);
+  pass('larger than the budget', 100);
   expect(passed).toHaveLength(6);
 });
 
-it('large writes take turns, and one alone may be larger than all', () => {
+it('a byte semaphore queues writes in order, and admits an oversized one alone', () => {
   const writes = new ByteSemaphore(10);
   const begun: string[] = [];
   const take = (name: string, bytes: number): boolean => writes.take(bytes, () => begun.push(name));
@@ -100,7 +100,7 @@ it('leaves small requests their memory where a large one grows in small steps', 
   expect(memory.taken).toBeLessThanOrEqual(3 * MIB);
 });
 
-it('counts requests that wait towards the total, and lets large ones arrive beside them while bulk work gives way', () => {
+it('counts requests that wait towards the total, and lets large ones arrive beside them while bulk work is throttled', () => {
   const MIB = 1_048_576;
   const clock = new VirtualClock();
   const memory = new RequestMemory(clock, 64 * MIB, { defer: (run) => clock.defer(run), share: 0.01 });

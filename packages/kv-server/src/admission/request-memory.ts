@@ -3,12 +3,17 @@ import type { Clock } from '@seaworthy/core';
 import type { Scheduler } from './bulk-throttle.ts';
 import { TickBudget } from './tick-budget.ts';
 
-/** Where others wait for its memory, something large must have arrived after this time, in milliseconds. */
+/**
+ * A large request that has not fully arrived after this long loses its reservation if another request needs
+ * it.
+ */
 const ARRIVAL_MS = 5_000;
 const CHECK_MS = 1_000;
-/** What is taken in of large requests in one turn of the event loop. */
+/** Bytes of large requests that are read in one tick of the event loop. */
 const BYTES_PER_TICK = 262_144;
-/** Larger requests leave a part of the memory to smaller ones, so that few clients with much do not shut out many with little. */
+/**
+ * Large requests leave part of the memory to small ones, so that a few bulk clients cannot shut out the rest.
+ */
 const SMALL_BYTES = 65_536;
 const SHARE_OF_LARGE = 3 / 4;
 /** No connection may take more than this part, unless a single request is larger. */
@@ -20,17 +25,18 @@ export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
 export const NO_MEMORY = 'the memory for request bodies is used up';
 
 /**
- * The memory that requests may take, of all clients and doors together: those that arrive and those that wait for their answers.
- * What finds none is refused before it is read, or read later.
+ * The memory budget for the requests of all clients and APIs, both arriving and waiting for their answers, so
+ * that a flood cannot exhaust the process's memory. A request that does not fit is refused unread, or read
+ * later (backpressure).
  */
 export class RequestMemory {
   readonly total: number;
   readonly #budget: TickBudget;
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
-  /** What is arriving, and since when; the oldest first. */
+  /** Reservations of requests that are still arriving, with their start times; oldest first. */
   readonly #arriving = new Map<MemoryReservation, number>();
-  /** Each tries to get its memory and says whether that is settled. */
+  /** Callbacks of {@link retry}, in FIFO order. */
   #waiting: (() => boolean)[] = [];
   #taken = 0;
   /** See {@link hold}. */
@@ -48,21 +54,23 @@ export class RequestMemory {
     return this.#taken + this.#held;
   }
 
-  /** What requests of one connection may take. */
+  /** The most that the requests of one connection may take. */
   get shareOfOne(): number {
     return this.total * SHARE_OF_ONE;
   }
 
-  /** Takes memory, which {@link give} gives back, or says that there is none. One that is larger than all of it gets through alone. */
+  /**
+   * Takes memory until {@link give}; false if it does not fit. A request above the total is admitted alone.
+   */
   take(bytes: number, had = 0): boolean {
     if (!this.hasCapacity(bytes, had)) return false;
     this.#taken += bytes;
     return true;
   }
 
-  /** `had`: what the same request has taken already. */
+  /** `had`: the bytes that the same request has already taken. */
   hasCapacity(bytes: number, had = 0): boolean {
-    // Where large ones give way, fewer are let in: it is better to be refused at once than to wait for long.
+    // While bulk work is throttled, fewer large requests are admitted: a quick refusal beats a long wait.
     const share = had + bytes > SMALL_BYTES ? SHARE_OF_LARGE * Math.sqrt(this.#scheduler.share ?? 1) : 1;
     if (this.taken === had) return true;
     return (
@@ -71,8 +79,9 @@ export class RequestMemory {
   }
 
   /**
-   * Takes memory for a request that has arrived and waits for its turn, until {@link release}. It counts towards the total, but not
-   * towards the share that shrinks when bulk work gives way: clients of etcd do not ask again, so their requests wait instead.
+   * Takes memory for a complete request that waits in a queue, until {@link release}. It counts towards the
+   * total, but not towards the share that shrinks while bulk work is throttled: etcd clients do not retry, so
+   * their requests wait instead.
    */
   hold(bytes: number): boolean {
     const share = bytes > SMALL_BYTES ? SHARE_OF_LARGE : 1;
@@ -93,8 +102,8 @@ export class RequestMemory {
   }
 
   /**
-   * Takes memory for something that is about to arrive; null if there is none. `onRevoked` is called when it takes too long while
-   * others wait, and the memory is no longer its own.
+   * Reserves memory for a request that is about to arrive; null if it does not fit. `onRevoked` is called if
+   * the request arrives too slowly and loses its reservation to another one.
    */
   receive(bytes: number, onRevoked: () => void): MemoryReservation | null {
     if (!this.take(bytes) && !(this.#revokeOldest() && this.take(bytes))) return null;
@@ -103,12 +112,15 @@ export class RequestMemory {
     return reservation;
   }
 
-  /** Resolves when a piece of something large may be taken in: at once, or in a later turn if there was much in this one. */
+  /**
+   * Resolves when a chunk of a large request may be read: at once, or in a later tick if this one's budget is
+   * spent.
+   */
   async throttle(bytes: number): Promise<void> {
     if (!this.#budget.passes(bytes)) await new Promise<void>((resolve) => this.#budget.later(bytes, resolve));
   }
 
-  /** Calls `attempt` whenever there may be memory again, until it says that it needs none any more. */
+  /** Calls `attempt` whenever memory may have become free, until it returns true. */
   retry(attempt: () => boolean): void {
     this.#waiting.push(attempt);
     this.#scheduleCheck();
@@ -135,7 +147,7 @@ export class RequestMemory {
     if (stillWaiting >= 0) this.#waiting = [...waiting.slice(stillWaiting), ...this.#waiting];
   }
 
-  /** Nobody may ever give anything back if what is arriving stands still. */
+  /** Retries on a timer too: if the arriving requests stall, no `give` would ever trigger a retry. */
   #scheduleCheck(): void {
     if (this.#isCheckScheduled) return;
     this.#isCheckScheduled = true;
@@ -147,7 +159,7 @@ export class RequestMemory {
   }
 }
 
-/** Memory for one thing that arrives. */
+/** The memory reserved for one request. */
 export class MemoryReservation {
   readonly #memory: RequestMemory;
   readonly #onRevoked: () => void;
@@ -160,14 +172,14 @@ export class MemoryReservation {
     this.#onRevoked = onRevoked;
   }
 
-  /** Takes more, for what does not say in advance how large it is. */
+  /** Reserves more, for a request that does not announce its size. */
   grow(bytes: number): boolean {
     if (!this.#memory.take(bytes, this.#bytes)) return false;
     this.#bytes += bytes;
     return true;
   }
 
-  /** All has arrived; the memory stays taken. */
+  /** Marks the request as complete: the memory stays reserved and can no longer be revoked. */
   arrived(): void {
     this.#memory.arrived(this);
   }

@@ -3,19 +3,20 @@ import type { Clock } from '@seaworthy/core';
 import type { Scheduler } from './bulk-throttle.ts';
 import type { WhenWritable } from './when-writable.ts';
 
-/** No more scans begin in a turn of the event loop after this time, in milliseconds. */
+/** No further scan begins in a tick of the event loop after this many milliseconds. */
 const TICK_MS = 2;
 
 /**
- * Reads that go through many keys or changes. Each is over in a few milliseconds, but a thousand fit into one frame, and their answers
- * may be too short to fill any buffer. So they get a part of each turn of the event loop, one client after the other.
+ * Time slicing for reads that scan many keys or changes. Each takes a few milliseconds, but a thousand fit
+ * into one frame, and their answers may be too short to trigger backpressure. So scans get a slice of each
+ * tick of the event loop, round robin by client.
  */
 export class ScanScheduler {
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
   /** By client; the first one is next. */
   readonly #waiting = new Map<WhenWritable, (() => void)[]>();
-  /** Null until the first scan of a turn. */
+  /** Null until the first scan of a tick. */
   #endsAt: number | null = null;
   #isUsedUp = false;
 
@@ -24,12 +25,12 @@ export class ScanScheduler {
     this.#scheduler = scheduler;
   }
 
-  /** Calls `run` when there is time for it and, as `whenWritable` says at that moment, room for its answer. */
+  /** Calls `run` when the tick has time left and, checked at that moment, the client can take the answer. */
   take(whenWritable: WhenWritable, run: (isWanted: boolean) => void): void {
     whenWritable((isWanted) => {
       if (isWanted && this.#isUsedUp) return this.#wait(whenWritable, run);
       const endsAt = this.#endsAt ?? this.#begin();
-      // One that asks for its next page at once has to queue for it.
+      // A scan that requests its next page from within `run` must queue.
       this.#isUsedUp = true;
       run(isWanted);
       this.#isUsedUp = this.#clock.monotonicNow() >= endsAt;

@@ -6,8 +6,8 @@ interface Waiting {
 }
 
 /**
- * Lets so much pass in one turn of the event loop, be it bytes or requests. What comes on top follows in later turns, in its order,
- * so that heartbeats and other clients have theirs in between.
+ * A budget of bytes or requests per tick of the event loop. The excess runs in later ticks, in FIFO order, so
+ * that a burst does not delay heartbeats and other clients.
  */
 export class TickBudget {
   readonly #scheduler: Scheduler;
@@ -25,11 +25,11 @@ export class TickBudget {
     return this.#fullLimit * (this.#scheduler.share ?? 1);
   }
 
-  /** Whether so much may pass at once; else they are to be given to {@link later}. */
+  /** Spends `amount` if it fits into this tick. If not, returns false: pass the work to {@link later}. */
   passes(amount: number): boolean {
     if (this.#waiting.length > 0 || (this.#passed > 0 && this.#passed + amount > this.#limit)) return false;
     this.#passed += amount;
-    // Small ones add up over many turns before anybody needs to know where those end.
+    // Small amounts accumulate across ticks, which saves scheduling a reset for each.
     if (this.#isTickOver && this.#passed > this.#limit / 4) this.#scheduleNextTick();
     return true;
   }

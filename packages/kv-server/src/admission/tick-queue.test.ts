@@ -4,24 +4,24 @@ import { expect, it } from 'vitest';
 
 import { TickQueue } from './tick-queue.ts';
 
-it('does so much in a turn, and the rest in later ones, in its order', () => {
+it('runs 32 tasks in a tick, and the rest in later ticks, in order', () => {
   const clock = new VirtualClock();
-  const turns = new TickQueue(clock);
+  const queue = new TickQueue(clock);
   const done: number[] = [];
-  for (let place = 0; place < 70; place++) turns.take(() => done.push(place));
+  for (let task = 0; task < 70; task++) queue.take(() => done.push(task));
   expect(done).toHaveLength(32);
   clock.runDeferred();
-  expect(done).toEqual(Array.from({ length: 70 }, (_, place) => place));
+  expect(done).toEqual(Array.from({ length: 70 }, (_, task) => task));
 });
 
-it('ends its part of a turn when it took long', () => {
+it('ends a tick when its time slice is spent', () => {
   let now = 0;
-  const turns = new TickQueue({ ...systemClock, monotonicNow: () => now });
+  const queue = new TickQueue({ ...systemClock, monotonicNow: () => now });
   let done = 0;
   const slow = (): void => {
     done++;
     now += 1.5;
   };
-  for (let place = 0; place < 3; place++) turns.take(slow);
+  for (let task = 0; task < 3; task++) queue.take(slow);
   expect(done).toBe(2);
 });

@@ -2,15 +2,15 @@ import type { Clock } from '@seaworthy/core';
 
 import type { Scheduler } from './bulk-throttle.ts';
 
-/** So much is done in one turn of the event loop, and so long does it take, in milliseconds. */
+/** Limits per tick of the event loop: tasks, and milliseconds. */
 const MAX_TASKS = 32;
 const TICK_MS = 2;
-/** Giving way keeps nobody waiting for many more turns: a refusal is to come soon. */
+/** Even when throttled, a task should not wait for many more ticks than this: refusals must come quickly. */
 const MAX_TICKS = 64;
 
 /**
- * Lets HTTP take a little of each turn of the event loop: a thousand requests that come together would keep peers and other clients
- * waiting. What comes on top follows in later turns, in its order.
+ * Time slicing for HTTP requests: a thousand that arrive together would otherwise stall peers and other
+ * clients. The excess runs in later ticks of the event loop, in FIFO order.
  */
 export class TickQueue {
   readonly #clock: Clock;
@@ -25,7 +25,7 @@ export class TickQueue {
     this.#clock = clock;
   }
 
-  /** Calls `work` now, or when its turn comes. */
+  /** Calls `work` now, or queues it for a later tick. */
   take(work: () => void): void {
     if (this.#waiting.length > 0 || !this.#hasTime()) this.#waiting.push(work);
     else work();
@@ -35,7 +35,8 @@ export class TickQueue {
     const now = this.#clock.monotonicNow();
     if (this.#isOver) this.#begin(now);
     const { share = 1 } = this.#scheduler;
-    // Most of the work follows in promises, which the clock does not show here: so the number shrinks fast.
+    // Most of the work runs later in promises, unmeasured here, so the limit shrinks with the square of the
+    // share.
     const most = Math.max(MAX_TASKS * share ** 2, Math.min(MAX_TASKS, this.#waiting.length / MAX_TICKS));
     return this.#done++ < most && now - this.#begunAt < TICK_MS;
   }

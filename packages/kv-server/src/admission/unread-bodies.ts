@@ -5,18 +5,18 @@ import type { Clock } from '@seaworthy/core';
 
 import type { Scheduler } from './bulk-throttle.ts';
 
-/** Node's server takes a body off the connection that nobody read; of a longer one that is not worth it. */
+/** Node's server drains an unread body to reuse the connection; for a longer body that is not worth it. */
 const SHORT_BYTES = 65_536;
-/** What is taken off a connection that is over. Whoever sends more, or longer, does not want to hear. */
+/** Limits on draining a closing connection. A client that sends more, or for longer, is disconnected. */
 const MAX_BYTES = 16 * 1_048_576;
 const MAX_MS = 5_000;
-/** So many connections are read from in one turn of the event loop, one or two pieces of 64 KiB each. */
+/** Connections drained per tick of the event loop, one or two chunks of 64 KiB each. */
 const PER_TICK = 4;
 
 /**
- * Sees to it that an answer arrives though the request's body was not read. Closing the connection at once would reset it, and
- * many clients would lose the answer with it: so this side says that it is done, and takes what still comes for a while
- * (RFC 9112 §9.6), a little from each.
+ * Lingering close (RFC 9112 §9.6), so that a response arrives although the request's body was not read.
+ * Closing at once would reset the connection, and many clients would lose the response. So the server
+ * half-closes it and discards input for a while, a little per tick.
  */
 export class UnreadBodies {
   readonly #clock: Clock;
@@ -59,7 +59,8 @@ export class UnreadBodies {
     socket.once('close', cancel);
     socket.end();
     socket.resume();
-    // Node's server may have stopped reading from it, as nobody read the body, and takes no notice of it any more.
+    // Node's server may have stopped reading because the body was not consumed, and `resume` does not undo
+    // that.
     socket._read(0);
   }
 
@@ -79,7 +80,7 @@ export class UnreadBodies {
   }
 }
 
-/** Tells a client that asked first (`Expect: 100-continue`) to send its body when somebody begins to read it, and not before. */
+/** Answers `Expect: 100-continue` only when the handler begins to read the body. */
 export function continueOnceRead(request: IncomingMessage, response: ServerResponse): void {
   const read = request._read.bind(request);
   request._read = (bytes) => {

@@ -1,22 +1,22 @@
-/** So many may watch at a time, of all clients that do not use the native protocol. */
+/** The most concurrent watches of all clients that do not use the native protocol. */
 export const MAX_WATCHERS = 5_000;
 
-/** Counts who watches. */
+/** Counts open watches against a limit. */
 export class WatchLimiter {
-  readonly #most: number;
+  readonly #limit: number;
   #count = 0;
 
-  constructor(most: number = MAX_WATCHERS) {
-    this.#most = most;
+  constructor(limit: number = MAX_WATCHERS) {
+    this.#limit = limit;
   }
 
   get count(): number {
     return this.#count;
   }
 
-  /** Counts a watch, and returns what ends it, which may be called more than once. Null at the limit. */
+  /** Counts a watch and returns its idempotent release function; null at the limit. */
   enter(): (() => void) | null {
-    if (this.#count >= this.#most) return null;
+    if (this.#count >= this.#limit) return null;
     this.#count++;
     let isIn = true;
     return () => {

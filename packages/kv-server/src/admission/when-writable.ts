@@ -1,4 +1,6 @@
-/** Calls `run` when there is room for an answer: with true, or with false if nobody wants it any more. */
+/**
+ * Backpressure: calls `run(true)` when the client can take an answer, or `run(false)` if the client is gone.
+ */
 export type WhenWritable = (run: (isWanted: boolean) => void) => void;
 
 export const alwaysWritable: WhenWritable = (run) => run(true);

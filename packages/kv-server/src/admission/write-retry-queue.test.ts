@@ -3,17 +3,17 @@ import { expect, it } from 'vitest';
 
 import { WriteRetryQueue } from './write-retry-queue.ts';
 
-it('lets writes wait for room in their order, and gives up those that wait too long', () => {
+it('lets writes wait for capacity in order, and gives up those that wait too long', () => {
   const clock = new VirtualClock();
-  let room = 0;
-  const line = new WriteRetryQueue(clock, () => room > 0);
+  let capacity = 0;
+  const line = new WriteRetryQueue(clock, () => capacity > 0);
   const happened: string[] = [];
   const enter = (name: string, timeoutMs = 1_000, bytes = 1): void =>
     line.enter({
       bytes,
       endsAt: clock.monotonicNow() + timeoutMs,
       run: () => {
-        room--;
+        capacity--;
         happened.push(name);
       },
       giveUp: () => happened.push(`not ${name}`),
@@ -26,11 +26,11 @@ it('lets writes wait for room in their order, and gives up those that wait too l
   expect(happened).toEqual(['a', 'not too long']);
   clock.advance(50);
   expect(happened).toHaveLength(2);
-  room = 2;
+  capacity = 2;
   clock.advance(50);
   expect(happened.slice(2)).toEqual(['b', 'c']);
   clock.advance(100);
-  room = 5;
+  capacity = 5;
   clock.advance(50);
   expect(happened.slice(4)).toEqual(['d', 'not e']);
   enter('f');

@@ -1,6 +1,5 @@
 import type { Clock } from '@seaworthy/core';
 
-/** A write that waits. */
 interface Waiting {
   readonly bytes: number;
   readonly endsAt: number;
@@ -10,12 +9,12 @@ interface Waiting {
 
 const MAX_WAITING = 65_536;
 const MAX_BYTES = 32 * 1_048_576;
-/** How soon it is looked whether there is room again. */
+/** How often the queue checks whether the store has capacity again. */
 const CHECK_MS = 10;
 
 /**
- * Writes that the store has no room for at the moment. Native clients hear so and ask again; those of etcd would give up, so their
- * writes wait here, in their order.
+ * A FIFO queue for writes while the store sheds load. Native clients retry after `busy`; etcd clients would
+ * fail, so their writes wait here.
  */
 export class WriteRetryQueue {
   readonly #clock: Clock;
@@ -29,12 +28,15 @@ export class WriteRetryQueue {
     this.#hasCapacity = hasCapacity;
   }
 
-  /** Whether so many bytes may wait. */
+  /** Whether the queue can take a write of this size. */
   hasCapacityFor(bytes: number): boolean {
     return this.#waiting.length < MAX_WAITING && this.#bytes + bytes <= MAX_BYTES;
   }
 
-  /** Calls `run`, now or when it is its turn; or `giveUp` if it has none before `endsAt`, or too many wait. */
+  /**
+   * Calls `run`, now or once the store has capacity; or `giveUp` if `endsAt` passes first or the queue is
+   * full.
+   */
   enter(write: Waiting): void {
     if (!this.#isClosed) return write.run();
     if (!this.hasCapacityFor(write.bytes)) return write.giveUp();
@@ -42,7 +44,7 @@ export class WriteRetryQueue {
     this.#bytes += write.bytes;
   }
 
-  /** The store refused a write for want of room: all others wait from now on. */
+  /** Call when the store has refused a write as `busy`: later writes queue from now on. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

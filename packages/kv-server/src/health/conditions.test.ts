@@ -33,7 +33,7 @@ function setUp() {
     onWarning: ({ code, message }) => told.push(`${code}: ${message}`),
   });
   const wrong = async (): Promise<string[]> => {
-    // What was measured at one look counts at the next.
+    // Disk space that one check measures is used by the next.
     for (let looks = 0; looks < 2; looks++) {
       clock.advance(5_000);
       await Promise.resolve();
@@ -68,7 +68,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
     /ends at 2026-01-01T06:00:00.000Z.*Replace ca.crl/,
   ],
   ['certificates', ({ certificate }) => (certificate.trouble = 'no file'), /no file/],
-])('%s is told once with its remedy, and that it is over', async (name, begin, remedy) => {
+])('%s is reported once with its remedy, and once when it ends', async (name, begin, remedy) => {
   const all = setUp();
   const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;
   expect(await wrong()).toEqual([]);
@@ -87,7 +87,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   expect(told).toHaveLength(2);
 });
 
-it('does not change its mind at every byte', async () => {
+it('does not flap around a threshold', async () => {
   const { stateMachine, told, wrong, conditions } = setUp();
   for (const used of [79, 80, 79, 76, 81]) {
     stateMachine.store.quotaUsedBytes = used;

@@ -10,15 +10,15 @@ import { every } from '../util/every.ts';
 import type { Warning } from '../util/warning.ts';
 import type { Disk } from './disk-monitor.ts';
 
-/** Something that an operator should see to before it becomes a failure. */
+/** A warning condition that an operator should fix before it becomes a failure. */
 export interface Condition {
   readonly name: string;
   readonly ok: boolean;
-  /** What was seen, and, where it is not well, what to do. */
+  /** The observation and its remedy, or `well`. */
   readonly detail: string;
 }
 
-/** What there is of something, and how much may be used. */
+/** The usage of a resource, and its limit. */
 export interface Share {
   readonly used: number;
   readonly limit: number;
@@ -33,7 +33,7 @@ export interface ConditionsOptions {
   readonly memoryBytes?: number | undefined;
   /** Null while the storage is not open. */
   readonly disk: () => Disk | null;
-  /** The room on the disk, in bytes; null where nobody knows. */
+  /** Free and total disk space, in bytes; null if unknown. */
   readonly space: () => Promise<DiskSpace | null>;
   readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
   readonly onWarning: (warning: Warning) => void;
@@ -43,7 +43,7 @@ export interface ConditionsOptions {
 
 const CHECK_MS = 5_000;
 const DAY_MS = 86_400_000;
-/** Shares that are nearly all; what was told ends only below the second. */
+/** Hysteresis: a condition begins at the first share of a limit, and ends only below the second. */
 const NEARLY = 0.8;
 const ENOUGH_AGAIN = 0.75;
 /** A disk is nearly full with less than a tenth free, or, where that is much, with less than 4 GiB. */
@@ -54,15 +54,17 @@ const LOG_SPACE = 256 * 2 ** 20;
 const SPACE_AGAIN = 1.25;
 const SLOW_SYNC_MS = 100;
 const FAST_AGAIN_MS = 50;
-/** A clock that is set by so much did not just go a little too fast. */
+/** A change this large is a clock step, not drift. */
 const JUMP_MS = 1_000;
 const JUMP_REPORTED_MS = 600_000;
 const CERTIFICATE_DAYS = 21;
 
-/** What one of them looks at: what is wrong, with its remedy, or null. `wasWrong` keeps it from changing its mind all the time. */
+/** Returns the problem with its remedy, or null. `wasWrong` allows hysteresis, which prevents flapping. */
 type ConditionCheck = (wasWrong: boolean) => string | null;
 
-/** Looks after what would end badly if nobody did anything. Each is told once when it begins, and once when it is over. */
+/**
+ * Checks the warning conditions periodically. Each is reported once when it begins, and once when it ends.
+ */
 export class Conditions {
   readonly #options: ConditionsOptions;
   readonly #checks: ReadonlyMap<string, ConditionCheck>;
@@ -101,7 +103,7 @@ export class Conditions {
     this.#cancel();
   }
 
-  /** The answer counts from the next look on. */
+  /** The result is used by the next check. */
   #measureSpace(): void {
     this.#options.space().then(
       (space) => (this.#space = space),

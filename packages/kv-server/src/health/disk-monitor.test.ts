@@ -14,7 +14,7 @@ const FULL: Disk = { isFull: true, syncMs: 2 };
 function lead(others: Readonly<Record<string, unknown>>) {
   const clock = new VirtualClock();
   const fake = new FakeNode(new KvStateMachine(), clock);
-  const candidates: NodeId[] = [];
+  const transferees: NodeId[] = [];
   const peers = ['n2', 'n3'].map((id) => ({
     id: nodeId(id),
     match: fake.status().last,
@@ -24,7 +24,7 @@ function lead(others: Readonly<Record<string, unknown>>) {
   const status = (): NodeStatus => ({ ...fake.status(), peers, voters: ['n1', 'n2', 'n3'].map(nodeId) });
   const node: KvNode = Object.assign(Object.create(fake) as FakeNode, {
     status,
-    transferLeadership: async (to: NodeId) => candidates.push(to) > 0,
+    transferLeadership: async (to: NodeId) => transferees.push(to) > 0,
   });
   let disk = FINE;
   const said: string[] = [];
@@ -49,34 +49,34 @@ function lead(others: Readonly<Record<string, unknown>>) {
     }
   };
   const has = (now: Disk): void => void (disk = now);
-  return { fake, candidates, said, pass, has, watch };
+  return { fake, transferees, said, pass, has, watch };
 }
 
 describe('a leader', () => {
   it('whose disk is full hands over to a node with space', async () => {
-    const { candidates, said, pass, has } = lead({ n2: FULL, n3: FINE });
+    const { transferees, said, pass, has } = lead({ n2: FULL, n3: FINE });
     await pass(10_000);
-    expect(candidates).toEqual([]);
+    expect(transferees).toEqual([]);
     has(FULL);
     await pass(5_000);
-    expect(candidates).toEqual(['n3']);
+    expect(transferees).toEqual(['n3']);
     expect(said).toEqual([expect.stringMatching(/no space .*: transferring leadership to n3$/)]);
   });
 
-  it('stays where nobody has space, or tells, and asks again later', async () => {
+  it('stays if no peer reports free space, and tries again later', async () => {
     const others: Record<string, unknown> = { n2: FULL };
-    const { candidates, said, pass, has } = lead(others);
+    const { transferees, said, pass, has } = lead(others);
     has(FULL);
     await pass(20_000);
-    expect(candidates).toEqual([]);
+    expect(transferees).toEqual([]);
     expect(said).toEqual([expect.stringMatching(/no other node has a better one$/)]);
     others['n3'] = FINE;
     await pass(15_000);
-    expect(candidates).toEqual(['n3']);
+    expect(transferees).toEqual(['n3']);
   });
 
   it('whose disk has been slow for a while hands over to one with a much faster disk', async () => {
-    const { candidates, pass, has } = lead({
+    const { transferees, pass, has } = lead({
       n2: { isFull: false, syncMs: 200 },
       n3: { isFull: false, syncMs: 20 },
     });
@@ -86,12 +86,12 @@ describe('a leader', () => {
     await pass(1_000);
     has({ isFull: false, syncMs: 500 });
     await pass(4_000);
-    expect(candidates).toEqual([]);
+    expect(transferees).toEqual([]);
     await pass(1_000);
-    expect(candidates).toEqual(['n3']);
+    expect(transferees).toEqual(['n3']);
   });
 
-  it('stays where all disks are slow; and who does not lead does nothing', async () => {
+  it('stays where all disks are slow; and a follower does nothing', async () => {
     const slow = { isFull: false, syncMs: 300 };
     const all = lead({ n2: slow, n3: slow });
     all.has(slow);
@@ -100,7 +100,7 @@ describe('a leader', () => {
     follower.fake.role = 'follower';
     follower.has(FULL);
     await follower.pass(10_000);
-    expect([all.candidates, follower.candidates, follower.said]).toEqual([[], [], []]);
+    expect([all.transferees, follower.transferees, follower.said]).toEqual([[], [], []]);
   });
 });
 

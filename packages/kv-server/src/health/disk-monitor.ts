@@ -6,34 +6,34 @@ import type { KvNode } from '../service/kv-node.ts';
 import { every } from '../util/every.ts';
 import type { Warning } from '../util/warning.ts';
 
-/** What a node tells of its disk. */
+/** A node's report on its disk. */
 const disk = z.object({
   /** Whether there is no space, or no descriptor, for more of the log. */
   isFull: z.boolean(),
-  /** How long it takes lately to make a write durable. */
+  /** Recent sync latency. */
   syncMs: z.number().min(0),
 });
 
 export type Disk = Readonly<z.infer<typeof disk>>;
 
-/** Nothing is open yet. */
+/** Reported while the storage is not open. */
 export const UNKNOWN_DISK: Disk = { isFull: true, syncMs: 0 };
 
 const DISK_REQUEST = 'disk';
 const CHECK_MS = 1_000;
-/** A disk is slow that takes so long, and so many times as long as that of another. */
+/** A disk is slow from this sync latency on; a transferee's must be this many times faster. */
 const SLOW_MS = 200;
 const TIMES_SLOWER = 5;
-/** Looks in a row at which it must be slow: a single sync may take long for many reasons. */
+/** Consecutive checks that must find the disk slow: a single sync may take long for many reasons. */
 const SLOW_CHECKS = 5;
-/** So long passes until others are asked again, after one took over or nobody could. */
-const PAUSE_CHECKS = { transferee: 5, nobody: 30 };
+/** Checks to skip before the next attempt, after a transfer and after finding no better node. */
+const PAUSE_CHECKS = { afterTransfer: 5, withoutTransferee: 30 };
 
 export function diskOf(storage: { readonly logStore: LogStore; syncMs?(): number }): Disk {
   return { isFull: storage.logStore.isSpaceLow?.() ?? false, syncMs: storage.syncMs?.() ?? 0 };
 }
 
-/** Lets other nodes ask for the disk of this one. */
+/** Adds the peer request for this node's disk report to the hooks. */
 export function withDiskReport(
   { facts, judge, onObjection, answer }: PeerHooks,
   readDisk: () => Disk,
@@ -57,7 +57,10 @@ export interface DiskMonitorOptions {
   readonly onWarning: (warning: Warning) => void;
 }
 
-/** Makes a leader whose disk is full, or has become slow, hand over to a node that is better off. */
+/**
+ * Transfers leadership to a node with a better disk when the leader's is full or slow, so that one bad disk
+ * does not stall the cluster.
+ */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   readonly #cancel: Cancel;
@@ -80,7 +83,7 @@ export class DiskMonitor {
     this.#slowChecks = own.syncMs >= SLOW_MS ? this.#slowChecks + 1 : 0;
     const isPoor = own.isFull || this.#slowChecks >= SLOW_CHECKS;
     if (!isPoor || this.#pause > 0 || node.status().role !== 'leader') return;
-    this.#pause = PAUSE_CHECKS.nobody;
+    this.#pause = PAUSE_CHECKS.withoutTransferee;
     void this.#handOver(own);
   }
 
@@ -96,7 +99,7 @@ export class DiskMonitor {
       message: `the disk of this leader ${what}: ${then}`,
     });
     if (transferee === null) return;
-    this.#pause = PAUSE_CHECKS.transferee;
+    this.#pause = PAUSE_CHECKS.afterTransfer;
     await node.transferLeadership(transferee);
   }
 
@@ -114,7 +117,7 @@ export class DiskMonitor {
     return best?.id ?? null;
   }
 
-  /** Null where it does not answer, or belongs to a release that does not tell. */
+  /** Null if the peer does not answer, or its release has no disk report. */
   async #requestDisk(id: NodeId): Promise<Disk | null> {
     const { network } = this.#options;
     const address = network.addressOf(id);

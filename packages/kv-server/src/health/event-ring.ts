@@ -1,8 +1,8 @@
 import type { NodeEvent } from '@seaworthy/core';
 
-/** So many are remembered, so that whoever looks too late still sees what happened. */
+/** Events kept, so that a viewer that connects late still sees what happened. */
 const KEPT = 2_000;
-/** They come all the time, or are of no use to people. */
+/** Event types that are too frequent, or of no use to operators. */
 const LEFT_OUT: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>(['progress', 'ignored']);
 
 /** @internal Something that happened on a node; it can be written as JSON. */
@@ -14,12 +14,12 @@ export interface SeenEvent {
   readonly event: NodeEvent;
 }
 
-/** What happened on this node lately. */
+/** A bounded buffer of this node's recent events. */
 export class EventRing {
   #events: SeenEvent[] = [];
   #count = 0;
 
-  /** Numbers something that happened. */
+  /** The next sequence number, shared by events and messages. */
   next(): number {
     return ++this.#count;
   }
@@ -30,13 +30,13 @@ export class EventRing {
     if (this.#events.length >= 2 * KEPT) this.#events = this.#events.slice(-KEPT);
   }
 
-  /** Those after the one of a number, the oldest first. */
+  /** The events after a sequence number, oldest first. */
   after(number: number): readonly SeenEvent[] {
     return this.#events.slice(-KEPT).filter((seen) => seen.number > number);
   }
 }
 
-/** Of an error, JSON would keep nothing. */
+/** Copies an error's name and message, which JSON would drop. */
 function plain(event: NodeEvent): NodeEvent {
   if (!('error' in event)) return event;
   const { name, message } = event.error;

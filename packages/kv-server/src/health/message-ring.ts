@@ -2,22 +2,22 @@ import type { Clock, Message, NodeId, Transport } from '@seaworthy/core';
 
 /** A message that this node sent to another one; it can be written as JSON. */
 export interface SeenMessage {
-  /** Counts together with the events of the node. */
+  /** The sequence number, shared with the node's events. */
   readonly number: number;
   /** Milliseconds since 1970, by the clock of the sender. */
   readonly at: number;
   readonly to: string;
   readonly type: Message['type'];
   readonly term: number;
-  /** Of an answer to somebody who asked for a vote. */
+  /** Only in a response to a vote request. */
   readonly granted?: boolean;
   /** How many entries travel in it. */
   readonly entries?: number;
-  /** It stands for so many of its kind, itself among them. */
+  /** The number of messages of its kind that this sample represents, including itself. */
   readonly of: number;
 }
 
-/** They are few, and all of them are told. */
+/** Election messages are rare, so all of them are recorded. */
 const OF_ELECTIONS: ReadonlySet<Message['type']> = new Set<Message['type']>([
   'pre-vote-request',
   'pre-vote-response',
@@ -30,12 +30,12 @@ export function isOfElection({ type }: Pick<SeenMessage, 'type'>): boolean {
 }
 
 const KEPT = 1_000;
-/** Of all others, one of each kind to each node in so many milliseconds. */
+/** Other messages are sampled: one per type and peer in this interval. */
 const SPACING_MS = 50;
-/** So long after somebody looked, it is thought that somebody still does. */
+/** Sampling continues for this long after the last read. */
 const WATCHED_MS = 3_000;
 
-/** What this node told the others lately. As long as nobody looks, only elections are remembered. */
+/** A bounded buffer of recently sent Raft messages. While no viewer reads it, only elections are recorded. */
 export class MessageRing {
   readonly #clock: Clock;
   readonly #nextNumber: () => number;
@@ -54,7 +54,7 @@ export class MessageRing {
     else if (this.#watchedUntil > 0) this.#sample(to, message);
   }
 
-  /** Those after the one of a number, the oldest first. */
+  /** The messages after a sequence number, oldest first. Turns sampling on. */
   after(number: number): readonly SeenMessage[] {
     this.#watchedUntil = this.#clock.monotonicNow() + WATCHED_MS;
     return this.#messages.slice(-KEPT).filter((seen) => seen.number > number);
@@ -93,7 +93,7 @@ export class MessageRing {
   }
 }
 
-/** The way to the others, with somebody who hears what is sent over it. */
+/** Wraps a transport so that `onSend` sees every message sent. */
 export function tapTransport(
   transport: Transport,
   onSend: (to: NodeId, message: Message) => void,

@@ -11,7 +11,7 @@ import { ETCD_VERSION } from '../version.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { Scrubber } from './scrubber.ts';
 
-/** What the metrics are read from, whenever somebody asks for them. */
+/** The sources that the metrics are read from at each scrape. */
 export interface MetricSources {
   /** Null while the node recovers. */
   readonly status: () => NodeStatus | null;
@@ -27,7 +27,7 @@ export interface MetricSources {
 type AnyRegistry = Registry<RegistryContentType>;
 type Labels = Readonly<Record<string, string>>;
 type Observe = (value: number, labels?: Labels) => void;
-/** Passes on what there is to say now, which may be nothing. */
+/** Reports a metric's current values, which may be none. */
 type Read = (observe: Observe) => void;
 type Kind = 'counter' | 'gauge' | 'summary';
 
@@ -35,7 +35,7 @@ const EVENT_LOOP_RESOLUTION_MS = 20;
 const MS_PER_SECOND = 1000;
 const NS_PER_MS = 1e6;
 
-/** Metrics that cost nothing until they are asked for; docs/reference/metrics.md lists them. */
+/** Metrics that cost nothing until they are scraped; docs/reference/metrics.md lists them. */
 export class Metrics {
   readonly #registry: AnyRegistry = new Registry<RegistryContentType>();
   readonly #loop: IntervalHistogram;
@@ -158,7 +158,7 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
   gauge('request_memory_bytes', 'Memory of open requests', () => service.memory.taken);
   gauge(
     'bulk_share',
-    'Share of the time for bulk work; below 1 while it gives way to light clients',
+    'Share of the time for bulk work; below 1 while it is throttled for light clients',
     () => service.bulkThrottle.share,
   );
   gauge('native_connections', 'Open client WebSockets', () => native.connections);
@@ -176,7 +176,7 @@ function observeService(registry: AnyRegistry, sources: MetricSources): void {
   gauge('watches', 'Open watches', () => service.watching);
 }
 
-/** What alerts and dashboards for etcd look at, by the names that it has there. */
+/** The metrics that etcd's alerts and dashboards use, under etcd's names. */
 function observeAsEtcd(registry: AnyRegistry, { status, monitor, stateMachine }: MetricSources): void {
   add(registry, 'gauge', 'etcd_server_version', 'The release of etcd that clients are told', (observe) =>
     observe(1, { server_version: ETCD_VERSION }),
@@ -198,7 +198,7 @@ function observeAsEtcd(registry: AnyRegistry, { status, monitor, stateMachine }:
     'As seaworthy_quota_used_bytes',
     () => stateMachine.store.quotaUsedBytes,
   );
-  // Alerts divide by it.
+  // Absent instead of 0, because alerts divide by it.
   gauge('server_quota_backend_bytes', 'As seaworthy_quota_bytes; absent without a limit', () => {
     return stateMachine.quotaBytes || undefined;
   });
@@ -220,12 +220,15 @@ function once(read: () => number | undefined): Read {
   };
 }
 
-/** The library's own metrics keep their values; these are asked for them. It needs no more of a metric than this. */
+/**
+ * Registers a metric that is read at scrape time, unlike the library's own. The registry needs only `name`
+ * and `get`.
+ */
 function add(registry: AnyRegistry, type: Kind, name: string, help: string, read: Read): void {
   const get = (): Promise<object> => {
     const values: { value: number; labels: Labels }[] = [];
     read((value, labels = {}) => values.push({ value, labels }));
-    // In OpenMetrics, a counter is called so without the end, which the library adds to each value.
+    // In OpenMetrics a counter's name has no `_total`; the library appends it to each sample.
     const isOpenMetrics = registry.contentType === Registry.OPENMETRICS_CONTENT_TYPE;
     const called = isOpenMetrics && type === 'counter' ? name.replace(/_total$/, '') : name;
     return Promise.resolve({ name: called, help, type, aggregator: 'sum', values });

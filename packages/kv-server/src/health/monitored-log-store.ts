@@ -3,7 +3,7 @@ import type { Clock, Entry, LogIndex, LogPosition, LogStore, LogWrite, StoredLog
 import { tracesIn } from '../machine/entries/traces.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 
-/** A log store that tells how it fares. */
+/** Wraps a log store to measure its write latency and detect stalls. */
 export class MonitoredLogStore implements LogStore {
   readonly #store: LogStore;
   readonly #clock: Clock;
@@ -26,7 +26,7 @@ export class MonitoredLogStore implements LogStore {
     return this.#writes;
   }
 
-  /** The sum of what each of them took, in milliseconds; those that wait together each count. */
+  /** The sum of their latencies, in milliseconds; concurrent writes each count in full. */
   get waitedMs(): number {
     return this.#waitedMs;
   }
@@ -37,7 +37,7 @@ export class MonitoredLogStore implements LogStore {
     return oldest === undefined ? 0 : this.#clock.monotonicNow() - oldest;
   }
 
-  /** Reads what is stored before the node does, which is then given the same. */
+  /** Loads the log before the node starts; the node's `load` then reuses the result. */
   preload(omitThrough: LogIndex): Promise<StoredLog> {
     this.#loaded = this.#store.load(omitThrough);
     return this.#loaded;
@@ -56,7 +56,7 @@ export class MonitoredLogStore implements LogStore {
   append(write: LogWrite): Promise<void> {
     this.#pending.push(this.#clock.monotonicNow());
     const durable = this.#store.append(write);
-    // Whoever asked handles a failure; a write that failed is never durable, so it stays the oldest.
+    // The caller handles a failure. A failed write never becomes durable, so it stays the oldest.
     durable.then(() => this.#onDurable()).catch(() => undefined);
     if (this.#tracer !== null) this.#trace(this.#tracer, write, durable);
     return durable;

@@ -17,7 +17,7 @@ import type { Check, NodeLocation, ServerStatus } from './status.ts';
 /** A write that is not durable after this long means that the disk hangs. */
 const STALLED_MS = 30_000;
 const FULL = 'no disk space or file descriptor for the log';
-/** Work on a digest in one turn of the event loop. */
+/** The time slice for hashing per tick of the event loop. */
 const DIGEST_MS = 2;
 
 export interface NodeMonitorOptions {
@@ -27,7 +27,7 @@ export interface NodeMonitorOptions {
   readonly findUrl: FindUrl;
 }
 
-/** What a server knows about itself: its status, its health, and what it counts. */
+/** A server's own status, health checks and counters. */
 export class NodeMonitor {
   /** Set once the node has recovered. */
   node: (KvNode & Pick<RaftNode<unknown>, 'inspect'>) | null = null;
@@ -37,9 +37,9 @@ export class NodeMonitor {
   disk: () => Disk | null = () => null;
   /** Set while the server runs. */
   conditions: Conditions | null = null;
-  /** Set while what is stored is read again now and then. */
+  /** Set while periodic scrubbing is on. */
   scrubber: Scrubber | null = null;
-  /** Set where the node's place in its cluster is known from its data. */
+  /** Set if membership is kept in the data directory. */
   membership: Pick<Membership, 'isCaughtUp' | 'waitsFor' | 'memberIdentity' | 'requestReport'> | null = null;
   /** Why the node failed and cannot continue. */
   failure: Error | null = null;
@@ -47,16 +47,16 @@ export class NodeMonitor {
   leaderChanges = 0;
   #leader: string | null = null;
   #term = 0;
-  /** Settles with the digest that is being made. */
+  /** Resolves when the digest in progress is done. */
   #digest: Promise<void> = Promise.resolve();
   #nextDigest: Promise<ServerStatus | null> | null = null;
   readonly #options: NodeMonitorOptions;
-  /** For those who look at the cluster. */
+  /** Recent events, for the live page. */
   readonly events = new EventRing();
   readonly messages: MessageRing;
-  /** Open connections of clients. Set once the doors are open. */
+  /** Open client connections. Set once the APIs are open. */
   connections = (): number => 0;
-  /** When this process began, which no other start has. */
+  /** When this process started; distinguishes its restarts. */
   readonly boot: number;
 
   constructor(options: NodeMonitorOptions) {
@@ -84,7 +84,7 @@ export class NodeMonitor {
     };
   }
 
-  /** What keeps a server busy that has no node yet. */
+  /** What the server is doing while it has no Raft node yet. */
   get activity(): string {
     return this.membership?.waitsFor ?? 'is reading its data';
   }
@@ -111,8 +111,8 @@ export class NodeMonitor {
   }
 
   /**
-   * The status with a digest of the state, which is made bit by bit while everything goes on. Those who ask while another is being
-   * made share the next one. Null before the node has recovered.
+   * The status with a digest of the state, which is computed incrementally without blocking. Calls that
+   * arrive during one computation share the next. Null before the node has recovered.
    */
   statusWithHash(scheduler: Scheduler = this.#options.clock): Promise<ServerStatus | null> {
     this.#nextDigest ??= this.#digest.then(async () => {
@@ -149,7 +149,7 @@ export class NodeMonitor {
     const waits = stalledMs === 0 ? 'no write is waiting' : `the oldest write is waiting for ${stalledMs} ms`;
     return [
       { name: 'event-loop', ok: true, detail: 'responding' },
-      // To start again makes no room.
+      // A full disk does not fail liveness: a restart would free no space.
       { name: 'disk', ok: stalledMs < STALLED_MS || this.#isFull, detail: this.#isFull ? FULL : waits },
       { name: 'node', ok: this.failure === null, detail: this.failure?.message ?? 'has not failed' },
     ];

@@ -4,15 +4,15 @@ import type { SeenEvent } from './event-ring.ts';
 import type { SeenMessage } from './message-ring.ts';
 import type { ServerStatus } from './status.ts';
 
-/** @internal A node as it is now, and what happened there since somebody looked last. */
+/** @internal A node's current state, and its events since the previous report. */
 export interface NodeReport {
-  /** Another one after each start. */
+  /** Changes with each restart. */
   readonly boot: number;
   readonly status: ServerStatus;
   readonly learners: readonly string[];
-  /** The log as stretches of one term: where each begins, from the oldest entry that is left. */
+  /** The log as runs of one term, each with its first index, from the oldest entry left. */
   readonly terms: readonly (readonly [first: number, term: number])[];
-  /** How much of its wait for a leader is over, from 0 to 1. */
+  /** The elapsed fraction of its election timeout, from 0 to 1. */
   readonly impatience: number;
   /** Requests since the start. */
   readonly requests: number;
@@ -20,20 +20,21 @@ export interface NodeReport {
   readonly writes?: Readonly<WritesDone>;
   /** Open connections of clients. */
   readonly connections: number;
-  /** Bytes of keys and values, and how many there may be; 0: no limit. */
+  /** Bytes of keys and values. */
   readonly liveBytes: number;
-  /** Absent in a look of an earlier release, whose quota counts `liveBytes`. */
+  /** Absent in a report of an earlier release, whose quota counts `liveBytes`. */
   readonly quotaUsedBytes?: number;
+  /** 0: no limit. */
   readonly quotaBytes: number;
-  /** What somebody should see to. */
+  /** Conditions that need an operator. */
   readonly conditions: readonly Condition[];
   readonly events: readonly SeenEvent[];
   readonly messages: readonly SeenMessage[];
 }
 
-/** @internal A node of the cluster, and how to look at it. */
+/** @internal A node of the cluster, and how to fetch its report. */
 export interface NodeProbe {
   readonly node: string;
-  /** Rejects where it does not answer. */
+  /** Fetches the report; rejects if the node does not answer. */
   readonly look: (since: number) => Promise<NodeReport>;
 }

@@ -20,7 +20,7 @@ class Disk {
     onFailure: (error) => this.log.push(`failed: ${(error as Error).message}`),
   });
 
-  /** Looks that were finished, that failed, and damages. */
+  /** Completed scrubs, failed scrubs, and findings of damage. */
   get counts(): readonly number[] {
     const { finished, failed, damages } = this.scrubber;
     return [finished, failed, damages];
@@ -33,7 +33,7 @@ class Disk {
   }
 
   async *#scrub(): AsyncGenerator<Error> {
-    this.log.push('looked');
+    this.log.push('scrubbed');
     await Promise.resolve();
     if (this.fails !== null) throw this.fails;
     yield* this.damage;
@@ -41,28 +41,28 @@ class Disk {
 }
 
 describe('Scrubber', () => {
-  it('looks now and then, and does nothing where all is well', async () => {
+  it('scrubs periodically, and does nothing where all is well', async () => {
     const disk = new Disk();
     expect(await disk.pass(999)).toEqual([]);
-    expect(await disk.pass(1)).toEqual(['looked']);
-    expect(await disk.pass(1000)).toEqual(['looked']);
+    expect(await disk.pass(1)).toEqual(['scrubbed']);
+    expect(await disk.pass(1000)).toEqual(['scrubbed']);
     expect(disk.counts).toEqual([2, 0, 0]);
   });
 
-  it('tells of all damage, and has it written anew once', async () => {
+  it('reports all damage, and rewrites the data once', async () => {
     const disk = new Disk();
     disk.damage = [new Error('a segment'), new Error('a snapshot')];
-    expect(await disk.pass(1000)).toEqual(['looked', 'a segment', 'a snapshot', 'renewed']);
+    expect(await disk.pass(1000)).toEqual(['scrubbed', 'a segment', 'a snapshot', 'renewed']);
     disk.damage = [];
-    expect(await disk.pass(1000)).toEqual(['looked']);
+    expect(await disk.pass(1000)).toEqual(['scrubbed']);
     expect(disk.counts).toEqual([2, 0, 2]);
   });
 
-  it('goes on when a look fails', async () => {
+  it('goes on when a scrub fails', async () => {
     const disk = new Disk();
     disk.fails = new Error('no more files');
-    expect(await disk.pass(1000)).toEqual(['looked', 'failed: no more files']);
-    expect(await disk.pass(1000)).toEqual(['looked', 'failed: no more files']);
+    expect(await disk.pass(1000)).toEqual(['scrubbed', 'failed: no more files']);
+    expect(await disk.pass(1000)).toEqual(['scrubbed', 'failed: no more files']);
     expect(disk.counts).toEqual([0, 2, 0]);
   });
 

@@ -3,18 +3,21 @@ import type { Cancel, Clock } from '@seaworthy/core';
 /** What a scrubber reads, and what it does about what it finds. */
 export interface ScrubberOptions {
   readonly clock: Clock;
-  /** Milliseconds from the end of one look to the next. */
+  /** Milliseconds from the end of one scrub to the start of the next. */
   readonly everyMs: number;
   /** Reads everything that is stored and yields what is wrong with it. */
   readonly scrub: () => AsyncIterable<Error>;
   readonly onDamage: (error: Error) => void;
-  /** Writes anew what the process still has in memory; comes after a look that found something. */
+  /** Rewrites the data from memory; called after a scrub that found damage. */
   readonly renew: () => Promise<void>;
-  /** A look, or the renewal, could not be carried out. */
+  /** Called when a scrub or the rewrite fails. */
   readonly onFailure: (error: unknown) => void;
 }
 
-/** Reads all that a node has stored now and then, so that damage shows while peers and memory still have what it was. */
+/**
+ * Scrubbing: periodically verifies all stored data, so that latent damage is found while peers and memory
+ * still have a good copy.
+ */
 export class Scrubber {
   readonly #options: ScrubberOptions;
   #cancel: Cancel = () => undefined;
@@ -28,17 +31,17 @@ export class Scrubber {
     this.#wait();
   }
 
-  /** Looks at everything that came to their end. */
+  /** Completed scrubs. */
   get finished(): number {
     return this.#finished;
   }
 
-  /** Looks, or renewals, that could not be carried out. */
+  /** Scrubs or rewrites that failed. */
   get failed(): number {
     return this.#failed;
   }
 
-  /** Things that were found damaged, each as often as it was found. */
+  /** Findings of damage; the same damage counts once per scrub. */
   get damages(): number {
     return this.#damages;
   }

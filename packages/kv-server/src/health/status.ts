@@ -51,11 +51,11 @@ export type ServerStatus = Readonly<z.infer<typeof statusAnswer>>;
 export interface Check {
   readonly name: string;
   readonly ok: boolean;
-  /** What was seen, for people. */
+  /** The observation, in words. */
   readonly detail: string;
 }
 
-/** Which server answers, as every answer says. */
+/** The identity of the answering server, which every response carries. */
 export interface NodeLocation {
   readonly node: string;
   readonly cluster: string;

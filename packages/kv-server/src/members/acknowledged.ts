@@ -1,13 +1,13 @@
 import type { NodeId, NodeInspection } from '@seaworthy/core';
 
-/** How far a node had come: its term, and the last entry of its log. */
+/** A node's term and the last entry of its log. */
 export interface LogState {
   readonly term: number;
   readonly lastIndex: number;
   readonly lastTerm: number;
 }
 
-/** What a peer has acknowledged to this node as its leader; undefined for nothing. */
+/** The log state that a peer has acknowledged to this node as its leader; undefined if none. */
 export function acknowledgedBy(peer: NodeId, node: NodeInspection | undefined): LogState | undefined {
   const match = node?.view.peers.find(({ id }) => id === peer)?.match;
   if (node === undefined || match === undefined || match === 0) return undefined;
@@ -15,8 +15,9 @@ export function acknowledgedBy(peer: NodeId, node: NodeInspection | undefined): 
 }
 
 /**
- * Whether a node that starts lacks what it acknowledged. The length of its log does not tell: an old copy may end with entries that
- * were replaced since, and the leader's next heartbeat would commit those. In a later term, another leader may have cut the log.
+ * Whether a starting node has lost entries that it acknowledged. The log's length alone does not show that:
+ * an old copy may end with entries that were replaced since, and the leader's next heartbeat would commit
+ * those. In a later term, another leader may have truncated the log legitimately.
  */
 export function lacks(own: LogState | undefined, acknowledged: LogState | undefined): boolean {
   if (own === undefined || acknowledged === undefined) return false;
@@ -24,7 +25,7 @@ export function lacks(own: LogState | undefined, acknowledged: LogState | undefi
   return own.lastIndex < acknowledged.lastIndex || own.lastTerm < acknowledged.lastTerm;
 }
 
-/** As a node tells it to its peers. */
+/** The form in which a node sends its log state to peers. */
 export function formatLogState({ term, lastIndex, lastTerm }: LogState): string {
   return `${term} ${lastTerm}/${lastIndex}`;
 }
@@ -35,7 +36,7 @@ export function parseLogState(text = ''): LogState | undefined {
   return { term: Number(found[1]), lastTerm: Number(found[2]), lastIndex: Number(found[3]) };
 }
 
-/** Up to where a peer is known to have had what is committed; only a leader knows. */
+/** The highest committed index that a peer is known to have stored; only a leader knows it. */
 export function committedOn(peer: NodeId, node: NodeInspection | undefined): number {
   return Math.min(acknowledgedBy(peer, node)?.lastIndex ?? 0, node?.view.commit ?? 0);
 }

@@ -12,24 +12,24 @@ import {
   type PeerInfo,
 } from './peer-requests.ts';
 
-const RANDOM_ID = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
+const idOf = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
 
 /** Nodes by their addresses, which are their names with a port. */
-class Neighbourhood {
+class FakeNetwork {
   readonly clock = new VirtualClock();
   readonly random = new SeededRandom(1);
-  readonly searches = new Map<string, Bootstrap>();
-  readonly candidates = new Map<string, MemberIdentity | null>();
+  readonly bootstraps = new Map<string, Bootstrap>();
+  readonly identities = new Map<string, MemberIdentity | null>();
   readonly errors = new Map<string, unknown>();
   readonly said: string[] = [];
-  /** Answers of nodes that do not search. */
+  /** Answers of nodes that are not bootstrapping. */
   readonly others = new Map<string, (request: PeerRequest) => unknown>();
   readonly down = new Set<string>();
 
   begin(name: string, party: BootstrapMode): void {
     const bootstrap = new Bootstrap({
       name,
-      directoryId: RANDOM_ID(name),
+      directoryId: idOf(name),
       address: () => `${name}:1`,
       mode: party,
       send: (address, request) => this.#send(address, request),
@@ -37,9 +37,9 @@ class Neighbourhood {
       random: this.random,
       onWaiting: (what) => this.said.push(`${name} ${what}`),
     });
-    this.searches.set(`${name}:1`, bootstrap);
+    this.bootstraps.set(`${name}:1`, bootstrap);
     bootstrap.run().then(
-      (place) => this.candidates.set(name, place),
+      (place) => this.identities.set(name, place),
       (error: unknown) => this.errors.set(name, error),
     );
   }
@@ -47,7 +47,7 @@ class Neighbourhood {
   async #send(address: string, request: PeerRequest): Promise<unknown> {
     await Promise.resolve();
     const name = address.split(':')[0] ?? '';
-    const bootstrap = this.searches.get(address);
+    const bootstrap = this.bootstraps.get(address);
     if (this.down.has(name)) throw new Error('refused');
     const answer = this.others.get(name);
     if (answer !== undefined) return answer(parsePeerRequest(request));
@@ -56,10 +56,10 @@ class Neighbourhood {
   }
 
   who(name: string, bootstrap: Bootstrap): PeerInfo {
-    const place = this.candidates.get(name) ?? null;
+    const place = this.identities.get(name) ?? null;
     return {
       name: name as PeerInfo['name'],
-      life: RANDOM_ID(name),
+      life: idOf(name),
       release: '0',
       address: `${name}:1`,
       place: place && { ...place, id: place.id },
@@ -70,7 +70,7 @@ class Neighbourhood {
     };
   }
 
-  /** Lets everybody ask a few times. */
+  /** Runs a few bootstrap rounds on every node. */
   async pass(rounds = 6): Promise<void> {
     for (let round = 0; round < rounds; round++) {
       for (let turn = 0; turn < 50; turn++) await Promise.resolve();
@@ -86,10 +86,10 @@ const list = (...names: string[]): BootstrapMode => ({
 
 const withData = (name: string, removed: boolean): object => ({
   name,
-  life: RANDOM_ID(name),
+  life: idOf(name),
   release: '0',
   address: `${name}:1`,
-  place: { id: name, identity: RANDOM_ID('cluster'), founders: {}, removed },
+  place: { id: name, identity: idOf('cluster'), founders: {}, removed },
   party: null,
   sees: {},
   members: null,
@@ -98,25 +98,25 @@ const withData = (name: string, removed: boolean): object => ({
 
 describe('nodes without data', () => {
   it('begin a cluster once all of their list are there, and agree on it', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     here.begin('b', list('a', 'b', 'c'));
     await here.pass();
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.candidates.size, 'a majority is not enough: the third could have data').toBe(0);
+    expect(here.identities.size, 'a majority is not enough: the third could have data').toBe(0);
     expect(here.said.at(-1)).toMatch(
       /waits for all initial members \(a, b, c\).*a:1 does not respond: refused/,
     );
     here.begin('a', list('a', 'b', 'c'));
     await here.pass();
-    const candidates = ['a', 'b', 'c'].map((name) => here.candidates.get(name));
-    expect(candidates).toMatchObject([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
-    expect(new Set(candidates.map((place) => place?.identity)).size).toBe(1);
-    expect(candidates[0]?.founders).toEqual({ a: RANDOM_ID('a'), b: RANDOM_ID('b'), c: RANDOM_ID('c') });
+    const identities = ['a', 'b', 'c'].map((name) => here.identities.get(name));
+    expect(identities).toMatchObject([{ id: 'a' }, { id: 'b' }, { id: 'c' }]);
+    expect(new Set(identities.map((place) => place?.identity)).size).toBe(1);
+    expect(identities[0]?.founders).toEqual({ a: idOf('a'), b: idOf('b'), c: idOf('c') });
   });
 
-  it('take over the birth from any who knows of it, when the one that decided is gone', async () => {
-    const here = new Neighbourhood();
+  it('learn the new cluster from any founder when the deciding one is gone', async () => {
+    const here = new FakeNetwork();
     for (const name of ['a', 'b']) here.begin(name, list('a', 'b', 'c'));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass(1);
@@ -125,38 +125,38 @@ describe('nodes without data', () => {
     here.down.clear();
     here.down.add('a');
     await here.pass();
-    expect(here.candidates.get('c')?.identity).toBe(here.candidates.get('b')?.identity);
+    expect(here.identities.get('c')?.identity).toBe(here.identities.get('b')?.identity);
   });
 
   it('do not begin one with lists that differ, and say which', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     here.begin('a', list('a', 'b'));
     here.begin('b', list('a', 'b', 'c'));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said.some((line) => /a, b, c there, a, b here/.test(line))).toBe(true);
   });
 
   it('begin one without names when as many as expected see each other', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     let found = ['a:1', 'b:1'];
     const party: BootstrapMode = { kind: 'expected', count: 3, find: () => Promise.resolve(found) };
     for (const name of ['a', 'b', 'c']) here.begin(name, party);
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     found = ['a:1', 'b:1', 'c:1'];
     await here.pass(10);
-    expect([...here.candidates.keys()].sort()).toEqual(['a', 'b', 'c']);
-    expect(here.candidates.get('a')?.addresses).toEqual({ a: 'a:1', b: 'b:1', c: 'c:1' });
+    expect([...here.identities.keys()].sort()).toEqual(['a', 'b', 'c']);
+    expect(here.identities.get('a')?.addresses).toEqual({ a: 'a:1', b: 'b:1', c: 'c:1' });
   });
 
   it('begin none beside a removed member on their list', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     here.others.set('b', () => ({ ...withData('b', true), party: ['a', 'b'] }));
     here.begin('a', list('a', 'b'));
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/b at b:1 has data of a cluster that removed it/);
   });
 });
@@ -170,20 +170,20 @@ describe('nodes without data under one name', () => {
   });
 
   it('begin exactly one cluster when more answer than were expected', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     for (const name of FIVE)
       here.begin(
         name,
         expecting(3, () => FIVE),
       );
     await here.pass();
-    const candidates = FIVE.map((name) => here.candidates.get(name));
-    expect(candidates).toMatchObject(FIVE.map((id) => ({ id, names: FIVE })));
-    expect(new Set(candidates.map((place) => place?.identity)).size).toBe(1);
+    const identities = FIVE.map((name) => here.identities.get(name));
+    expect(identities).toMatchObject(FIVE.map((id) => ({ id, names: FIVE })));
+    expect(new Set(identities.map((place) => place?.identity)).size).toBe(1);
   });
 
   it('begin none while an address is silent, and one when it has left the name', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     let names = ['a', 'b', 'c', 'd'];
     for (const name of ['a', 'b', 'c'])
       here.begin(
@@ -191,15 +191,15 @@ describe('nodes without data under one name', () => {
         expecting(3, () => names),
       );
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/d:1 does not respond: refused.*remove its address from the name/);
     names = ['a', 'b', 'c'];
     await here.pass();
-    expect(here.candidates.size).toBe(3);
+    expect(here.identities.size).toBe(3);
   });
 
   it('begin none while others still read their data', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     for (const name of ['d', 'e'])
       here.others.set(name, () => encodeRefusal('no_leader', `${name} is still reading its data`));
     for (const name of ['a', 'b', 'c'])
@@ -208,12 +208,12 @@ describe('nodes without data under one name', () => {
         expecting(3, () => FIVE),
       );
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/d:1 is not ready: d is still reading its data/);
   });
 
   it('begin none when only one of them knows of the silent address', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     for (const name of ['a', 'b'])
       here.begin(
         name,
@@ -224,11 +224,11 @@ describe('nodes without data under one name', () => {
       expecting(3, () => FIVE),
     );
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
   });
 
   it('begin none after they have met a member, even if its address leaves the name', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     let names = ['a', 'b', 'c', 'd'];
     here.others.set('d', ({ ask: kind }) =>
       kind === 'who' ? withData('d', false) : encodeRefusal('no_leader', 'no leader'),
@@ -241,20 +241,20 @@ describe('nodes without data under one name', () => {
     await here.pass();
     names = ['a', 'b', 'c'];
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said.at(-1)).toMatch(/cluster of d at d:1.*restart this node/);
   });
 
   it('begin none while the name cannot be resolved, and say so once', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     here.begin('a', { kind: 'expected', count: 1, find: () => Promise.reject(new Error('EAI_AGAIN')) });
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said).toEqual(['a waits because the DNS lookup of the other nodes failed: EAI_AGAIN']);
   });
 
   it('begin none when they expect different numbers, and say which', async () => {
-    const here = new Neighbourhood();
+    const here = new FakeNetwork();
     here.begin(
       'a',
       expecting(1, () => ['a', 'b']),
@@ -264,7 +264,7 @@ describe('nodes without data under one name', () => {
       expecting(2, () => ['a', 'b']),
     );
     await here.pass();
-    expect(here.candidates.size).toBe(0);
+    expect(here.identities.size).toBe(0);
     expect(here.said.join()).toContain('2 nodes there, 1 node here');
   });
 });
@@ -272,7 +272,7 @@ describe('nodes without data under one name', () => {
 describe('a node without data that finds a cluster', () => {
   const admission: Admission = {
     id: 'c..12345678' as Admission['id'],
-    identity: RANDOM_ID('cluster'),
+    identity: idOf('cluster'),
     index: 7,
     addresses: { a: 'a:1' },
     names: ['a', 'b', 'c'],
@@ -282,13 +282,13 @@ describe('a node without data that finds a cluster', () => {
     request.ask === 'who'
       ? {
           name: 'a',
-          life: RANDOM_ID('a'),
+          life: idOf('a'),
           release: '0',
           address: 'a:1',
           place: {
             id: 'a',
-            identity: RANDOM_ID('cluster'),
-            founders: { a: RANDOM_ID('a'), c: life },
+            identity: idOf('cluster'),
+            founders: { a: idOf('a'), c: life },
             removed: false,
           },
           party: null,
@@ -298,38 +298,38 @@ describe('a node without data that finds a cluster', () => {
         }
       : admission;
 
-  it('is one of those that it began with if it had no data then either', async () => {
-    const here = new Neighbourhood();
-    here.others.set('a', member(RANDOM_ID('c'), ['a', 'b', 'c']));
+  it('is one of its founders if it had no data then either', async () => {
+    const here = new FakeNetwork();
+    here.others.set('a', member(idOf('c'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.candidates.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: RANDOM_ID('c') } });
+    expect(here.identities.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: idOf('c') } });
   });
 
   it('comes back under a new id if its disk was emptied', async () => {
-    const here = new Neighbourhood();
-    here.others.set('a', member(RANDOM_ID('what c was'), ['a', 'b', 'c']));
+    const here = new FakeNetwork();
+    here.others.set('a', member(idOf('what c was'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
     await here.pass();
-    expect(here.candidates.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
+    expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
   });
 
-  it('does not take a newcomer that knows nobody yet for a cluster without it', async () => {
-    const here = new Neighbourhood();
-    const place = { id: 'a..12345678', identity: RANDOM_ID('cluster'), founders: {}, removed: false };
+  it('does not take a newcomer that knows no members yet for a cluster without it', async () => {
+    const here = new FakeNetwork();
+    const place = { id: 'a..12345678', identity: idOf('cluster'), founders: {}, removed: false };
     here.others.set('a', () => ({ ...(member('', [])({ ask: 'who' }) as object), place, members: null }));
     here.begin('c', list('a', 'c'));
     await here.pass();
     expect(here.errors.get('c')).toBeUndefined();
     expect(here.said.at(-1)).toContain('waits for a member that knows the others: a');
-    here.others.set('a', member(RANDOM_ID('what c was'), ['a', 'c']));
+    here.others.set('a', member(idOf('what c was'), ['a', 'c']));
     await here.pass();
-    expect(here.candidates.get('c')).toMatchObject({ id: 'c..12345678' });
+    expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678' });
   });
 
   it('does not enter by a list that the cluster does not know, and says how it can', async () => {
-    const here = new Neighbourhood();
-    here.others.set('a', member(RANDOM_ID('x'), ['a']));
+    const here = new FakeNetwork();
+    here.others.set('a', member(idOf('x'), ['a']));
     here.begin('d', list('a', 'd'));
     await here.pass();
     expect(here.errors.get('d')).toBeInstanceOf(MembershipError);

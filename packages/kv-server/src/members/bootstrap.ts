@@ -12,20 +12,23 @@ import {
   type PeerInfo,
 } from './peer-requests.ts';
 
-/** With whom a node without data looks for its place. */
+/** How a node without data finds or forms its cluster. */
 export type BootstrapMode =
-  /** All that shall begin the cluster, by their names, this node among them. */
+  /** A static list of all founders by name, including this node. */
   | { readonly kind: 'listed'; readonly members: ReadonlyMap<string, string> }
-  /** All nodes that are found, at addresses that may change, begin it once they are at least `count`. */
+  /**
+   * Discovery: all nodes found, at addresses that may change, form the cluster once there are at least
+   * `count`.
+   */
   | { readonly kind: 'expected'; readonly count: number; readonly find: () => Promise<readonly string[]> }
-  /** The cluster is there; it is reached at one of these addresses. */
+  /** The cluster exists, and is reached at one of these addresses. */
   | {
       readonly kind: 'joining';
       readonly addresses: readonly string[];
       readonly role: 'voter' | 'learner';
       readonly replaces: string | null;
     }
-  /** Somebody will say where to. */
+  /** The node waits for a leader's invitation. */
   | { readonly kind: 'invited' };
 
 export interface BootstrapOptions {
@@ -37,7 +40,7 @@ export interface BootstrapOptions {
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Hears what the node waits for, once for each thing. */
+  /** Called with the reason whenever the node begins to wait for something else. */
   readonly onWaiting: (what: string) => void;
 }
 
@@ -53,25 +56,26 @@ interface Unreachable {
 }
 
 const PAUSE_MS = 250;
-/** Where all the others answer, it is a matter of moments. */
+/** The pause between rounds when all other nodes respond, so that agreement is near. */
 const SHORT_PAUSE_MS = 50;
-/** A leader asks back, and waits until the change has committed. */
+/** Long, because the leader calls the node back and waits until the change has committed. */
 const ADMISSION_MS = 15_000;
 const VOTER = 'voter';
 
 /**
- * Looks for the place of a node that has no data. A cluster is born only when all nodes that shall begin it were seen without
- * data, for whoever has some could tell of a cluster that exists; then the one with the smallest name decides, and the others
- * take over what it decided. Where a cluster exists, the node asks to be taken in.
+ * Cluster bootstrap for a node without data. To prevent split brain, a new cluster is formed only when every
+ * founder has been seen without data, since a node with data may belong to an existing cluster. The founder
+ * with the smallest name then decides, and the others adopt its decision. If a cluster exists, the node
+ * requests admission.
  */
 export class Bootstrap {
   readonly #options: BootstrapOptions;
   #mode: BootstrapMode;
-  /** The nodes without data with which this node would begin a cluster, by their names. */
+  /** The directory ids, by name, of the empty nodes with which this node would form a cluster. */
   #sees: Readonly<Record<string, string>>;
   /** The member of an existing cluster that this node met last. */
   #metMember: Responder | null = null;
-  #said = '';
+  #waitReason = '';
   #stopped = false;
   #pauseMs = PAUSE_MS;
   #wake: () => void = () => undefined;
@@ -82,7 +86,7 @@ export class Bootstrap {
     this.#sees = { [options.name]: options.directoryId };
   }
 
-  /** What it waits for, as it is told to others. */
+  /** The founders that this node expects, as reported to peers: their names or their number. */
   get party(): PeerInfo['party'] {
     const mode = this.#mode;
     if (mode.kind === 'listed') return [...mode.members.keys()].sort();
@@ -90,14 +94,14 @@ export class Bootstrap {
   }
 
   get waitsFor(): string | null {
-    return this.#said === '' ? null : this.#said;
+    return this.#waitReason === '' ? null : this.#waitReason;
   }
 
   get sees(): Readonly<Record<string, string>> {
     return this.#sees;
   }
 
-  /** Somebody says where to join. */
+  /** Switches to joining the cluster that sent an invitation. */
   invite(mode: Extract<BootstrapMode, { kind: 'joining' }>): void {
     this.#mode = mode;
     this.#wake();
@@ -108,7 +112,10 @@ export class Bootstrap {
     this.#wake();
   }
 
-  /** Resolves with the place, or with null when it was stopped. Fails with a {@link MembershipError} that names the way out. */
+  /**
+   * Resolves with the node's identity, or null if stopped. Rejects with a {@link MembershipError} that names
+   * the remedy.
+   */
   async run(): Promise<MemberIdentity | null> {
     while (!this.#stopped) {
       const memberIdentity = await this.#round();
@@ -132,7 +139,8 @@ export class Bootstrap {
     const settled = others.filter(({ who }) => who.place?.removed === false);
     this.#metMember = settled[0] ?? this.#metMember;
     const doubt = this.#whyDataMayExist(others, silent);
-    // The node that decides may get other addresses from DNS, so it must not count on a node that is in doubt.
+    // The deciding node may get other addresses from DNS. A node in doubt reports no peers, so that it is not
+    // counted.
     this.#sees = directoryIdsOf(this.#options, doubt === null ? others : []);
     this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
     if (settled.length > 0) return await this.#enter(settled);
@@ -149,7 +157,9 @@ export class Bootstrap {
     }
   }
 
-  /** What keeps this node from beginning a cluster because one may exist, with the remedy; null if nothing does. */
+  /**
+   * Why a cluster may already exist, so that this node must not form one, with the remedy; otherwise null.
+   */
   #whyDataMayExist(others: readonly Responder[], silent: readonly Unreachable[]): string | null {
     const { kind } = this.#mode;
     if (kind === 'joining' || kind === 'invited') return null;
@@ -160,7 +170,7 @@ export class Bootstrap {
         'Start this node with --join and a member of that cluster; or, for a new cluster, empty the directory of that node'
       );
     if (kind === 'listed') return null;
-    // An address leaves the name while its node is moved to another machine, and the data are still there.
+    // An address drops out of DNS while its node moves to another machine, but the data still exist.
     if (this.#metMember !== null)
       return (
         `waits for the cluster of ${this.#metMember.who.name} at ${this.#metMember.address}, of which no member answers now. ` +
@@ -174,7 +184,7 @@ export class Bootstrap {
     return null;
   }
 
-  /** Null where the lookup failed: this node cannot tell then who else there is. */
+  /** The addresses to probe; null if the DNS lookup failed, so that the other nodes are unknown. */
   async #addresses(): Promise<readonly string[] | null> {
     const mode = this.#mode;
     switch (mode.kind) {
@@ -208,7 +218,7 @@ export class Bootstrap {
     }
   }
 
-  /** Begins a cluster with everybody on the list, once all of them were seen without data. */
+  /** Forms a cluster of all listed nodes, once each has been seen without data. */
   #beginListed(
     members: ReadonlyMap<string, string>,
     others: readonly Responder[],
@@ -234,8 +244,8 @@ export class Bootstrap {
   }
 
   /**
-   * Begins a cluster with all that were found, once they are at least as many as expected and all see the same ones. Nodes
-   * beyond `count` are founders too: left out, they could be enough to begin a second cluster.
+   * Forms a cluster of all discovered nodes, once there are at least `count` and all see the same set. Nodes
+   * beyond `count` are founders too: left out, they could be enough to form a second cluster.
    */
   #beginExpected(
     count: number,
@@ -259,7 +269,7 @@ export class Bootstrap {
       return this.#wait(
         `${found}; not all of them have found each other yet; if this lasts, their logs say what they wait for`,
       );
-    // A node finds its own address among them, as the others have it.
+    // Prefer this node's address from DNS, which is the one that the other nodes use.
     const own = met.find(({ who }) => who.life === this.#options.directoryId)?.address;
     const addresses = new Map([[this.#options.name, own ?? this.#options.address()]]);
     for (const { who, address } of others) addresses.set(who.name, address);
@@ -295,7 +305,9 @@ export class Bootstrap {
     };
   }
 
-  /** Takes the place among those who began the cluster, or asks to be taken in. */
+  /**
+   * Adopts the existing cluster's identity if this node is one of its founders; otherwise requests admission.
+   */
   async #enter(settled: readonly Responder[]): Promise<MemberIdentity | null> {
     const { name, directoryId } = this.#options;
     const identities = new Set(settled.map(({ who }) => who.place?.identity));
@@ -384,8 +396,8 @@ export class Bootstrap {
   }
 
   #wait(what: string): null {
-    if (what !== this.#said) this.#options.onWaiting(what);
-    this.#said = what;
+    if (what !== this.#waitReason) this.#options.onWaiting(what);
+    this.#waitReason = what;
     return null;
   }
 
@@ -401,15 +413,18 @@ export class Bootstrap {
   }
 }
 
-/** Refusals that no waiting helps against. */
+/** Refusals that a retry cannot fix. */
 const FINAL: ReadonlySet<string> = new Set(['not_joinable', 'member_not_found', 'invalid_request']);
 
 function directoryIdsOf(
   { name, directoryId }: BootstrapOptions,
   others: readonly Responder[],
 ): Readonly<Record<string, string>> {
-  const unborn = others.filter(({ who }) => who.place === null);
-  return Object.fromEntries([...unborn.map(({ who }) => [who.name, who.life] as const), [name, directoryId]]);
+  const withoutData = others.filter(({ who }) => who.place === null);
+  return Object.fromEntries([
+    ...withoutData.map(({ who }) => [who.name, who.life] as const),
+    [name, directoryId],
+  ]);
 }
 
 function sorted(directoryIds: Readonly<Record<string, string>>): string {

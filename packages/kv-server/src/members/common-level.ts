@@ -5,13 +5,13 @@ import { roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import { factsFrom, levelOf } from './peers.ts';
 
-/** The feature level that all members know, as far as they have said. */
+/** The highest feature level that all members have reported. */
 export function commonLevel(
   node: Pick<RaftNode<unknown>, 'id' | 'status'> | null,
   transport: Transport | null,
 ): number {
   if (node === null || transport === null) return 1;
-  // Whoever has not been started is looked at when it comes.
+  // The level of an unstarted member is checked when its node connects.
   const others = membersOf(node.status().configuration).filter(
     (id) => id !== node.id && roleOfUnstarted(id) === null,
   );

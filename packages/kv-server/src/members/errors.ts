@@ -1,13 +1,14 @@
 /**
- * Why a change of the members, or a node's way into a cluster, was refused.
+ * Why a membership change, or a node's attempt to join, was refused.
  *
  * - `member_not_found`: no member has this id or name.
- * - `quorum_at_risk`: too few of the voters that would be left answer.
- * - `change_in_progress`: another change is not over; it can be asked for again.
- * - `node_unreachable`: nobody answers at the address.
- * - `not_joinable`: that node cannot be added: it has data, belongs elsewhere, or is a member already.
- * - `no_leader`: nobody leads at the moment; nothing was done, and it can be asked for again.
- * - `outcome_unknown`: it may have been done, or may still be; the list of members will tell.
+ * - `quorum_at_risk`: too few of the remaining voters respond.
+ * - `change_in_progress`: another change has not finished; safe to retry.
+ * - `node_unreachable`: no node responds at the address.
+ * - `not_joinable`: that node cannot be added: it has data, belongs to another cluster, or is a member
+ *   already.
+ * - `no_leader`: there is no leader at the moment; nothing was done, and it is safe to retry.
+ * - `outcome_unknown`: the change may have been made, or may still be; check the list of members.
  * - `invalid_request`: the request itself is wrong.
  */
 export const CHANGE_REFUSALS = [
@@ -24,17 +25,17 @@ export const CHANGE_REFUSALS = [
 export type ChangeRefusal = (typeof CHANGE_REFUSALS)[number];
 
 /**
- * Why a node cannot take its place: what its directory holds and what it was asked to do, or what the others know, do not go
- * together. The message names the way out.
+ * Why a node refuses to run: its data directory conflicts with its flags or with what its peers know. The
+ * message names the remedy.
  *
  * - `contradiction`: flags name members that the data do not know.
  * - `removed`: the cluster has removed this node.
- * - `outdated`: the others saw a later state of this node than its directory holds.
+ * - `outdated`: peers have seen a later state of this node than its directory holds.
  * - `born_apart`: the nodes that it is to join belong to different clusters.
  */
 export type StartRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart';
 
-/** What `@seaworthy/kv-server` says about members; switch on `code`. */
+/** A membership error of `@seaworthy/kv-server`; switch on `code`. */
 export class MembershipError extends Error {
   override readonly name = 'MembershipError';
   readonly code: ChangeRefusal | StartRefusal;
@@ -45,7 +46,7 @@ export class MembershipError extends Error {
   }
 }
 
-/** How others are told of an error: to them, a node that cannot take its place cannot be added. */
+/** The code to report to peers and clients: for them, a node that refuses to run is `not_joinable`. */
 export function refusalCode({ code }: MembershipError): ChangeRefusal {
   switch (code) {
     case 'contradiction':

@@ -18,7 +18,7 @@ function after(count: number, incarnations: IncarnationHistory = NO_STARTS, from
   return now;
 }
 
-describe('a lineage', () => {
+describe('an incarnation history', () => {
   it('shows whether data descend from those that were seen', () => {
     const seen = latestIncarnation(after(5));
     expect(descends(after(5), seen), 'the same start').toBe(true);
@@ -28,13 +28,13 @@ describe('a lineage', () => {
     expect(descends(after(1, after(4), 100), seen), 'a copy that started as often').toBe(false);
   });
 
-  it('lets in who was away for longer than is remembered', () => {
+  it('accepts a node that was last seen before the history begins', () => {
     expect(descends(after(33), latestIncarnation(after(1)))).toBe(true);
     expect(descends(after(32), latestIncarnation(after(1)))).toBe(true);
     expect(descends(after(32, NO_STARTS, 100), latestIncarnation(after(1))), 'as far as it is').toBe(false);
   });
 
-  it('is told as text', () => {
+  it('round-trips as text', () => {
     for (const incarnations of [after(1), after(3), after(40)])
       expect(parseIncarnations(formatIncarnations(incarnations))).toEqual(incarnations);
     for (const text of [

@@ -1,22 +1,23 @@
 /**
- * The starts of a node, the newest last. Each is drawn by chance, and durable before anybody hears of it. So whoever saw one
- * start of a node can tell whether the data that the node has now descend from it: an old copy of the directory that was put
- * back does not know that start, and of two processes on copies of one directory, neither knows the other's.
+ * A node's incarnations (starts), newest last; detects a rolled-back or cloned data directory. Each has a
+ * random id that is durable before any peer learns it. A peer that saw one incarnation can therefore check
+ * that the node's current data descend from it: a restored old copy lacks that incarnation, and two processes
+ * on copies of one directory lack each other's.
  */
 export interface IncarnationHistory {
-  /** How many there have been. */
+  /** The total number of starts. */
   readonly count: number;
-  /** The last of them. */
+  /** The ids of the most recent starts. */
   readonly recent: readonly string[];
 }
 
-/** The newest start that was seen of another node, and how many there had been. */
+/** One start of a peer: its ordinal number and its random id. */
 export interface Incarnation {
   readonly count: number;
   readonly start: string;
 }
 
-/** So many are remembered: whoever missed more of them in a row cannot tell any more, and lets the node in. */
+/** The history's length. A peer that missed more starts in a row cannot check the node, and accepts it. */
 const REMEMBERED = 32;
 
 export const NO_STARTS: IncarnationHistory = { count: 0, recent: [] };
@@ -25,10 +26,10 @@ export function begin({ count, recent }: IncarnationHistory, start: string): Inc
   return { count: count + 1, recent: [...recent, start].slice(-REMEMBERED) };
 }
 
-/** Whether data with this lineage descend from those of which `seen` was a start. */
+/** Whether data with this history descend from the incarnation `seen`. */
 export function descends({ count, recent }: IncarnationHistory, seen: Incarnation): boolean {
   const index = recent.length - 1 - (count - seen.count);
-  // It began longer ago than is remembered.
+  // `seen` is older than the history reaches.
   if (index < 0 && count > seen.count) return true;
   return recent[index] === seen.start;
 }
@@ -39,12 +40,12 @@ export function latestIncarnation({ count, recent }: IncarnationHistory): Incarn
 
 const TEXT = /^([1-9]\d{0,14}):((?:[0-9a-f]{8},){0,31}[0-9a-f]{8})$/;
 
-/** As a node tells its lineage to its peers. */
+/** The form in which a node sends its history to peers. */
 export function formatIncarnations({ count, recent }: IncarnationHistory): string {
   return `${count}:${recent.join(',')}`;
 }
 
-/** Reads what a peer tells; null if it is no lineage. */
+/** Parses a peer's history; null if it is malformed. */
 export function parseIncarnations(text: string): IncarnationHistory | null {
   const [, count, starts] = TEXT.exec(text) ?? [];
   if (count === undefined || starts === undefined) return null;

@@ -5,7 +5,10 @@ import { randomId, isNamed } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import type { MemberIdentity } from './member-record.ts';
 
-/** Data of release 0.1.0: its members were told by flags, which count this once where the log does not tell. */
+/**
+ * The identity for data of release 0.1.0, which took its members from flags. They count once more if the log
+ * has none.
+ */
 export function identityOfLegacyData(
   name: string,
   configuration: Configuration | null,
@@ -16,20 +19,21 @@ export function identityOfLegacyData(
   const members = configuration === null ? [...listed.keys()] : [name, ...others];
   return {
     id: name as NodeId,
-    // Alone, it need not get along with nodes of that release. And if it did have others, they must not take it for theirs.
+    // A single node need not interoperate with that release. If it did have peers, they must not accept it as
+    // theirs.
     identity: members.length > 1 ? '' : randomId(random),
     founders: Object.fromEntries(members.map((id) => [id, ''])),
     addresses: Object.fromEntries(listed),
     since: 0,
     wants: 'voter',
     replaces: null,
-    // Whom the list names beyond the members may have been one, until a program removed it.
+    // A listed name that is no member may be a former one that a program removed.
     names: [...new Set([...members, ...listed.keys()])],
     removed: false,
   };
 }
 
-/** Whoever voted for another node was not alone. Fails with a {@link MembershipError}. */
+/** Throws a {@link MembershipError} if the node voted for another one, which proves that it had peers. */
 export function checkVote(name: string, votedFor: string | null): void {
   if (votedFor === null || votedFor === name) return;
   throw new MembershipError(
@@ -38,7 +42,10 @@ export function checkVote(name: string, votedFor: string | null): void {
   );
 }
 
-/** A list may be old. But whom it names beyond the members cannot be added by it. Fails with a {@link MembershipError}. */
+/**
+ * A `--cluster` list may be outdated, but cannot add members. Throws a {@link MembershipError} if it names a
+ * new node.
+ */
 export function checkList(
   memberIdentity: MemberIdentity,
   configuration: Configuration | null,

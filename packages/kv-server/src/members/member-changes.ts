@@ -40,10 +40,10 @@ export interface MemberChangesOptions {
 /** How long a change waits for another one to end. */
 const TIMEOUT_MS = 5_000;
 const RETRY_MS = 50;
-/** A leader waits for others, which wait for it. */
+/** Long, because the leader may itself wait for other nodes. */
 const RELAY_MS = 15_000;
 
-/** Carries out changes of the members: on the leader itself, elsewhere by asking it. */
+/** Executes membership changes: directly on the leader; a follower forwards them. */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
 
@@ -51,21 +51,24 @@ export class MemberChanges {
     this.#options = options;
   }
 
-  /** Fails with a {@link MembershipError}. `relayed`: another node took this one for the leader. */
+  /**
+   * Rejects with a {@link MembershipError}. `relayed`: a follower forwarded the change, so it is not
+   * forwarded again.
+   */
   async execute(change: Change, relayed = false): Promise<unknown> {
     const { node, send, addressOf } = this.#options;
     const { role, leader } = node.status();
     if (role === 'leader') return await this.#lead(change);
     const address = leader === null ? null : addressOf(leader);
     if (relayed || leader === null || address === null) {
-      // What this node knows is better than nothing when the others are gone.
+      // Without a leader, the local list is better than none.
       if (!relayed && change.type === 'list') return this.#list();
       throw new MembershipError('no_leader', `${node.id} knows no leader: ${this.#whyNone()}`);
     }
     try {
       return unlessRefused(await send(address, { ask: 'change', relayed: true, change }, RELAY_MS));
     } catch (error) {
-      // The one that led may have been removed a moment ago.
+      // The leader may have been removed a moment ago.
       if (change.type === 'list') return this.#list();
       if (error instanceof MembershipError) throw error;
       throw new MembershipError(
@@ -102,7 +105,7 @@ export class MemberChanges {
     return { cluster: clusterId, identity: memberIdentity().identity, leader, members };
   }
 
-  /** Makes a node without data a learner. What stands in its way is found out before anything changes. */
+  /** Adds a node without data as a learner. All checks run before anything changes. */
   async #admit({
     name,
     life: directoryId,
@@ -118,12 +121,12 @@ export class MemberChanges {
         'node_unreachable',
         `${name} advertises the peer address ${address}, but ${who.name} answers there; correct --advertise-peers`,
       );
-    // Whoever it was to replace may have left since it was invited.
+    // The member to replace may have left since the invitation.
     const wanted = replaces === null ? null : findMember(this.#members(), replaces);
     const unstarted = this.#unstartedAt(address, wanted);
     const replaced = wanted === unstarted ? null : wanted;
     for (const id of predecessors) if (id !== replaced) await this.#assertGone(id, name, directoryId);
-    // Nobody can know for certain whether a node of this name was a member before: only founders have their plain name.
+    // A node of this name may have been a member before, so only founders use their plain name as their id.
     const id = unstarted === null ? laterId(name, directoryId) : startedId(name, unstarted);
     if (roleOfUnstarted(id) !== null)
       throw new MembershipError(
@@ -131,16 +134,17 @@ export class MemberChanges {
         `${name} stands for nodes that were not started; choose another --node-id`,
       );
     await this.#apply(() => {
-      // Predecessors that vote leave when this node takes their place; the others are of no use to anybody.
+      // Voting predecessors leave when this node is promoted; those that are learners can go now.
       const { learners, addresses } = this.#configuration();
       const staying = this.#staying();
       const useless = predecessors.filter(
         (old) => old !== id && learners.includes(old) && staying.includes(old),
       );
       const isThere = learners.includes(id) && addresses[id] === address;
-      // Its node asked twice, and the other time took the place.
+      // The node sent two requests, and the other one has already replaced the unstarted member.
       if (unstarted !== null && !learners.includes(unstarted)) return [];
-      // This node may have died while it waited, and the other be its successor. If it lives, it asks again.
+      // The joining node may have died while waiting, and the namesake be its successor. If it is alive, it
+      // retries.
       if (namesakes().some((other) => other !== id && !predecessors.includes(other))) return [];
       if (unstarted !== null) useless.push(unstarted);
       return [
@@ -167,7 +171,10 @@ export class MemberChanges {
     return [...after.voters, ...after.learners];
   }
 
-  /** A change that has waited must not bring back a member that was removed meanwhile: it stops, and its vote would be missed. */
+  /**
+   * A delayed change must not re-add a member that was removed meanwhile: that node stops, and its vote would
+   * be missing.
+   */
   #assertStays(id: NodeId): void {
     if (!this.#staying().includes(id))
       throw new MembershipError('member_not_found', `${id} was removed, or is about to be`);
@@ -180,7 +187,7 @@ export class MemberChanges {
     return learners.find((id) => roleOfUnstarted(id) !== null && addresses[id] === address) ?? null;
   }
 
-  /** Two nodes of one name would undo each other's work: the one before must be gone. */
+  /** Two running nodes with one name would keep replacing each other, so the predecessor must be gone. */
   async #assertGone(id: NodeId, name: string, directoryId: string): Promise<void> {
     const { node, addressOf } = this.#options;
     const taken = new MembershipError(
@@ -230,7 +237,8 @@ export class MemberChanges {
   }
 
   /**
-   * Makes a member of a node that is still to be started. As long as it is a learner no majority needs it, whatever it is to become.
+   * Adds a member whose node is not started yet. It is a learner until then, whatever its role, so no quorum
+   * needs it.
    */
   async #expect(address: string, role: 'voter' | 'learner'): Promise<unknown> {
     const id = unstartedId(role, this.#options.random);
@@ -241,14 +249,17 @@ export class MemberChanges {
     return this.#added(id);
   }
 
-  /** No two members are at one address. */
+  /** Throws if another member has this address. */
   #assertFree(address: string, id: NodeId): void {
     const other = this.#members().find((each) => each !== id && this.#whereIs(each) === address);
     if (other !== undefined)
       throw new MembershipError('not_joinable', `${other} is the member at ${address} already`);
   }
 
-  /** Lets all look for a member elsewhere. What a running member says itself counts for more: it is not there yet. */
+  /**
+   * Changes a member's address in the log. Does nothing for a running member, whose own report takes
+   * precedence.
+   */
   async #move(id: NodeId, address: string): Promise<MemberList> {
     await this.#apply(() => {
       this.#assertStays(id);
@@ -260,11 +271,14 @@ export class MemberChanges {
     return this.#list();
   }
 
-  /** Makes a learner a voter; its predecessors, and the one that it replaces, leave in the same step. */
+  /**
+   * Promotes a learner to voter, and removes its predecessors and the member that it replaces in the same
+   * change.
+   */
   async #promote({ id: wanted, replaces }: Extract<Change, { type: 'promote' }>): Promise<MemberList> {
     const id = this.#find(wanted);
     const answers = await this.#answers(id);
-    // A voter that is gone takes nobody's place: whoever has its name is its successor.
+    // An unresponsive voter must not replace its namesakes: they are its successors.
     if (!answers && this.#configuration().voters.includes(id)) return this.#list();
     if (!answers)
       throw new MembershipError(
@@ -274,7 +288,7 @@ export class MemberChanges {
     await this.#apply(() => {
       this.#assertStays(id);
       const { voters } = this.#configuration();
-      // Whoever had its name before was found to be gone when this one was taken in.
+      // Admission has already checked that this member's predecessors are gone.
       const leaving = this.#staying().filter(
         (other) => other !== id && (other === replaces || isNamed(other, nameOf(id))),
       );
@@ -321,7 +335,7 @@ export class MemberChanges {
     return { leader: await this.#nextLeader() };
   }
 
-  /** Who leads now, once that is known here. */
+  /** Waits until this node knows the new leader; null on timeout. */
   async #nextLeader(): Promise<string | null> {
     const { node, clock } = this.#options;
     const end = clock.monotonicNow() + TIMEOUT_MS;
@@ -334,8 +348,8 @@ export class MemberChanges {
   }
 
   /**
-   * Changes the configuration; waits a while for a change that is under way. What is left to do is found out each time: the change
-   * before may have been the same, asked for twice.
+   * Changes the configuration, waiting a while for a change in progress. `changes` is evaluated on each
+   * attempt, because the earlier change may have been a duplicate of this one.
    */
   async #apply(changes: () => readonly MembershipChange[]): Promise<void> {
     const { node, clock } = this.#options;
@@ -347,7 +361,7 @@ export class MemberChanges {
         return;
       } catch (error) {
         if (!(error instanceof RaftError)) throw error;
-        // Somebody else's change built upon this one.
+        // A later change has built on this one.
         if (error.code === 'superseded') return;
         if (error.code !== 'busy' || clock.monotonicNow() > end) throw refusalFor(error);
       }
@@ -376,7 +390,7 @@ export class MemberChanges {
     return this.#options.node.status().peers.some((peer) => peer.id === id && peer.recentlyActive);
   }
 
-  /** Whoever is silent is looked for at several addresses in turn; the one in the log is where it is expected. */
+  /** The transport tries several addresses for an unresponsive member, so report the one in the log. */
   #whereIs(id: NodeId): string | null {
     const { node, addressOf } = this.#options;
     const { addresses } = this.#configuration();
@@ -384,7 +398,10 @@ export class MemberChanges {
     return (isReached ? null : addresses[id]) ?? addressOf(id);
   }
 
-  /** Whether a member is there now: one that died a moment ago still counts as active, and a change that needs it would hang. */
+  /**
+   * Probes a member: one that died a moment ago still counts as active, and a change that needs it would
+   * hang.
+   */
   async #answers(id: NodeId): Promise<boolean> {
     const { node, send, addressOf } = this.#options;
     const address = addressOf(id);
@@ -393,7 +410,7 @@ export class MemberChanges {
     try {
       return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }))).place?.id === id;
     } catch (error) {
-      // Members of release 0.1.0 know no questions.
+      // Members of release 0.1.0 do not support peer requests, but this error shows that they are alive.
       return error instanceof Error && 'code' in error && error.code === 'unsupported';
     }
   }

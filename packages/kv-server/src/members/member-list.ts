@@ -15,9 +15,9 @@ export interface MemberStatus {
   readonly clientUrl: string | null;
   /** Whether it answered the leader within an election timeout. */
   readonly active: boolean;
-  /** Up to where its log is known to agree with the leader's. */
+  /** The last index at which its log is known to match the leader's. */
   readonly match: number | null;
-  /** Where the leader's log ends. */
+  /** The last index of the leader's log. */
   readonly last: number;
 }
 
@@ -28,7 +28,7 @@ export interface MemberList {
   readonly members: readonly MemberStatus[];
 }
 
-/** What of a node's view the list is made of. */
+/** The part of a node's status that the list is built from. */
 export interface LeaderView {
   readonly id: NodeId;
   readonly last: number;
@@ -40,7 +40,7 @@ export interface LeaderView {
   }[];
 }
 
-/** `leader`: null where the view is that of a node that does not lead, and so knows nothing of the others. */
+/** `leader` is null if the view is a follower's, which does not know its peers' progress. */
 export function listMembers(
   view: LeaderView,
   leader: NodeId | null,

@@ -6,16 +6,16 @@ import { roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import type { PeerHooks } from './peers.ts';
 
-/** The fact in which a node tells its peers how much memory it has for the replicated state, in bytes. */
+/** The handshake field in which a node reports its memory for the replicated state, in bytes. */
 const FACT = 'stateMemory';
 
-/** Adds the memory of this node, where it is known, to what the node tells when it meets a peer. */
+/** Adds this node's memory, if known, to its peer handshake. */
 export function withMemoryFact(hooks: PeerHooks, stateMemory: number | null): PeerHooks {
   if (stateMemory === null) return hooks;
   return { ...hooks, facts: () => ({ ...hooks.facts(), [FACT]: String(stateMemory) }) };
 }
 
-/** What each of the other members has told; undefined for one that this process has not met. */
+/** The handshake facts of each other member; undefined for one that this process has not met. */
 export function factsOfOthers(
   node: Pick<RaftNode<unknown>, 'id' | 'status'> | null,
   transport: Pick<Transport, 'peerFacts'> | null,
@@ -35,15 +35,15 @@ export interface MemoryView {
   readonly current: Settings;
 }
 
-/** `settings` with the limits that they leave open, chosen for the member with the least memory. */
+/** `settings` with unset limits filled in for the member with the least memory. */
 export function fitToMembers(settings: Settings, { stateMemory, others, current }: MemoryView): Settings {
-  // A member of an earlier release tells nothing, and is taken to be no smaller than the rest.
+  // A member of an earlier release reports nothing, and is assumed to be no smaller than the rest.
   const reported = others.flatMap((facts) =>
     /^\d{1,15}$/.test(facts?.[FACT] ?? '') ? Number(facts?.[FACT]) : [],
   );
   const fitted = settingsWithin(Math.min(stateMemory, ...reported), settings);
   if (!others.includes(undefined)) return fitted;
-  // The member that is away may be the smallest, and must be able to come back: no limit rises meanwhile.
+  // The absent member may be the smallest, and must be able to rejoin, so no limit rises meanwhile.
   const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>
     settings[name] ?? Math.min(fitted[name] ?? Infinity, current[name] || Infinity);
   return {

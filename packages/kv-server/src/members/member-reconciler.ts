@@ -26,26 +26,29 @@ export interface MemberReconcilerOptions {
   readonly clock: Clock;
   /** Where peers reach this node. */
   readonly address: () => string;
-  /** Where `--cluster` says that nodes are, by their names. */
+  /** The peer addresses from `--cluster`, by name. */
   readonly listed: ReadonlyMap<string, string>;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
   readonly execute: (change: Change) => Promise<unknown>;
-  /** Hears how far a newcomer has come. */
+  /** Receives progress messages while a new member catches up. */
   readonly onProgress: (what: string) => void;
-  /** The cluster goes on without this node. */
+  /** Called when the cluster has removed this node. */
   readonly onRemoved: (() => void) | null;
 }
 
 const PERIOD_MS = 500;
-/** Without a leader for so many periods, others are asked whether this node is still a member. */
+/** After this many periods without a leader, the node asks its peers whether it is still a member. */
 const LEADERLESS_PERIODS = 6;
-/** For about a second, whoever begins a cluster looks whether the others take part. */
-const OPENING_MS = 25;
-const OPENING_TRIES = 40;
-/** How often a newcomer says how far it is, in periods. */
+/** For about a second, the first founder polls whether a majority has connected. */
+const EARLY_CAMPAIGN_MS = 25;
+const EARLY_CAMPAIGN_TRIES = 40;
+/** Periods between a new member's progress messages. */
 const PROGRESS = 4;
 
-/** What a member sees to now and then: that it gets the vote it was promised, that its cluster knows the way to everybody, and that it leaves when it was removed. */
+/**
+ * A member's reconciliation loop: requests its promotion once it has caught up, keeps the addresses in the
+ * log current while it leads, and stops the node once it has been removed.
+ */
 export class MemberReconciler {
   readonly #options: MemberReconcilerOptions;
   readonly #cancel: Cancel;
@@ -61,12 +64,13 @@ export class MemberReconciler {
     this.#options = options;
     this.#catchUp();
     this.#cancel = every(options.clock, PERIOD_MS, () => this.#check());
-    this.#openCluster(OPENING_TRIES);
+    this.#campaignEarly(EARLY_CAMPAIGN_TRIES);
   }
 
   /**
-   * Whether this node has had everything that the others had when it started, and its vote if it is to have one. Whoever replaces
-   * one node after the other waits for this. As long as the members before it count as well, the next loss could be one too many.
+   * Whether this node has applied everything that was committed when it started, and votes if it should. A
+   * rolling replacement waits for this: while the old members still count towards the quorum, the next loss
+   * could be one too many.
    */
   get isCaughtUp(): boolean {
     const { memberIdentity } = this.#options.record;
@@ -74,7 +78,7 @@ export class MemberReconciler {
     this.#isSettled ||=
       this.#isCaughtUp &&
       (memberIdentity === null ||
-        (configuration.outgoing.length === 0 && !this.#lacksItsVote(configuration, memberIdentity)));
+        (configuration.outgoing.length === 0 && !this.#needsPromotion(configuration, memberIdentity)));
     return this.#isSettled;
   }
 
@@ -84,10 +88,10 @@ export class MemberReconciler {
   }
 
   /**
-   * A new cluster need not wait for an election timeout: the node that decided its birth campaigns as soon as a majority takes
-   * part, if nobody else did.
+   * Saves a new cluster an election timeout: the first founder campaigns as soon as a majority has connected,
+   * unless an election has already begun.
    */
-  #openCluster(tries: number): void {
+  #campaignEarly(tries: number): void {
     const { node, record, factsOf, clock } = this.#options;
     const founders = Object.keys(record.memberIdentity?.founders ?? {}).sort();
     const { term, leader } = node.status();
@@ -95,10 +99,10 @@ export class MemberReconciler {
       return;
     const present = founders.filter((id) => factsOf(id as NodeId).identity !== undefined);
     if (present.length > founders.length / 2) node.campaign();
-    else if (tries > 0) clock.schedule(OPENING_MS, () => this.#openCluster(tries - 1));
+    else if (tries > 0) clock.schedule(EARLY_CAMPAIGN_MS, () => this.#campaignEarly(tries - 1));
   }
 
-  /** A read that a majority confirmed shows all that was committed when it was asked for. */
+  /** A linearizable read completes once everything that was committed before it is applied here. */
   #catchUp(): void {
     const { node, clock } = this.#options;
     node.read(({ ok }) => {
@@ -123,7 +127,7 @@ export class MemberReconciler {
     else if (
       this.#isCaughtUp &&
       view.configuration.target === null &&
-      this.#lacksItsVote(view.configuration, memberIdentity)
+      this.#needsPromotion(view.configuration, memberIdentity)
     )
       void this.#requestPromotion(memberIdentity);
   }
@@ -146,11 +150,11 @@ export class MemberReconciler {
     record.amend({ removed: true }).then(onRemoved, onRemoved);
   }
 
-  #lacksItsVote({ learners, voters }: Configuration, memberIdentity: MemberIdentity): boolean {
+  #needsPromotion({ learners, voters }: Configuration, memberIdentity: MemberIdentity): boolean {
     const { node } = this.#options;
     if (memberIdentity.wants !== 'voter') return false;
     if (learners.includes(node.id)) return true;
-    // Whom it replaces leaves as soon as it votes, or right after.
+    // A voter is not done until the member that it replaces has left.
     return voters.some(
       (id) => id === memberIdentity.replaces || (id !== node.id && nameOf(id) === nameOf(node.id)),
     );
@@ -173,7 +177,7 @@ export class MemberReconciler {
     });
   }
 
-  /** Tells the log where members are reached now, so that whoever comes later finds them. */
+  /** Writes the members' current addresses to the log, so that later nodes find them. */
   async #correctAddresses(configuration: Configuration): Promise<void> {
     const { voters, learners, outgoing, target, addresses } = configuration;
     if (outgoing.length > 0 || target !== null || voters.length + learners.length < 2) return;
@@ -194,14 +198,14 @@ export class MemberReconciler {
     if (id === node.id) return address();
     const { configuration, peers } = node.status();
     const isKnown = Object.hasOwn(configuration.addresses, id);
-    // Whoever is silent may have been moved since it told its address.
+    // An unresponsive member may have moved since it reported its address.
     if (isKnown && !peers.some((peer) => peer.id === id && peer.recentlyActive)) return undefined;
     const reported = factsOf(id).peerAddress;
     if (reported !== undefined || isKnown) return reported;
     return listed.get(nameOf(id)) ?? record.memberIdentity?.addresses[id];
   }
 
-  /** What did not work this time is tried again with the next look. */
+  /** Runs one change at a time. A failed change is retried in the next period. */
   async #oneAtATime(work: () => Promise<void>): Promise<void> {
     if (this.#changing) return;
     this.#changing = true;
@@ -215,8 +219,10 @@ export class MemberReconciler {
   }
 
   /**
-   * Who was away when it was removed is refused by the others, and would never hear why. Who was away when all the others changed
-   * would refuse them. Who waits for a program to add it would refuse a leader that its options do not name.
+   * Fetches the configuration from peers, for three cases in which Raft cannot deliver it. A node that was
+   * removed while down is rejected by the members and would never learn why. A node that was down while all
+   * other members changed would reject the new ones. A node that waits for a program to add it would reject a
+   * leader that its options do not name.
    */
   async #requestMembers({ configurationIndex, configuration }: RaftView): Promise<void> {
     const { node, network, record, listed, address: own } = this.#options;
@@ -225,7 +231,7 @@ export class MemberReconciler {
     const past = record.memberIdentity?.addresses ?? Object.fromEntries(listed);
     const others = membersOf(configuration).filter((id) => id !== node.id);
     const now = others.map((id) => network.addressOf(id) ?? listed.get(nameOf(id)) ?? past[id]);
-    // Who was removed before it had received anything knows only those who took it in.
+    // A node that was removed before it received any entry knows only the addresses from its admission.
     const addresses = new Set([...now, ...Object.values(past)].filter((address) => address !== own()));
     const answers = await Promise.all([...addresses].map((address) => this.#requestInfo(address)));
     this.#isRequesting = false;
@@ -235,10 +241,10 @@ export class MemberReconciler {
     );
     const reported = ours.flatMap((who) => who?.members ?? []);
     const [newest] = reported.sort((a, b) => b.index - a.index);
-    // What this node has at the same index may not have committed, as far as it knows; this has.
+    // An equal index counts: the local configuration may be uncommitted, while the reported one is committed.
     const known = Math.max(configurationIndex, memberIdentity?.since ?? 0);
     if (newest === undefined || newest.index < known || this.#stopped) return;
-    // Where it may be added again, it must hear those who do.
+    // The node may be added again, so it must accept connections from the current members.
     for (const [id, address] of Object.entries(newest.addresses))
       if (id !== node.id && address !== null) setPeerAddress(network, id as NodeId, address);
     if (memberIdentity !== null && !Object.hasOwn(newest.addresses, node.id)) this.#leave();

@@ -16,7 +16,10 @@ import {
   type MemberIdentity,
 } from './member-record.ts';
 
-/** A small record beside log and snapshots, replaced as a whole; `openStorage` of `@seaworthy/storage-fs` has one. */
+/**
+ * A small record beside log and snapshots, replaced as a whole; `openStorage` of `@seaworthy/storage-fs` has
+ * one.
+ */
 export interface Note {
   read(): Promise<Uint8Array | null>;
   /** Resolves when the bytes would survive a crash. */
@@ -27,7 +30,7 @@ export interface Note {
 export class MemberRecordStore {
   readonly #note: Note;
   #record: MemberRecord;
-  /** Whether the node was started on this directory before, and never took part. */
+  /** Whether a node was started on this directory before, but never took part in Raft. */
   readonly hasWaited: boolean;
 
   private constructor(note: Note, record: MemberRecord, wasStored: boolean) {
@@ -36,13 +39,13 @@ export class MemberRecordStore {
     this.#record = record;
   }
 
-  /** Reads the record, or makes one that is durable before anybody can hear of it. */
+  /** Reads the record, or creates one that is durable before any peer can learn its id. */
   static async open(note: Note, random: Random): Promise<MemberRecordStore> {
     const stored = await note.read();
     if (stored !== null) return new MemberRecordStore(note, decodeRecord(stored), true);
-    const keeper = new MemberRecordStore(note, newRecord(randomId(random)), false);
-    await keeper.#save({});
-    return keeper;
+    const store = new MemberRecordStore(note, newRecord(randomId(random)), false);
+    await store.#save({});
+    return store;
   }
 
   get directoryId(): string {
@@ -57,20 +60,20 @@ export class MemberRecordStore {
     return this.#record.place;
   }
 
-  /** Takes a place in a cluster, for good. */
+  /** Binds the directory to a cluster, permanently. */
   async saveIdentity(memberIdentity: MemberIdentity): Promise<void> {
     await this.#save({ place: memberIdentity });
   }
 
-  /** Changes what is known of the place. */
+  /** Updates fields of the member identity. */
   async amend(changes: Partial<MemberIdentity>): Promise<void> {
     const { place: memberIdentity } = this.#record;
     if (memberIdentity !== null) await this.#save({ place: { ...memberIdentity, ...changes } });
   }
 
   /**
-   * Notes that the node begins to take part, before it does. Where a full disk has no room for that, it does so under its last
-   * start: it must be able to come back, and help to make room.
+   * Records a new incarnation before the node takes part in Raft. If the disk is full, the node keeps its
+   * last incarnation: it must be able to restart and help to free space.
    */
   async start(random: Random): Promise<void> {
     const before = this.#record;
@@ -82,23 +85,23 @@ export class MemberRecordStore {
     }
   }
 
-  /** Writes the record once more, in the place of one that was found damaged. */
+  /** Rewrites the record after damage was found. */
   async renew(): Promise<void> {
     await this.#save({});
   }
 
-  /** The newest start that was seen of a member. */
+  /** The newest incarnation seen of a peer. */
   lastIncarnationOf(peer: NodeId): Incarnation | null {
     return this.#record.seen[peer] ?? null;
   }
 
-  /** Whether this is a start of a member that was not seen before, though an earlier one was. */
+  /** Whether a known peer has restarted since it was last seen. */
   isNewIncarnation(peer: NodeId, { count }: IncarnationHistory): boolean {
     const seen = this.#record.seen[peer];
     return seen !== undefined && count > seen.count;
   }
 
-  /** Whether a member that shows this lineage has what it had when it was last seen. If so, remembers the sight. */
+  /** Whether a peer's history descends from its last seen incarnation. If so, records its newest one. */
   recognises(peer: NodeId, incarnations: IncarnationHistory): boolean {
     const seen = this.#record.seen[peer];
     if (seen !== undefined && !descends(incarnations, seen)) return false;

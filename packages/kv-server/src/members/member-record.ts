@@ -3,24 +3,24 @@ import { z } from 'zod';
 
 import { NO_STARTS, type IncarnationHistory, type Incarnation } from './incarnation-history.ts';
 
-/** The place of a data directory in a cluster. */
+/** The membership of a data directory in a cluster. */
 export interface MemberIdentity {
   /** The name by which Raft knows this node. */
   readonly id: NodeId;
-  /** Drawn at the birth of the cluster; empty for one that release 0.1.0 began. */
+  /** The cluster's random id, chosen at bootstrap; empty for a cluster that release 0.1.0 formed. */
   readonly identity: string;
   /**
-   * The members that the cluster began with, each with the life of its directory (empty where there were none yet). They vote
-   * until the log says something else. Nobody for a node that came later.
+   * The initial members with their directory ids (empty strings for data from before those existed). They are
+   * the voters until the log has a configuration. Has no entries on a node that joined later.
    */
   readonly founders: Readonly<Record<string, string>>;
-  /** Where the members were reached when this node got its place. What the log says counts for more. */
+  /** The members' last known addresses. Addresses in the log take precedence. */
   readonly addresses: Readonly<Record<string, string>>;
   /** The index of the configuration that made this node a member; 0 for a founder. */
   readonly since: number;
-  /** What a node that came later is to become. */
+  /** The intended role of a node that joined later. */
   readonly wants: 'voter' | 'learner';
-  /** The member whose place it takes once it votes. */
+  /** The member to remove when this node is promoted. */
   readonly replaces: NodeId | null;
   /** Names that are, or were, those of members, and names that `--cluster` may go on to list. */
   readonly names: readonly string[];
@@ -28,14 +28,14 @@ export interface MemberIdentity {
   readonly removed: boolean;
 }
 
-/** What a data directory knows of itself beside log and snapshots. */
+/** The metadata that a data directory stores beside log and snapshots. */
 export interface MemberRecord {
-  /** Names the directory for good, from its first start on. */
+  /** The directory id: random, and permanent from the first start on. */
   readonly life: string;
   readonly starts: IncarnationHistory;
-  /** The newest start that was seen of each other member. */
+  /** The newest incarnation seen of each peer. */
   readonly seen: Readonly<Record<string, Incarnation>>;
-  /** Null as long as the node belongs to no cluster. */
+  /** The member identity; null while the node belongs to no cluster. */
   readonly place: MemberIdentity | null;
 }
 
@@ -46,7 +46,7 @@ const life = z.string().regex(RANDOM_ID);
 const start = z.string().regex(/^[0-9a-f]{8}$/);
 const count = z.int().min(0);
 
-/** Fields of later releases are let through, so that a directory that one of them used still opens. */
+/** Unknown fields are tolerated, so that a directory that a later release has used still opens. */
 const schema: z.ZodType<MemberRecord> = z.object({
   life,
   starts: z.object({ count, recent: z.array(start) }),
@@ -80,8 +80,9 @@ export function decodeRecord(bytes: Uint8Array): MemberRecord {
 }
 
 /**
- * Whether the record tells of a new cluster that the log, which ends at `last`, does not know yet: `recover` writes the
- * record first, then one or two entries, of which the last is at `since`. Whoever was taken in by others was told where they are.
+ * Whether `recover` was interrupted: the record describes a new cluster that the log, which ends at `last`,
+ * does not have yet. `recover` writes the record first, then one or two entries, the last at `since`. A node
+ * that joined normally differs in having its peers' addresses.
  */
 export function isHalfRecovered(
   { id, since, replaces, addresses }: MemberIdentity,

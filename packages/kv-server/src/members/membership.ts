@@ -51,26 +51,32 @@ export interface MembershipOptions {
   readonly level: () => number;
   /** Where peers reach this node. */
   readonly address: () => string;
-  /** Where it listens for them; null where it was told to name another address. */
+  /** The address on which it listens for peers; null if it is configured to advertise another one. */
   readonly listening: (() => Address) | null;
   /** What `--cluster` lists, by names; this node alone without it. */
   readonly listed: ReadonlyMap<string, string>;
-  /** With whom a node without data looks for its place. */
+  /** How the node finds or forms its cluster if it has no data. */
   readonly mode: BootstrapMode;
-  /** How long a node that is to begin a cluster alone listens for others that take it for one of theirs. */
+  /**
+   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
+   * member.
+   */
   readonly peerDetectionMs: number;
   readonly clock: Clock;
   readonly random: Random;
-  /** Hears what the node waits for, and how far it has come. */
+  /** Receives messages on what the node waits for, and on its progress. */
   readonly onWaiting: (what: string) => void;
-  /** Describes this node to those who watch the cluster. */
+  /** Builds this node's report for the live page. */
   readonly report: (since: number) => unknown;
-  /** The node must end. */
+  /** Called when the node must stop. */
   readonly onRefused: (error: MembershipError) => void;
   readonly onRemoved: (() => void) | null;
 }
 
-/** The place of this node in a cluster: how it comes to it, what it tells others about it, and what it does for it. */
+/**
+ * This node's cluster membership: loads or bootstraps its identity, checks peers in the transport's
+ * handshake, answers peer requests, and owns the background tasks that maintain the membership.
+ */
 export class Membership implements PeerHooks {
   readonly #options: MembershipOptions;
   readonly #record: MemberRecordStore;
@@ -81,12 +87,12 @@ export class Membership implements PeerHooks {
   #reconciler: MemberReconciler | null = null;
   #splitBrainGuard: SplitBrainGuard | null = null;
   #unstartedMembers: UnstartedMemberMonitor | null = null;
-  /** Whether it is known by now if this node has a place. */
+  /** Whether the stored identity, or its absence, has been established. */
   #isDecided = false;
-  /** At this start. */
+  /** The log state at startup. */
   #logState: LogState | undefined;
   readonly #peerAddresses: PeerAddresses;
-  /** Members of some cluster that take this node for one of theirs, although it is alone. */
+  /** Nodes that connect to this one as their member, although it is configured to be alone. */
   readonly #unknownPeers = new Set<string>();
 
   constructor(options: MembershipOptions, record: MemberRecordStore) {
@@ -95,7 +101,7 @@ export class Membership implements PeerHooks {
     this.#peerAddresses = new PeerAddresses({ ...options, record });
   }
 
-  /** The node's id, once it has a place. */
+  /** The node's id, once it belongs to a cluster. */
   get id(): NodeId | null {
     return this.#record.memberIdentity?.id ?? null;
   }
@@ -104,7 +110,7 @@ export class Membership implements PeerHooks {
     return this.#record.memberIdentity;
   }
 
-  /** What a node without data waits for; null when it does not look for its place. */
+  /** What the bootstrap waits for; null if there is none. */
   get waitsFor(): string | null {
     return this.#bootstrap?.waitsFor ?? null;
   }
@@ -113,7 +119,7 @@ export class Membership implements PeerHooks {
     return this.#reconciler?.isCaughtUp === true;
   }
 
-  /** Told in every introduction. */
+  /** The facts that this node sends in every peer handshake. */
   readonly facts = (): PeerFacts => {
     const { clientUrl, address } = this.#options;
     const { memberIdentity, starts } = this.#record;
@@ -128,11 +134,11 @@ export class Membership implements PeerHooks {
     };
   };
 
-  /** Whether a peer belongs to the same cluster, and still has what it had. */
+  /** Rejects a peer that belongs to another cluster, runs too old a release, or has lost data. */
   readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
     const { identity, starts, peerAddress, reached = Infinity, standing: logState } = factsFrom(facts);
     const own = this.#record.memberIdentity?.identity;
-    // It waits for a program to add it; whoever knows it as a member wants it.
+    // A peer without an identity is waiting for a program to add it, and is accepted.
     const isUndecided = identity === undefined && peerAddress !== undefined;
     // A release that knows no identities works with clusters that have none.
     if (own !== undefined && !isUndecided && (identity ?? '') !== own)
@@ -140,7 +146,7 @@ export class Membership implements PeerHooks {
         code: 'wrong_cluster',
         message: `${peer} belongs to a different cluster with the same name`,
       };
-    // It would pass over entries of the log that it does not know.
+    // The peer would skip log entries that it cannot read.
     if (levelOf(factsFrom(facts)) < this.#options.level())
       return {
         code: 'wrong_cluster',
@@ -157,7 +163,7 @@ export class Membership implements PeerHooks {
     return { code: 'outdated', message: `${peer} has lost data that it had before` };
   };
 
-  /** Another node refused this one. */
+  /** Called when a peer has rejected this node. */
   readonly onObjection = (peer: NodeId, { code }: PeerRejection): void => {
     if (code !== 'outdated') return;
     this.#options.onRefused(outdated(peer));
@@ -172,12 +178,15 @@ export class Membership implements PeerHooks {
     }
   };
 
-  /** Somebody who is no peer introduced itself. */
+  /** Records a handshake from a node that is not a known peer. */
   onUnknownPeer(peer: string): void {
     this.#unknownPeers.add(peer);
   }
 
-  /** The place that the data directory tells. Null where it has none yet. Fails with a {@link MembershipError}. */
+  /**
+   * The identity stored in the data directory; null if there is none yet. Rejects with a {@link
+   * MembershipError}.
+   */
   async loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
     this.#logState = stored.logState;
     const memberIdentity = await this.#loadIdentity(stored);
@@ -188,9 +197,10 @@ export class Membership implements PeerHooks {
   async #loadIdentity(stored: StoredState): Promise<MemberIdentity | null> {
     const { memberIdentity } = this.#record;
     if (memberIdentity === null) {
-      // Repair gives a term to an empty log, too. Taken for data of release 0.1.0, it would vote as the member that had its name.
+      // Repair gives even an empty log a term. Mistaken for data of release 0.1.0, the node would vote as its
+      // predecessor.
       if (stored.isBlank || (stored.isRepairedToNothing && this.#record.hasWaited)) return null;
-      return await this.#takeOver(stored);
+      return await this.#adoptLegacyData(stored);
     }
     if (memberIdentity.removed)
       throw new MembershipError(
@@ -209,11 +219,11 @@ export class Membership implements PeerHooks {
     return this.#record.memberIdentity;
   }
 
-  async #takeOver(stored: StoredState): Promise<MemberIdentity> {
+  async #adoptLegacyData(stored: StoredState): Promise<MemberIdentity> {
     const { name, listed, random, address } = this.#options;
     if (stored.configuration === null && listed.size < 2) {
       checkVote(name, stored.votedFor);
-      await this.#listen();
+      await this.#detectPeers();
     }
     const memberIdentity = identityOfLegacyData(name, stored.configuration, listed, random);
     checkList(memberIdentity, stored.configuration, listed, address());
@@ -221,7 +231,7 @@ export class Membership implements PeerHooks {
     return memberIdentity;
   }
 
-  /** Nobody has heard of this start yet, so it does no harm to give up. */
+  /** Runs before any peer learns of this incarnation, so that refusing to start does no harm. */
   async #checkStaleData(
     { id, identity, addresses, founders }: MemberIdentity,
     configuration: Configuration | null,
@@ -244,14 +254,17 @@ export class Membership implements PeerHooks {
       directoryId: this.#record.directoryId,
       starts: this.#record.starts,
       logState: this.#logState,
-      others: this.#everybody(members.filter((member) => member !== id).flatMap(whereIs), addresses),
+      others: this.#allPeerAddresses(members.filter((member) => member !== id).flatMap(whereIs), addresses),
       own: whereIs(id),
       send,
     });
   }
 
-  /** An old copy may date from a time when the others were no members yet; but some flag or record may name them. */
-  #everybody(members: readonly string[], addresses: MemberIdentity['addresses']): readonly string[] {
+  /**
+   * All known peer addresses: an old copy may predate the current members, but a flag or the record may name
+   * them.
+   */
+  #allPeerAddresses(members: readonly string[], addresses: MemberIdentity['addresses']): readonly string[] {
     const { listed, mode, address } = this.#options;
     const joined = mode.kind === 'joining' ? mode.addresses : [];
     const all = new Set([...members, ...Object.values(addresses), ...listed.values(), ...joined]);
@@ -259,10 +272,10 @@ export class Membership implements PeerHooks {
     return [...all];
   }
 
-  /** Looks for a place until there is one. Null when it was stopped. */
+  /** Runs the bootstrap until the node has an identity; null if it was stopped. */
   async bootstrap(): Promise<MemberIdentity | null> {
     const { mode, name, address, listening, clock, random, onWaiting } = this.#options;
-    if (mode.kind === 'listed' && mode.members.size < 2) await this.#listen();
+    if (mode.kind === 'listed' && mode.members.size < 2) await this.#detectPeers();
     const port = listening?.().port;
     if (port !== undefined && !address().endsWith(`:${port}`))
       onWaiting(
@@ -283,8 +296,11 @@ export class Membership implements PeerHooks {
     return memberIdentity;
   }
 
-  /** Members of a cluster call those that they lack at least every second. */
-  async #listen(): Promise<void> {
+  /**
+   * Fails if another cluster counts this node as a member. Members dial a missing peer at least once a
+   * second.
+   */
+  async #detectPeers(): Promise<void> {
     const { clock, peerDetectionMs, clusterId } = this.#options;
     if (peerDetectionMs === 0) return;
     await new Promise<void>((resolve) => clock.schedule(peerDetectionMs, resolve));
@@ -297,29 +313,29 @@ export class Membership implements PeerHooks {
     );
   }
 
-  /** Questions can be asked and answered from here on. */
+  /** Enables peer requests. */
   attachNetwork(network: PeerNetwork): void {
     this.#network = network;
     this.#peerAddresses.attach(network);
   }
 
-  /** This start is durable before the node takes part. */
+  /** Makes this incarnation durable; call before the node takes part in Raft. */
   async start(): Promise<void> {
     await this.#record.start(this.#options.random);
     this.#peerAddresses.giveAll();
   }
 
-  /** The record of this node's place was found damaged on the disk. */
+  /** Rewrites the member record after damage was found on the disk. */
   renewRecord(): void {
     this.#record.renew().catch(() => undefined);
   }
 
-  /** The members are others now, or were told anew. */
+  /** Called when the configuration has changed or is reported again. */
   onConfiguration(configuration: Configuration): void {
     this.#peerAddresses.follow(configuration, () => this.#node?.status().configuration ?? configuration);
   }
 
-  /** Begins to see to the node's place, now that Raft runs. */
+  /** Starts the background tasks, now that Raft runs. */
   attachNode(node: RaftNode<unknown>): void {
     const { clock, random, clusterId, address, listed, onRemoved, onWaiting } = this.#options;
     const network = this.#network;
@@ -367,17 +383,17 @@ export class Membership implements PeerHooks {
     });
   }
 
-  /** Carries out a change of the members, here or on the leader. Fails with a {@link MembershipError}. */
+  /** Executes a membership change, here or on the leader. Rejects with a {@link MembershipError}. */
   async change(change: Change): Promise<unknown> {
     if (this.#changes === null)
       throw new MembershipError('no_leader', 'this node does not belong to a cluster yet');
     return await this.#changes.execute(change);
   }
 
-  /** How another member describes itself. */
+  /** Fetches another member's node report. */
   async requestReport(member: NodeId, since: number): Promise<unknown> {
     const address = this.#network?.addressOf(member) ?? null;
-    if (address === null) throw new Error(`nobody knows where ${member} is`);
+    if (address === null) throw new Error(`the address of ${member} is unknown`);
     return unlessRefused(await this.#send(address, { ask: 'look', since }, REPORT_TIMEOUT_MS));
   }
 
@@ -389,19 +405,19 @@ export class Membership implements PeerHooks {
   }
 
   async #send(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {
-    if (this.#network === null) throw new Error('this node has no way to ask others');
+    if (this.#network === null) throw new Error('the transport of this node does not support peer requests');
     return await this.#network.ask(address, request, timeoutMs);
   }
 
   async #answer(request: PeerRequest): Promise<unknown> {
     switch (request.ask) {
       case 'who':
-        // Whoever has data must not be taken for one that has none.
+        // A node that is still reading its data must not be mistaken for an empty one.
         if (!this.#isDecided)
           throw new MembershipError('no_leader', `${this.#options.name} is still reading its data`);
         return this.#peerInfo();
       case 'remember':
-        return this.#remember(request.id);
+        return this.#peerRecord(request.id);
       case 'claim':
         return this.#onClaim(request);
       case 'change':
@@ -415,7 +431,7 @@ export class Membership implements PeerHooks {
     }
   }
 
-  /** Takes up an invitation, and answers once this node has been taken in. */
+  /** Accepts an invitation, and answers once this node has been admitted. */
   async #accept({ addresses, role, replaces }: Extract<PeerRequest, { ask: 'join' }>): Promise<unknown> {
     const { clock, name } = this.#options;
     if (this.#record.memberIdentity !== null || this.#bootstrap === null)
@@ -439,7 +455,7 @@ export class Membership implements PeerHooks {
     return null;
   }
 
-  #remember(id: NodeId): PeerRecord {
+  #peerRecord(id: NodeId): PeerRecord {
     const { memberIdentity } = this.#record;
     if (memberIdentity === null)
       throw new MembershipError('no_leader', `${this.#options.name} belongs to no cluster yet`);
@@ -467,7 +483,7 @@ export class Membership implements PeerHooks {
   }
 }
 
-/** Who takes longer is shown as silent. */
+/** A member that takes longer is shown as unresponsive. */
 const REPORT_TIMEOUT_MS = 1_000;
 const INVITATION_MS = 10_000;
 const INVITATION_TRIES = 200;

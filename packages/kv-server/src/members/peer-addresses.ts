@@ -15,10 +15,13 @@ export interface PeerAddressesOptions {
   readonly clock: Clock;
 }
 
-/** For how long whoever has left is still called, to be told so. */
+/** How long a removed member stays connected, so that it learns of its removal. */
 const REMOVED_PEER_GRACE_MS = 3_000;
 
-/** Where members are, as flags and the past say it. What the log tells counts for more, and a network knows that by itself. */
+/**
+ * Gives the network the peer addresses from flags and the member record. Those in the log take precedence,
+ * and reach it directly.
+ */
 export class PeerAddresses {
   readonly #options: PeerAddressesOptions;
   /** Peers whose addresses the network was given. */
@@ -33,20 +36,20 @@ export class PeerAddresses {
     this.#network = network;
   }
 
-  /** Tells the network of everybody who may be a member, before the log tells anything. */
+  /** Registers every possible member with the network, before the log provides a configuration. */
   giveAll(): void {
     const { listed, record } = this.#options;
     const memberIdentity = record.memberIdentity;
-    // Whoever waits for a program to add it must hear those that its options name.
+    // A node that waits for a program to add it must accept the peers that its options name.
     if (memberIdentity === null) this.#give([...listed.keys()]);
     else this.#give([...Object.keys(memberIdentity.founders), ...Object.keys(memberIdentity.addresses)]);
   }
 
-  /** The members are these now; `current` tells them later on. */
+  /** Applies a new configuration. `current` returns the latest one when the grace period ends. */
   follow(configuration: Configuration, current: () => Configuration): void {
     this.#give(membersOf(configuration));
     this.#note(configuration);
-    // Whom a program has added may be added again, and so must go on hearing all that its options name.
+    // A node that a program added may be added again, so it keeps all peers that its options name.
     if (configuration.voters.length === 0 || this.#options.record.memberIdentity === null) return;
     this.#options.clock.schedule(REMOVED_PEER_GRACE_MS, () => {
       const members = membersOf(current());
@@ -58,13 +61,13 @@ export class PeerAddresses {
     });
   }
 
-  /** Where a member is reached, as far as anything tells it. */
+  /** A member's address from the network, the log or the flags; null if none has it. */
   find(id: NodeId, { addresses }: Configuration): string | null {
     const known = Object.hasOwn(addresses, id) ? addresses[id] : undefined;
     return this.#network?.addressOf(id) ?? known ?? this.#options.listed.get(nameOf(id)) ?? null;
   }
 
-  /** A copy of this directory that is started once more asks the others, and so must know where they are. */
+  /** Stores the addresses in the record: the stale-data check of a copy of this directory needs them. */
   #note({ addresses }: Configuration): void {
     const { record } = this.#options;
     const known = record.memberIdentity?.addresses;
@@ -78,7 +81,7 @@ export class PeerAddresses {
     const memberIdentity = record.memberIdentity;
     for (const id of new Set(ids)) {
       const address = listed.get(nameOf(id)) ?? memberIdentity?.addresses[id];
-      // Whoever was there before this node is gone.
+      // Skips this node, and a predecessor that had its address.
       if (address === undefined || address === own() || id === (memberIdentity?.id ?? name)) continue;
       this.#given.add(id as NodeId);
       if (this.#network !== null) setPeerAddress(this.#network, id as NodeId, address);

@@ -18,7 +18,7 @@ export interface PeerInfoSources {
   readonly peerAddresses: PeerAddresses;
 }
 
-/** What a node says of itself to others, be they members or not. */
+/** A node's answer to the `who` request of a member or any other node. */
 export function peerInfoOf({
   name,
   directoryId,

@@ -5,18 +5,18 @@ import { CHANGE_REFUSALS, MembershipError, type ChangeRefusal } from './errors.t
 import { RANDOM_ID } from './member-record.ts';
 
 /*
- * What nodes ask each other besides Raft, whether they are members or not yet. Everything is JSON; fields that a later
- * release adds are let through.
+ * Requests between nodes outside Raft, whether they are members yet or not. All are JSON, with the request
+ * type in `ask`; fields that a later release adds are tolerated.
  */
 const id = z.string().refine(isNodeId, 'expected a node id');
 const life = z.string().regex(RANDOM_ID);
 const address = z.string().min(3).max(300);
 const role = z.enum(['voter', 'learner']);
 
-/** Changes of the members that a follower passes on to the leader. */
+/** Membership changes, which a follower forwards to the leader. */
 const change = z.discriminatedUnion('type', [
   z.object({ type: z.literal('list') }),
-  /** A node without data asks to be taken in. */
+  /** A node without data requests admission. `life` is its directory id. */
   z.object({
     type: z.literal('admit'),
     name: id,
@@ -25,7 +25,10 @@ const change = z.discriminatedUnion('type', [
     role,
     replaces: z.string().nullable(),
   }),
-  /** An operator asks to take in the node that waits at an address; with `unstarted`, also one that will be started there. */
+  /**
+   * An operator adds the node that waits at an address; with `unstarted`, also one that will be started
+   * there.
+   */
   z.object({
     type: z.literal('add'),
     address,
@@ -33,7 +36,7 @@ const change = z.discriminatedUnion('type', [
     replaces: z.string().nullable(),
     unstarted: z.boolean().optional(),
   }),
-  /** An operator says where a member is to be looked for. */
+  /** An operator changes a member's address. */
   z.object({ type: z.literal('move'), id: z.string(), address }),
   z.object({ type: z.literal('promote'), id: z.string(), replaces: z.string().nullable() }),
   z.object({ type: z.literal('remove'), id: z.string() }),
@@ -42,25 +45,25 @@ const change = z.discriminatedUnion('type', [
 
 export type Change = z.infer<typeof change>;
 
-const question = z.discriminatedUnion('ask', [
+const peerRequest = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('who') }),
-  /** `relayed`: another node passed it on; whoever does not lead refuses it then. */
+  /** `relayed`: a follower forwarded the change, so a receiver that is not the leader refuses it. */
   z.object({ ask: z.literal('change'), relayed: z.boolean(), change }),
-  /** A member that is about to start asks what is remembered of it. */
+  /** A starting member requests the receiver's record of it, for the stale-data check. */
   z.object({ ask: z.literal('remember'), id }),
-  /** A leader takes whoever listens at the address of a silent member for that member. */
+  /** Split-brain guard: the leader claims the node at an unresponsive member's address as that member. */
   z.object({ ask: z.literal('claim'), id, by: id, identity: z.string() }),
-  /** Somebody watches the cluster, and has heard of all events up to `since`. */
+  /** Requests a node report with the events after number `since`. */
   z.object({ ask: z.literal('look'), since: z.int() }),
   /** A leader invites a node that waits to be added. */
   z.object({ ask: z.literal('join'), addresses: z.array(address), role, replaces: z.string().nullable() }),
 ]);
 
-export type PeerRequest = z.infer<typeof question>;
+export type PeerRequest = z.infer<typeof peerRequest>;
 
-/** Reads a question. Throws if it is none that this release knows. */
+/** Parses a request. Throws if this release does not know it. */
 export function parsePeerRequest(value: unknown): PeerRequest {
-  const parsed = question.safeParse(value);
+  const parsed = peerRequest.safeParse(value);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new MembershipError(
@@ -83,41 +86,43 @@ const who = z.object({
       removed: z.boolean(),
     })
     .nullable(),
-  /** What it waits for: the names of all that shall begin the cluster, or how many; null where it is to join or to be added. */
+  /** The founders that it expects: their names or their number; null if it is to join or to be added. */
   party: z.union([z.array(z.string()), z.int()]).nullable(),
-  /** Who is without data, too, as far as it has heard: lives by names, its own among them. */
+  /** The empty nodes that it has seen, including itself: directory ids by name. */
   sees: z.record(z.string(), z.string()),
-  /** The newest committed members that it knows, with their addresses, and the index of their configuration. */
+  /**
+   * The newest committed members that it knows, with their addresses, and the index of their configuration.
+   */
   members: z.object({ index: z.int(), addresses: z.record(z.string(), z.string().nullable()) }).nullable(),
   leader: z.string().nullable(),
 });
 
-/** What a node says of itself. */
+/** A node's description of itself. `life` is its directory id, and `place` its member identity. */
 export type PeerInfo = z.infer<typeof who>;
 
 export function parsePeerInfo(value: unknown): PeerInfo {
   return who.parse(value);
 }
 
-const memory = z.object({
-  /** Who remembers. */
+const peerRecord = z.object({
+  /** The member that answers. */
   name: id,
   identity: z.string(),
-  /** The newest start that was seen. */
+  /** The newest incarnation seen of the requester. */
   seen: z.object({ count: z.int(), start: z.string() }).nullable(),
-  /** Up to where the member is known to have had what is committed. */
+  /** The highest committed index that the requester is known to have stored. */
   committed: z.int(),
-  /** What it has acknowledged to this leader. */
+  /** The log state that the requester has acknowledged to this leader. */
   acknowledged: z.object({ term: z.int(), lastIndex: z.int(), lastTerm: z.int() }).optional(),
-  /** Where it is reached. */
+  /** The requester's known address. */
   address: z.string().nullable(),
 });
 
 /** What a member remembers of another. */
-export type PeerRecord = z.infer<typeof memory>;
+export type PeerRecord = z.infer<typeof peerRecord>;
 
 export function parsePeerRecord(value: unknown): PeerRecord {
-  return memory.parse(value);
+  return peerRecord.parse(value);
 }
 
 const admission = z.object({
@@ -129,7 +134,7 @@ const admission = z.object({
   replaces: id.nullable(),
 });
 
-/** What a node is told that was taken in. */
+/** The leader's answer to an admitted node. */
 export type Admission = z.infer<typeof admission>;
 
 export function parseAdmission(value: unknown): Admission {
@@ -138,12 +143,12 @@ export function parseAdmission(value: unknown): Admission {
 
 const refusal = z.object({ refused: z.enum(CHANGE_REFUSALS), message: z.string() });
 
-/** Refusals travel as answers, so that their codes do. */
+/** Refusals are sent as ordinary answers, so that their codes survive the transport. */
 export function encodeRefusal(code: ChangeRefusal, message: string): unknown {
   return { refused: code, message };
 }
 
-/** Gives an answer back, or throws the refusal that it is. */
+/** Returns the answer, or throws it if it is a refusal. */
 export function unlessRefused(answer: unknown): unknown {
   const parsed = refusal.safeParse(answer);
   if (parsed.success) throw new MembershipError(parsed.data.refused, parsed.data.message);

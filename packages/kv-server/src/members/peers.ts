@@ -1,12 +1,12 @@
 import type { NodeId, PeerFacts, Transport } from '@seaworthy/core';
 
-/** Why a peer is not talked to. */
+/** Why a peer's handshake is rejected. */
 export interface PeerRejection {
   readonly code: 'wrong_cluster' | 'outdated';
   readonly message: string;
 }
 
-/** What a server adds to the introductions of its transport, see `PeerHooks` of `@seaworthy/transport-ws`. */
+/** The server's hooks into its transport's handshake; see `PeerHooks` of `@seaworthy/transport-ws`. */
 export interface PeerHooks {
   readonly facts: () => PeerFacts;
   readonly judge: (peer: NodeId, facts: PeerFacts) => PeerRejection | null;
@@ -14,20 +14,23 @@ export interface PeerHooks {
   readonly answer: (question: unknown, from: NodeId) => Promise<unknown>;
 }
 
-/** A transport over which nodes can also ask each other questions; that of `@seaworthy/transport-ws` is one. */
+/**
+ * A transport that also carries requests and responses between nodes, as that of `@seaworthy/transport-ws`
+ * does.
+ */
 export interface PeerNetwork extends Transport {
-  /** Listens, and answers questions from here on; `start` comes later. */
+  /** Listens and answers peer requests; Raft traffic begins later, with `start`. */
   open(): Promise<void>;
-  /** Asks whoever listens at `address`. */
+  /** Sends a request to the node at `address`. */
   ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown>;
   addressOf(peer: NodeId): string | null;
-  /** Takes another name, before `start`. */
+  /** Changes this node's id; only before `start`. */
   rename(id: NodeId): void;
   setPeer?(peer: NodeId, address: string): void;
   removePeer?(peer: NodeId): void;
 }
 
-/** An impossible address in the log is a member that nobody reaches. It must not stop all others. */
+/** Ignores an invalid address from the log: one unreachable member must not stop all the others. */
 export function setPeerAddress(network: PeerNetwork, peer: NodeId, address: string): void {
   try {
     network.setPeer?.(peer, address);
@@ -40,7 +43,7 @@ export function isPeerNetwork(transport: Transport): transport is PeerNetwork {
   return 'ask' in transport && 'open' in transport && 'addressOf' in transport;
 }
 
-/** What nodes tell each other at every introduction; a node of release 0.1.0 tells its `clientUrl` alone. */
+/** The fields of the peer handshake; a node of release 0.1.0 sends only `clientUrl`. */
 export interface MemberFacts {
   readonly clientUrl: string;
   /** Where its peers reach it. */
@@ -48,15 +51,15 @@ export interface MemberFacts {
   /** The identity of its cluster. */
   readonly identity: string;
   readonly starts: string;
-  /** Where its log ended when it started; not told where some of it was lost to damage. */
+  /** Its last log index at startup; absent if part of the log was lost to damage. */
   readonly reached: string;
-  /** The same with its terms, see `formatLogState`. */
+  /** Its log state at startup, with terms; see `formatLogState`. */
   readonly standing: string;
-  /** The newest feature level that it knows; those before the second tell none. */
+  /** The newest feature level that it supports; absent for level 1. */
   readonly level: string;
 }
 
-/** The feature level that somebody knows who tells these facts. */
+/** The feature level of the node that sent these facts. */
 export function levelOf({ level }: Partial<MemberFacts>): number {
   return level === undefined ? 1 : Number(level);
 }

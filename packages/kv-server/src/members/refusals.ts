@@ -18,7 +18,7 @@ export function assertDispensable(
     );
 }
 
-/** What people are told when Raft does not change the members. */
+/** Maps a Raft error from a membership change to the error that operators see. */
 export function refusalFor(error: RaftError): MembershipError {
   switch (error.code) {
     case 'busy':

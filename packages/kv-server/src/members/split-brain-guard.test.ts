@@ -39,14 +39,14 @@ describe('a node that is claimed', () => {
   const claim = { ask: 'claim', id: B, by: A, identity: 'x' } as const;
   const place = (identity: string): MemberIdentity => ({ id: B, identity }) as MemberIdentity;
 
-  it('gives way only where it goes on alone, in a cluster of its own', () => {
+  it('stops only if it runs alone, in a cluster of its own', () => {
     expect(checkClaim(claim, place('y'), ['b'])).toMatchObject({
       code: 'contradiction',
       message: expect.stringMatching(/a leads another cluster that has b as a member/) as string,
     });
     expect(checkClaim(claim, place('x'), ['b']), 'the same cluster').toBeNull();
     expect(checkClaim(claim, place('y'), ['b', 'd']), 'it has others').toBeNull();
-    expect(checkClaim({ ...claim, id: A }, place('y'), ['b']), 'somebody else').toBeNull();
+    expect(checkClaim({ ...claim, id: A }, place('y'), ['b']), 'another member').toBeNull();
     expect(checkClaim(claim, null, [])).toBeNull();
     const later = nodeId('b..k3f9x2ab');
     expect(checkClaim({ ...claim, id: later }, place('y'), ['b'])).not.toBeNull();

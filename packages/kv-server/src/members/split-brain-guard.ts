@@ -17,8 +17,9 @@ export interface SplitBrainGuardOptions {
 const PERIOD_MS = 2000;
 
 /**
- * Tells whoever listens at the address of a member that is silent that it is one. A node that was emptied, or whose list was
- * forgotten, may have begun a cluster of its own there, and clients that know all addresses would write to both.
+ * Split-brain guard. A node that was wiped, or started without its list of members, may have formed its own
+ * cluster, and clients that know all addresses would write to both. So the leader sends a claim to the
+ * address of each unresponsive member.
  */
 export class SplitBrainGuard {
   readonly #options: SplitBrainGuardOptions;
@@ -33,14 +34,14 @@ export class SplitBrainGuard {
     this.#cancel();
   }
 
-  /** Only a leader, which has a majority behind it, may say so. */
+  /** Only a leader sends claims, because it has a majority behind it. */
   #claimSilent(): void {
     const { node, identity, send, addressOf } = this.#options;
     const { role, peers } = node.status();
     if (role !== 'leader') return;
     for (const { id, recentlyActive } of peers) {
       const address = recentlyActive ? null : addressOf(id);
-      // Whoever is away, or knows better, does not matter.
+      // Errors are ignored: the node may be down, or may reject the claim.
       if (address !== null)
         send(address, { ask: 'claim', id, by: node.id, identity: identity() }).catch(() => undefined);
     }
@@ -48,8 +49,8 @@ export class SplitBrainGuard {
 }
 
 /**
- * Why a node must end that goes on alone while a cluster of others has it as a member; null if it need not. One that was made of
- * what was left of a cluster has an id of a later node, and goes on: somebody decided that.
+ * Why a claimed node must stop: it runs alone while another cluster counts it as a member. Otherwise null. A
+ * node that an operator recovered from a lost cluster has a suffixed id, and keeps running.
  */
 export function checkClaim(
   { id, by, identity }: Extract<PeerRequest, { ask: 'claim' }>,

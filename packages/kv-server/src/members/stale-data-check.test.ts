@@ -22,7 +22,7 @@ function who(life: string): object {
   };
 }
 
-/** Calls the roll of b, whose directory knows two starts and ends at 10. */
+/** Runs the check for b, whose directory has two incarnations and a log that ends at 10. */
 async function call(
   answers: Readonly<Record<string, object>>,
   more: Partial<StaleDataCheckOptions> = {},
@@ -54,13 +54,13 @@ const memory = (more: Partial<PeerRecord>): PeerRecord => ({
 });
 
 describe('a member that is about to start', () => {
-  it('does when nobody answers, and when all remember what it has', async () => {
+  it('starts when no peer answers, and when all records match its data', async () => {
     await call({});
     await call({ 'remember a:1': memory({}), 'remember c:1': memory({ seen: null, committed: 0 }) });
     await call({ 'remember a:1': memory({ seen: { count: 1, start: FIRST } }) });
   });
 
-  it('does not when anybody remembers a start, or data, that it does not have', async () => {
+  it('does not start when a peer has seen an incarnation or entries that it lacks', async () => {
     const outdated = { code: 'outdated', message: expect.stringMatching(/^a has seen newer data/) as string };
     const starts = [
       { count: 3, start: OTHER },
@@ -70,9 +70,9 @@ describe('a member that is about to start', () => {
       await expect(call({ 'remember c:1': memory({ seen }) })).rejects.toMatchObject(outdated);
     const further = { 'remember a:1': memory({ committed: 11 }) };
     await expect(call(further)).rejects.toMatchObject(outdated);
-    // It knows that it lost some to damage, and gets it again.
+    // A node that knows of its damage gets the entries again.
     await call(further, { logState: undefined });
-    // Whoever belongs elsewhere remembers somebody else.
+    // A record from another cluster is about another node.
     await call({ 'remember a:1': memory({ identity: 'y', committed: 11 }) });
   });
 
@@ -95,7 +95,7 @@ describe('a member that is told to join others', () => {
     throw new Error('unreachable');
   };
 
-  it('does not go on as what it is when they belong to another cluster', async () => {
+  it('refuses to start when they belong to another cluster', async () => {
     const id = nodeId('a');
     await checkJoinTarget({ id, identity: 'x', send }, ['b:1', 'c:1']);
     await checkJoinTarget({ id, identity: 'y', send }, ['c:1']);

@@ -19,27 +19,28 @@ export interface StaleDataCheckOptions {
   readonly starts: IncarnationHistory;
   /** Undefined where some of the log was lost to damage. */
   readonly logState: LogState | undefined;
-  /** Where the other members may be. */
+  /** Possible addresses of the other members. */
   readonly others: readonly string[];
-  /** Where this one was reached until now. */
+  /** This member's previous addresses. */
   readonly own: readonly string[];
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
 }
 
-/** Whoever does not answer in time judges later, when it meets this node. */
+/** A peer that does not answer in time checks this node later, in the handshake. */
 const TIMEOUT_MS = 1000;
-/** What the others remember is worth more patience: a busy leader may be the only one that knows better. */
+/** Longer, because a busy leader may be the only member that knows that the data are stale. */
 const RECORD_TIMEOUT_MS = 3000;
 
 /**
- * Asks the other members what they remember of this one before it starts, and whether it runs already. Without this, a node on an
- * old directory would be refused by those that know more, but taken for the newest by those that do not: and they would then
- * refuse the right one. Fails with a {@link MembershipError}.
+ * Rollback and clone detection before a member starts: asks the peers what they have seen of it, and whether
+ * it is already running. Without this, a node on an old directory would be rejected by well-informed peers
+ * but accepted as the newest by the rest, which would then reject the right one. Rejects with a {@link
+ * MembershipError}.
  */
 export async function checkStaleData(options: StaleDataCheckOptions): Promise<void> {
   const { id, identity, starts, logState, others, own } = options;
-  const answers = await Promise.all(others.map((address) => remember(options, address)));
-  const records = answers.filter((memory): memory is PeerRecord => memory?.identity === identity);
+  const answers = await Promise.all(others.map((address) => requestRecord(options, address)));
+  const records = answers.filter((record): record is PeerRecord => record?.identity === identity);
   const reported = records.flatMap(({ address }) => (address === null ? [] : [address]));
   const candidates = [...new Set([...own, ...reported])];
   const running = await Promise.all(candidates.map((address) => runsAt(options, address)));
@@ -56,7 +57,10 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
   }
 }
 
-/** Refuses to go on as what a node is where it was told to join something else. Fails with a {@link MembershipError}. */
+/**
+ * Rejects with a {@link MembershipError} if `--join` names another cluster than the one in the data
+ * directory.
+ */
 export async function checkJoinTarget(
   { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,
   join: readonly string[],
@@ -83,7 +87,10 @@ export function outdated(witness: string): MembershipError {
   );
 }
 
-async function remember({ id, send }: StaleDataCheckOptions, address: string): Promise<PeerRecord | null> {
+async function requestRecord(
+  { id, send }: StaleDataCheckOptions,
+  address: string,
+): Promise<PeerRecord | null> {
   try {
     return parsePeerRecord(unlessRefused(await send(address, { ask: 'remember', id }, RECORD_TIMEOUT_MS)));
   } catch {
@@ -91,7 +98,7 @@ async function remember({ id, send }: StaleDataCheckOptions, address: string): P
   }
 }
 
-/** This process itself does not say who it is yet. */
+/** Cannot match this process itself, which does not answer `who` yet. */
 async function runsAt({ id, directoryId, send }: StaleDataCheckOptions, address: string): Promise<boolean> {
   const who = await requestInfo(send, address).catch(() => null);
   return who?.life === directoryId && who.place?.id === id;

@@ -11,18 +11,18 @@ import type { LogState } from './acknowledged.ts';
 
 /** What was in the data directory before this start. */
 export interface StoredState {
-  /** Whether there never was anything: a term, a log or a snapshot. */
+  /** Whether the directory never had a term, a log or a snapshot. */
   readonly isBlank: boolean;
   /** Whether there is nothing but what a repair of the log has left. */
   readonly isRepairedToNothing: boolean;
   /** The newest configuration in log or snapshot; null where neither has one. */
   readonly configuration: Configuration | null;
   readonly votedFor: NodeId | null;
-  /** Undefined where some of the log was lost to damage, which the node knows and mends. */
+  /** Undefined if part of the log was lost to damage, which the node knows and repairs. */
   readonly logState: LogState | undefined;
 }
 
-/** Looks at what a data directory holds before a node is made of it. */
+/** Reads a data directory's state before the Raft node is created. */
 export async function readStoredState(
   load: (omitThrough: LogIndex) => Promise<StoredLog>,
   snapshotStore: SnapshotStore,

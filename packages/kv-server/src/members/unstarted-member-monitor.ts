@@ -14,11 +14,14 @@ export interface UnstartedMemberMonitorOptions {
 
 const PERIOD_MS = 1000;
 
-/** A leader's care for members that were added before their nodes were started: it takes each node in when it is there. */
+/**
+ * Runs on the leader: polls the address of each member that was added before its node started, and admits the
+ * node.
+ */
 export class UnstartedMemberMonitor {
   readonly #options: UnstartedMemberMonitorOptions;
   readonly #cancel: Cancel;
-  /** Members that are being seen to. */
+  /** Members with a poll or an admission in progress. */
   readonly #busy = new Set<NodeId>();
 
   constructor(options: UnstartedMemberMonitorOptions) {
@@ -37,7 +40,7 @@ export class UnstartedMemberMonitor {
       if (roleOfUnstarted(id) === null || this.#busy.has(id)) continue;
       this.#busy.add(id);
       this.#adopt(id, configuration)
-        // Nobody is there yet, or another change is under way.
+        // The node is not up yet, or another change is in progress.
         .catch(() => undefined)
         .finally(() => this.#busy.delete(id));
     }
@@ -51,7 +54,7 @@ export class UnstartedMemberMonitor {
     const { place: memberIdentity, party } = parsePeerInfo(
       unlessRefused(await send(address, { ask: 'who' })),
     );
-    // It has found its way by itself, and called itself by another address.
+    // The node has already joined by itself, under another address, so the placeholder can go.
     if (memberIdentity?.identity === identity()) await execute({ type: 'remove', id });
     else if (memberIdentity === null && party === null)
       await execute({ type: 'add', address, role, replaces: id });

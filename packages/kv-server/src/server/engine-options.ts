@@ -1,7 +1,10 @@
 import type { NodeOptions } from '@seaworthy/core';
 import type { StorageOptions } from '@seaworthy/storage-fs';
 
-/** The options of a node that a server passes on as they are. A flag of the same name becomes one by being named here. */
+/**
+ * Raft options that a server passes through unchanged. Listing a name here connects the flag of the same
+ * name.
+ */
 export const RAFT_OPTIONS = [
   'heartbeatMs',
   'electionTimeoutMs',
@@ -24,10 +27,13 @@ export const LOG_OPTIONS = [
 type RaftOptions = Pick<NodeOptions<unknown>, (typeof RAFT_OPTIONS)[number]>;
 type LogOptions = Pick<StorageOptions, (typeof LOG_OPTIONS)[number]>;
 
-/** See `NodeOptions` of `@seaworthy/core` and `StorageOptions` of `@seaworthy/storage-fs`, where their defaults are. */
+/**
+ * See `NodeOptions` of `@seaworthy/core` and `StorageOptions` of `@seaworthy/storage-fs`, where their
+ * defaults are.
+ */
 export interface EngineOptions extends RaftOptions, LogOptions {}
 
-/** Those of `names` that were given. */
+/** The options among `names` that are set. */
 export function given<T extends object, K extends keyof T>(options: T, names: readonly K[]): Pick<T, K> {
   const entries = names.map((name) => [name, options[name]]).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as Pick<T, K>;

@@ -13,7 +13,7 @@ interface Parts {
   readonly findUrl: FindUrl;
 }
 
-/** What a server tells a native client of itself and its cluster as the connection begins. */
+/** What a server reports about itself and its cluster in the handshake with a native client. */
 export function handshakeOf(
   { id, clusterId, tracing }: CompleteOptions,
   { node, membership, stateMachine: { floor }, findUrl }: Parts,
@@ -23,7 +23,7 @@ export function handshakeOf(
   return {
     node: node?.id ?? id,
     cluster: clusterId,
-    // An empty one says nothing: that of a cluster that release 0.1.0 began.
+    // A cluster that release 0.1.0 formed has an empty identity, which is omitted.
     ...(identity === '' ? {} : { identity }),
     ...(floor === 0 ? {} : { floor }),
     memberUrls: voters.flatMap((voter) => (voter === node?.id ? [] : (findUrl(voter) ?? []))),

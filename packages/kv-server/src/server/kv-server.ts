@@ -50,7 +50,7 @@ import {
 } from './server-options.ts';
 import { startScrubber } from './start-scrubber.ts';
 
-/** What the parts of a stop may take at most, in milliseconds: less than 8 s together. */
+/** Time limits for the phases of a graceful stop, in milliseconds: less than 8 s in total. */
 const TRANSFER_MS = 2000;
 const DRAIN_MS = 2500;
 const LINGER_MS = 1000;
@@ -58,7 +58,7 @@ const CLOSE_MS = 2000;
 /** The longest request, and the short ones that may share its entry. Peers take frames of 16 MiB. */
 const MAX_ENTRY_BYTES = 12 * 1_048_576;
 
-/** One node of a cluster with its doors, within this process. Made by {@link startServer}. */
+/** One node of a cluster with its client APIs, within this process. Created by {@link startServer}. */
 export class KvServer {
   readonly #options: CompleteOptions;
   readonly #members: ReadonlyMap<NodeId, Address>;
@@ -66,7 +66,7 @@ export class KvServer {
   readonly #monitor: NodeMonitor;
   readonly #service: KvService;
   readonly #native: NativeApi;
-  /** Made when somebody asks for it. */
+  /** Created at the first scrape. */
   #metrics: Metrics | null = null;
   readonly #backups: Backups;
   readonly #tracer: Tracer | null;
@@ -77,9 +77,9 @@ export class KvServer {
   #transport: Transport | null = null;
   #peerAddress: () => Address;
   #node: RaftNode<Replies> | null = null;
-  /** Null where the parts that were given do not allow for it: options alone then say who the members are. */
+  /** Null if a custom storage or transport does not support it; the options alone then define the members. */
   #membership: Membership | null = null;
-  /** The search for a place in a cluster, as long as there is none. */
+  /** The bootstrap, while it runs in the background. */
   #bootstrapping: Promise<void> = Promise.resolve();
   #stopped: Promise<void> | null = null;
   readonly #onceReady: ((error: RaftError | null) => void)[] = [];
@@ -148,14 +148,14 @@ export class KvServer {
   }
 
   /**
-   * The member of the cluster itself, for changes of the members, and to look into it. Null before it has recovered, and as long
-   * as a node without data looks for its place.
+   * The Raft node, for membership changes and inspection. Null before it has recovered, and while a node
+   * without data is bootstrapping.
    */
   get node(): RaftNode<Replies> | null {
     return this.#node;
   }
 
-  /** Carries out encoded commands, as every door does. */
+  /** Executes encoded commands; every API uses it. */
   get service(): KvService {
     return this.#service;
   }
@@ -187,8 +187,8 @@ export class KvServer {
   }
 
   /**
-   * Stops within 8 s: is no longer ready, hands leadership over, refuses what is new, finishes what is under way,
-   * closes. What was answered is durable. Safe to call twice.
+   * Stops gracefully within 8 s: fails readiness, transfers leadership, refuses new requests, drains those in
+   * flight, and closes. Acknowledged writes are durable. Safe to call twice.
    */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
@@ -213,7 +213,7 @@ export class KvServer {
   async #open(): Promise<void> {
     const { clock, id, random, waitToBeAdded } = this.#options;
     const accounts = new Accounts(this.#service.privileges, this.#stateMachine, random);
-    // Whoever asks for its health while a node recovers gets an answer.
+    // The APIs open first, so that health checks are answered during recovery.
     this.#listener = await openApis(this.#options, {
       service: this.#service,
       machine: this.#stateMachine,
@@ -243,7 +243,9 @@ export class KvServer {
     await this.#findIdentity(membership, this.#transport, this.#monitor.log, this.#storage);
   }
 
-  /** What the data tell, or else a search that goes on while the server is up: others may start much later. */
+  /**
+   * Loads the stored identity, or else bootstraps in the background: the other nodes may start much later.
+   */
   async #findIdentity(
     membership: Membership,
     network: PeerNetwork,
@@ -304,13 +306,13 @@ export class KvServer {
       });
   }
 
-  /** The node cannot take its place, or must leave it. */
+  /** Fails the server, because the node cannot join its cluster or must leave it. */
   #giveUp(error: Error): void {
     if (this.#stopped !== null) return;
     this.#monitor.failure = error;
     this.#settleReady();
     this.#membership?.stop();
-    // Why it ends is told below; what else fails now is of no use to anybody.
+    // `onFailure` reports the cause; a further error while stopping adds nothing.
     this.#node?.stop().catch(() => undefined);
     this.#options.onFailure(error);
   }
@@ -325,8 +327,8 @@ export class KvServer {
     const options = membershipOptions(this.#options, this.#members, () => this.peerAddress);
     const onRefused = (error: Error): void => this.#giveUp(error);
     const level = (): number => this.#stateMachine.level;
-    const knows = { monitor: this.#monitor, service: this.#service, machine: this.#stateMachine };
-    const report = (since: number): unknown => reportNode(knows, since);
+    const sources = { monitor: this.#monitor, service: this.#service, machine: this.#stateMachine };
+    const report = (since: number): unknown => reportNode(sources, since);
     return new Membership({ ...options, clientUrl: () => this.clientUrl, level, report, onRefused }, record);
   }
 
@@ -373,7 +375,7 @@ export class KvServer {
       id,
       voters,
       maxCommandBytes: MAX_ENTRY_BYTES,
-      // The service decides for each write whether it is passed on.
+      // The service decides for each write whether to forward it.
       forwardProposals: true,
       logStore,
       snapshotStore,
@@ -439,7 +441,7 @@ export class KvServer {
     const { clock } = this.#options;
     this.#membership?.stop();
     await within(clock, CLOSE_MS, this.#bootstrapping);
-    // A node tells of its end itself.
+    // A running node settles `ready` through its `stopped` event.
     if (this.#node === null) this.#settleReady();
     this.#monitor.scrubber?.stop();
     this.#diskMonitor?.stop();
@@ -449,7 +451,7 @@ export class KvServer {
     const listener = this.#listener;
     const apis = Promise.all([this.#native.close(), listener?.close()]);
     if (!(await within(clock, LINGER_MS, apis))) listener?.closeNow();
-    // Without a node, nobody else closes these two.
+    // Without a node, the transport must be closed here; the storage always is.
     const closeNode = this.#node === null ? this.#transport?.close() : this.#node.stop();
     await within(
       clock,

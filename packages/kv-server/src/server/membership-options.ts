@@ -16,7 +16,10 @@ export function isAlone({ members, discover, join }: CompleteOptions): boolean {
   return (members?.size ?? 1) < 2 && discover === undefined && join === undefined;
 }
 
-/** What the node's place in a cluster depends on, as its options say it. `listening`: where it does listen for its peers. */
+/**
+ * Derives the membership options from the server's. `listening` returns the actual address of the peer
+ * listener.
+ */
 export function membershipOptions(
   options: CompleteOptions,
   members: ReadonlyMap<NodeId, Address>,
@@ -41,7 +44,7 @@ export function membershipOptions(
   };
 }
 
-/** With whom a node looks for its place while it has no data. */
+/** How the node finds or forms its cluster while it has no data. */
 function bootstrapModeOf(
   { join, joinAs, discover }: CompleteOptions,
   members: ReadonlyMap<string, string>,
@@ -52,7 +55,10 @@ function bootstrapModeOf(
   return { kind: 'listed', members };
 }
 
-/** An open port, and an address that stands for all of a machine, tell others nothing. */
+/**
+ * The address to advertise. Port 0 and wildcard hosts are useless to peers, so the bound address replaces
+ * them.
+ */
 function advertised(given: Address | undefined, listening: () => Address): string {
   if (given !== undefined && given.port !== 0 && !isWildcard(given.host)) return formatAddress(given);
   const { host, port } = listening();

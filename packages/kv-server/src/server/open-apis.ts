@@ -26,7 +26,7 @@ import type { Certificates } from '../tls/certificates.ts';
 import type { Address } from '../util/address.ts';
 import type { CompleteOptions } from './server-options.ts';
 
-/** What clients find behind the doors. */
+/** The parts of the server that the APIs use. */
 export interface ApiDependencies {
   readonly service: KvService;
   readonly machine: KvStateMachine;
@@ -40,7 +40,7 @@ export interface ApiDependencies {
   readonly certificates: Certificates | null;
 }
 
-/** Opens the doors that were given, or else the ports for clients. */
+/** Opens the custom APIs of the options, or else the client ports. */
 export async function openApis(options: CompleteOptions, dependencies: ApiDependencies): Promise<ClientApis> {
   const { listenClients, listenHealth: health, clock, onWarning, openApis: open } = options;
   const { service, machine, native, monitor } = dependencies;
@@ -51,7 +51,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     onWarning({ component: 'server', code: 'internal', message: 'a request could not be answered', error });
   const { headroom } = options;
   const message =
-    'the open backups were ended, as what was overwritten since they began fills the memory. Take the backup again';
+    'the open backups were ended, because the old values that they keep fill the memory. Take the backup again';
   backups.limitBy(headroom, () => onWarning({ component: 'server', code: 'backups_ended', message }));
   const etcd = etcdMethods({
     service,
@@ -92,7 +92,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     watchers,
     clock,
   });
-  // What the first request makes Node, the router and this description load takes a tenth of a second: no client should cause it.
+  // Warm-up: the first request makes Node, the router and the OpenAPI document load for 0.1 s, which no
+  // client should wait for.
   await app.request('/openapi.json');
   const fetch = (request: Request, bindings: object): Response | Promise<Response> =>
     app.fetch(request, bindings);
@@ -137,7 +138,7 @@ function publicNamesOf({ allowedHosts = [], advertiseClients = '' }: CompleteOpt
     : allowedHosts;
 }
 
-/** The door for HTTP and WebSockets, and the one for lines next to it. */
+/** The main client listener together with the listener of the line protocol. */
 class ListenerWithLines implements ClientApis {
   readonly #first: ClientListener;
   readonly #lines: LineApi;
@@ -169,7 +170,7 @@ class ListenerWithLines implements ClientApis {
   }
 }
 
-/** Disk and peers have their descriptors before any client gets one. */
+/** Caps the client connections so that file descriptors remain for the disk and the peers. */
 function withinDescriptors({ maxConnections, onWarning }: CompleteOptions): number {
   const limit = descriptorLimit();
   const allowed = connectionsWithin(limit);

@@ -19,7 +19,7 @@ export async function openClientCertificates(options: CompleteOptions): Promise<
   if (advertiseClients !== undefined && advertisedUrl(advertiseClients, options) !== advertiseClients)
     warn(
       'advertised_url',
-      `this server takes only TLS, so it advertises ${advertisedUrl(advertiseClients, options)} in the place of ${advertiseClients}. Correct --advertise-clients`,
+      `this server takes only TLS, so it advertises ${advertisedUrl(advertiseClients, options)} instead of ${advertiseClients}. Correct --advertise-clients`,
     );
   return certificates;
 }
@@ -42,7 +42,10 @@ export async function openPeerCertificates(options: CompleteOptions): Promise<Ce
   return certificates;
 }
 
-/** A server that takes only TLS never sends clients to an `http://` address, where they would show their tokens in clear. */
+/**
+ * A server that takes only TLS never sends clients to an `http://` address, where they would show their
+ * tokens in clear.
+ */
 export function advertisedUrl(url: string, { tls }: Pick<CompleteOptions, 'tls'>): string {
   return tls === undefined || tls.isOptional === true ? url : url.replace(/^http:/i, 'https:');
 }

@@ -5,8 +5,8 @@ import { given, LOG_OPTIONS } from './engine-options.ts';
 import type { CompleteOptions, OpenStorage } from './server-options.ts';
 
 /**
- * Opens the storage that was given, or the data directory. What is damaged there is gone on without only where there are other
- * nodes to get it from: options may tell of them (`hasOthers`), or the data.
+ * Opens the custom storage, or else the data directory. By default, damaged data are dropped only if there
+ * are peers to restore them from, according to the options (`hasOthers`) or the member record.
  */
 export async function openDirectory(options: CompleteOptions, hasOthers: boolean): Promise<OpenStorage> {
   const { openStorage: open, repair } = options;

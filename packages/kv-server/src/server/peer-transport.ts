@@ -25,7 +25,7 @@ export function createPeerTransport(
     clock,
     random,
     onWarning: ({ code, message, peer }) => {
-      // Members that lack this node call it before it takes part; the other way round it is no news either.
+      // Not worth a warning: members dial a missing peer before it has started, and this node does the same.
       if (code === 'busy' && peer !== null) return membership?.onUnknownPeer(peer);
       onWarning({ component: 'peers', code, message: peer === null ? message : `${peer}: ${message}` });
     },

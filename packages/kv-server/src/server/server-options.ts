@@ -37,13 +37,13 @@ export interface OpenStorage {
   readonly logStore: LogStore;
   readonly snapshotStore: SnapshotStore;
   /**
-   * Holds the node's place in its cluster. Without it, options alone say who the members are, and a directory that was emptied
-   * or put back goes unnoticed.
+   * Stores the node's member record. Without it, the options alone define the members, and a wiped or
+   * rolled-back directory goes unnoticed.
    */
   readonly note?: Note;
-  /** How long it takes lately to make a write of the log durable, in milliseconds. Default: nobody knows. */
+  /** Recent sync latency of the log, in milliseconds. Default: unknown. */
   syncMs?(): number;
-  /** The room on its disk, in bytes. Default, and null: nobody knows. */
+  /** Free and total disk space, in bytes. Default, and null: unknown. */
   space?(): Promise<DiskSpace | null>;
   /** Reads everything again that is stored and yields what is wrong with it. */
   scrub?(): AsyncIterable<Error>;
@@ -63,17 +63,27 @@ export interface KvServerOptions extends EngineOptions {
   /** Default `seaworthy`. */
   readonly clusterId?: string;
   /**
-   * All nodes of a new cluster and where their peers reach them, this one among them. The cluster begins once all of them were
-   * seen. From then on its data say who the members are, and this only helps to find them. Default: this node alone.
+   * All nodes of a new cluster with their peer addresses, including this one. The cluster forms once all of
+   * them have been seen. From then on its data define the members, and this list only helps to find them.
+   * Default: this node alone.
    */
   readonly members?: ReadonlyMap<string, Address>;
-  /** In the place of names: so many nodes begin the cluster, of those at the addresses (`host:port`) that `find` gives. */
+  /**
+   * Instead of `members`: at least `expect` nodes form the cluster, at the addresses (`host:port`) that
+   * `find` returns.
+   */
   readonly discover?: Discovery;
-  /** Peer addresses (`host:port`) of members of a cluster that takes this node in if it has no data; none: it waits until it is invited. */
+  /**
+   * Peer addresses (`host:port`) of a cluster that this node joins if it has no data. If empty, it waits for
+   * an invitation.
+   */
   readonly join?: readonly string[];
-  /** What it becomes there, once it has caught up. Default `voter`. */
+  /** The node's role in that cluster once it has caught up. Default `voter`. */
   readonly joinAs?: 'voter' | 'learner';
-  /** Where peers reach this node. Default: its address in {@link KvServerOptions.members}, else where it listens. */
+  /**
+   * Where peers reach this node. Default: its address in {@link KvServerOptions.members}, else where it
+   * listens.
+   */
   readonly advertisePeers?: Address;
   /** Default 127.0.0.1 at any free port. */
   readonly listenClients?: Address;
@@ -81,31 +91,40 @@ export interface KvServerOptions extends EngineOptions {
   readonly listenLines?: Address | undefined;
   /** Default 127.0.0.1 at any free port. */
   readonly listenPeers?: Address;
-  /** Where health checks and metrics are answered as well, so that no number of clients delays them. Default: nowhere. */
+  /**
+   * Where health checks and metrics are answered as well, so that no number of clients delays them. Default:
+   * nowhere.
+   */
   readonly listenHealth?: Address | undefined;
   /** The URL that other nodes send clients to. Default: where the server listens for clients. */
   readonly advertiseClients?: string;
-  /** Public host names, or patterns such as `*.example.com`, under which browsers may use this server without TLS. Default: that of `advertiseClients`. */
+  /**
+   * Public host names, or patterns such as `*.example.com`, under which browsers may use this server without
+   * TLS. Default: that of `advertiseClients`.
+   */
   readonly allowedHosts?: readonly string[] | undefined;
   readonly dataDirectory: string;
-  /** What the nodes of the cluster share to know each other. Default: none. */
+  /** The shared secret with which the nodes authenticate each other. Default: none. */
   readonly secret?: string | null;
   /** Default: clients are not encrypted. */
   readonly tls?: ClientTls | undefined;
-  /** Default: what nodes say to each other is not encrypted. */
+  /** Default: traffic between nodes is not encrypted. */
   readonly peerTls?: PeerTls | undefined;
-  /** Whether the node goes on without what is damaged on its disk, and gets it from its peers. Default: where it has peers. */
+  /**
+   * Whether the node drops damaged data from its disk and restores them from its peers. Default: if it has
+   * peers.
+   */
   readonly repair?: boolean;
   /** How often all that is stored is read again and verified; 0 for never. Default six hours. */
   readonly scrubEveryMs?: number;
   /**
-   * Whether a follower passes all writes on to the leader instead of sending clients there. Default false: only those of clients
-   * that may not be able to reach the leader.
+   * Whether a follower forwards all writes to the leader instead of redirecting clients. Default false: it
+   * forwards only for clients that may be unable to reach the leader.
    */
   readonly forwardProposals?: boolean;
   /**
-   * Whether this node waits until a program adds it by `node.changeMembership` of a leader, instead of being one of those that
-   * a cluster begins with. Default false. See {@link KvServerOptions.join} for a node that is added by itself.
+   * Whether this node waits until a program adds it with `node.changeMembership` on the leader, instead of
+   * being a founder. Default false. See {@link KvServerOptions.join} for a node that adds itself.
    */
   readonly waitToBeAdded?: boolean;
   readonly limits?: Limits;
@@ -114,17 +133,23 @@ export interface KvServerOptions extends EngineOptions {
    * member that has the least. Default: unknown, as the program may need any part of its memory itself; the server derives no limits.
    */
   readonly memoryBytes?: number | undefined;
-  /** Bytes of requests in memory, of all clients. Default 64 MiB, or a sixteenth of `memoryBytes` if that is less. */
+  /**
+   * Bytes of requests in memory, of all clients. Default 64 MiB, or a sixteenth of `memoryBytes` if that is
+   * less.
+   */
   readonly maxRequestMemoryBytes?: number;
-  /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
+  /**
+   * Bulk work is throttled while it delays light clients by more than this many milliseconds; 0: never.
+   * Default 5.
+   */
   readonly maxQueueDelayMs?: number;
-  /** What each caller, and all together, may send per second. Default: as much as they like. */
+  /** Rate limits per caller and in total. Default: none. */
   readonly rates?: RateLimits;
   /** Default 10,000, or fewer, so that the process keeps some descriptors for files and peers. */
   readonly maxConnections?: number;
-  /** Records what becomes of requests here. Default: nothing is recorded. */
+  /** Records spans for requests. Default: no tracing. */
   readonly tracing?: TracingOptions | undefined;
-  /** Writes down who asks for what. Default: nobody does. */
+  /** The audit log. Default: none. */
   readonly audit?: AuditOptions | undefined;
   readonly settings?: Settings;
   readonly layout?: StateLayout;
@@ -134,24 +159,33 @@ export interface KvServerOptions extends EngineOptions {
   /** Default: {@link KvServerOptions.dataDirectory} on the files of this machine. */
   readonly openStorage?: () => Promise<OpenStorage>;
   /**
-   * Default: WebSockets on {@link KvServerOptions.listenPeers}. One that neither uses the hooks nor offers `open` and `ask`, as that
-   * of `@seaworthy/transport-ws` does, leaves it to options alone who the members are.
+   * Default: WebSockets on {@link KvServerOptions.listenPeers}. Unless a custom transport uses the hooks and
+   * offers `open` and `ask`, as that of `@seaworthy/transport-ws` does, the options alone define the members.
    */
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   /** Default: HTTP and WebSockets on {@link KvServerOptions.listenClients}. */
   readonly openApis?: (native: NativeApi) => Promise<ClientApis>;
   /** @deprecated Use {@link KvServerOptions.openApis}. */
   readonly openDoors?: (native: NativeApi) => Promise<ClientApis>;
-  /** Hears of everything that happens to the node, in order. */
+  /** Receives every event of the Raft node, in order. */
   readonly onEvent?: (event: NodeEvent) => void;
   readonly onWarning?: (warning: Warning) => void;
-  /** The cluster has removed this node, which is to stop. Default: it goes on, and can be added again. */
+  /**
+   * Called when the cluster has removed this node, which should then stop. Default: it keeps running, and can
+   * be added again.
+   */
   readonly onRemoved?: () => void;
-  /** For how long a node that would begin a cluster alone listens, in case others take it for one of theirs. Default 0. */
+  /**
+   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
+   * member. Default 0.
+   */
   readonly peerDetectionMs?: number;
   /** @deprecated Use {@link KvServerOptions.peerDetectionMs}. */
   readonly knockMs?: number;
-  /** The node cannot go on, such as after a failed sync. The process should end: what is in memory may not be on disk. */
+  /**
+   * The node cannot go on, such as after a failed sync. The process should end: what is in memory may not be
+   * on disk.
+   */
   readonly onFailure?: (error: Error) => void;
 }
 
@@ -159,7 +193,7 @@ export interface KvServerOptions extends EngineOptions {
 export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
   Pick<KvServerOptions, OptionalParts> & {
     readonly id: NodeId;
-    /** Shared by all doors of the server. */
+    /** Shared by all APIs of the server. */
     readonly headroom: Headroom;
     /** The part of `memoryBytes` that is left for the replicated state; null where that is unknown. */
     readonly stateMemory: number | null;

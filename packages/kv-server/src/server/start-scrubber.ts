@@ -3,7 +3,7 @@ import type { RaftNode } from '@seaworthy/core';
 import { Scrubber } from '../health/scrubber.ts';
 import type { CompleteOptions, OpenStorage } from './server-options.ts';
 
-/** Looks after the storage of a node. A snapshot takes the place of a damaged log, and of a damaged snapshot. */
+/** Starts periodic scrubbing. A new snapshot replaces a damaged log or snapshot. */
 export function startScrubber(
   { clock, scrubEveryMs: everyMs, onWarning }: CompleteOptions,
   node: Pick<RaftNode<unknown>, 'takeSnapshot'>,

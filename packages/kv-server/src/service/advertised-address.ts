@@ -1,9 +1,9 @@
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
 /**
- * Whether a client that calls this server `host`, as its `Host` header has it, uses the address that the server advertises. One
- * that does not lives where the other servers' advertised addresses may not work either: outside of their containers, behind
- * a tunnel or a balancer. Where one of the two is not known, nothing speaks against it.
+ * Whether the `Host` header `host` is the address that this server advertises. If not, the client may be
+ * unable to reach the other servers' advertised addresses too: it is outside their containers, or behind a
+ * tunnel or load balancer. True if either address is unknown.
  */
 export function isAdvertised(host: string | undefined, advertisedUrl: string | null): boolean {
   if (host === undefined || advertisedUrl === null || !URL.canParse(advertisedUrl)) return true;

@@ -8,15 +8,15 @@ import type { Caller } from './auth/caller.ts';
 import type { KvService } from './kv-service.ts';
 import { TRUSTED } from './request-context.ts';
 
-/** One that nobody reads any further ends after this time: what it needs of the past takes memory. */
+/** A backup that is not read for this long ends, because the old state that it pins takes memory. */
 const IDLE_MS = 300_000;
-/** Each of them may hold as much memory as the store itself, if all of that is overwritten meanwhile. */
+/** Each open backup may pin as much memory as the store itself, if all keys are overwritten meanwhile. */
 const MAX_OPEN = 2;
-/** Who has not read for so long gives way to somebody else. */
+/** A backup that is not read for this long may be evicted for a new one. */
 const QUIET_MS = 10_000;
 /** Between two checks of the memory while a backup is open. */
 const CHECK_MS = 100;
-/** Larger ones would not fit into the answers that clients take. */
+/** Larger pieces would exceed the answer size that clients accept. */
 const PIECE_BYTES = 524_288;
 
 export interface BegunBackup {
@@ -30,14 +30,14 @@ export interface BegunBackup {
 interface Backup {
   readonly possiblyStale: boolean;
   readonly pieces: AsyncGenerator<Uint8Array, void, undefined>;
-  /** The newest piece and its number, in case it got lost. */
+  /** The number of the newest piece, which is kept so that the client can retry its read. */
   number: number;
   piece: Promise<Uint8Array | null>;
   readAt: number;
   cancel: Cancel;
 }
 
-/** States of the store that are being read piece by piece, each as it was at one revision. */
+/** The open backups: snapshots of the store at one revision each, which clients read piece by piece. */
 export class Backups {
   readonly #service: KvService;
   readonly #machine: KvStateMachine;
@@ -55,19 +55,22 @@ export class Backups {
     this.#random = random;
   }
 
-  /** From now on, open backups end when the pages that they keep would get the process killed; `onEnded` hears of it. */
+  /**
+   * From now on, ends open backups and calls `onEnded` when the pages that they pin would get the process
+   * killed.
+   */
   limitBy(headroom: Headroom, onEnded: () => void): void {
     this.#headroom = headroom;
     this.#onEnded = onEnded;
   }
 
   /**
-   * Captures the state with all that was answered before or, if `serializable`, with what this replica has applied. Null where too
-   * many are open. Rejects with a `ErrorReply`, also where the visitor lacks the role root.
+   * Captures the state with every acknowledged write or, if `serializable`, as this replica has applied it.
+   * Null if too many backups are open. Rejects with an `ErrorReply`, also if the caller lacks the root role.
    */
   async begin(caller: Caller, serializable: boolean): Promise<BegunBackup | null> {
     await this.#readAnyKey(serializable);
-    // Only now, as a replica that was behind may not have known that access control is on.
+    // Checked after the read, because a lagging replica may not have known that access control is on.
     await this.#service.privileges.requireRoot(caller, 'backup', true);
     if (this.#open.size >= MAX_OPEN && !this.#evictOne()) return null;
     const id = [this.#random.uint32(), this.#random.uint32()].map((each) => each.toString(36)).join('');
@@ -95,8 +98,8 @@ export class Backups {
   }
 
   /**
-   * The piece of this number: the one that was read last, or the next one; null behind the end. Undefined where there is no such
-   * backup, or not at this place.
+   * The piece with this number, which must be the last one read or the next; null past the end. Undefined for
+   * an unknown backup or any other number.
    */
   async read(id: string, number: number): Promise<Uint8Array | null | undefined> {
     const backup = this.#open.get(id);
@@ -121,11 +124,14 @@ export class Backups {
     for (const id of this.#open.keys()) this.end(id);
   }
 
-  /** After a linearizable read the replica is current. A leader needs one too: it may have been deposed without knowing it. */
+  /**
+   * After a linearizable read the replica is current. A leader needs one too: it may have been deposed
+   * without knowing it.
+   */
   #readAnyKey(serializable: boolean): Promise<void> {
     const read = encodeCommand({ op: 'get', key: Uint8Array.of(0), serializable });
     return new Promise((resolve, reject) =>
-      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- doors turn refusals into errors of their own
+      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- each API maps refusals to its own errors
       this.#service.execute(read, (reply) => (reply.ok ? resolve() : reject(reply.refusal)), TRUSTED),
     );
   }

@@ -3,12 +3,12 @@ import { COMMAND_HEADER_BYTES, type ErrorReply } from '@seaworthy/client/wire';
 import { refusal } from './refusals.ts';
 import type { KvServiceOptions } from './service-options.ts';
 
-/** The longest compare-and-set, and some more: what is longer would not fit between peers. */
+/** The longest compare-and-set plus a margin. A longer command would not fit into a message between peers. */
 const MAX_COMMAND_BYTES = 10 * 1_048_576;
 
 /**
- * Why a command is too long for the log. `isAgreeing`: not all replicas have this leader's settings yet, and they would refuse a value
- * that is longer than the last one's.
+ * Why a command is too long for the log, or null. `isAgreeing`: this leader's settings are not committed yet,
+ * so replicas would still refuse a value above the previous leader's limit.
  */
 export function whyTooLong(
   { length }: Uint8Array,

@@ -27,7 +27,7 @@ import { KvService } from './kv-service.ts';
  */
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
-const NOBODY = { session: 0, sequence: 0, floor: 0 };
+const NO_SESSION = { session: 0, sequence: 0, floor: 0 };
 const put = (key: string, value: string, lease = 0): Action => ({
   do: 'put',
   key: bytes(key),
@@ -42,14 +42,14 @@ const remove = (key: string): Action => ({
 });
 const compact = (revision: number): Action => ({ do: 'compact', revision });
 
-function command(transaction: Partial<Transaction>, mark = NOBODY, time = 0): Uint8Array {
+function command(transaction: Partial<Transaction>, mark = NO_SESSION, time = 0): Uint8Array {
   const body = encodeTransaction({ if: [], then: [], else: [], ...transaction });
   const encoded = encodeCommand({ op: 'txn', body }, mark);
   new DataView(encoded.buffer).setFloat64(8, time, true);
   return encoded;
 }
 
-/** A log with all that there is, of which much is refused. */
+/** A log with every kind of command, many of which are refused. */
 function someLog(seed: number): Uint8Array[] {
   const random = new SeededRandom(seed);
   const key = (): string => `k${random.below(12)}`;
@@ -78,7 +78,7 @@ function someLog(seed: number): Uint8Array[] {
       (chosen[random.below(chosen.length)] as () => Action)(),
     );
     const sequence = 1 + random.below(30);
-    const mark = random.below(3) === 0 ? { session, sequence, floor: 1 } : NOBODY;
+    const mark = random.below(3) === 0 ? { session, sequence, floor: 1 } : NO_SESSION;
     log.push(command({ then }, mark, random.below(5) === 0 ? 0 : time));
   }
   return log;
@@ -108,7 +108,7 @@ describe('replicas that crash anywhere', () => {
         at = next;
         if (random.below(2) === 0) continue;
         const snapshot = crashing.snapshot();
-        // What is written down is the moment of the call, whatever is applied before it is read.
+        // The snapshot holds the state at the call, whatever is applied before it is read.
         const doomed = Math.min(log.length, at + random.below(10));
         apply(crashing, log, at, doomed);
         const restored = replica(3 + at);
@@ -177,7 +177,7 @@ function setUp() {
   return { clock, machine, service, run };
 }
 
-/** Reads on as a client does: from behind what it was told. */
+/** Continues as a client does: from the revision after the last answer. */
 class Watcher {
   readonly events: string[] = [];
   readonly marks: number[] = [];

@@ -2,7 +2,7 @@ import type { RaftNode } from '@seaworthy/core';
 
 import type { Replies } from '../machine/kv-state-machine.ts';
 
-/** What of a Raft node the key-value service drives. */
+/** The part of a Raft node that the key-value service uses. */
 export type KvNode = Pick<
   RaftNode<Replies>,
   'id' | 'propose' | 'read' | 'status' | 'subscribe' | 'transferLeadership' | 'stop'

@@ -93,12 +93,12 @@ describe('KvService', () => {
       all.node.release();
       all.clock.runDeferred();
       expect(all.machine.revision).toBe(16_384);
-      // It took twice as long as it may.
+      // The writes took twice as long as allowed.
       all.node.held = true;
       const refused = flood(all, 10_000);
       expect(refused.length).toBeGreaterThan(1_500);
       expect(new Set(refused)).toEqual(new Set(['busy']));
-      // Who has little under way is not shut out.
+      // A light client is not shut out.
       expect(all.start(put('b', '1'))).toEqual([]);
       all.clock.advance(10);
       all.node.release();
@@ -107,7 +107,7 @@ describe('KvService', () => {
       all.node.release();
     });
 
-    it('let a write of somebody else pass, and keep their own order', () => {
+    it('let a write of another client pass, and keep their own order', () => {
       const all = setUp();
       all.node.held = true;
       flood(all, 5_000);
@@ -146,7 +146,7 @@ describe('KvService', () => {
     const large = (key: string): Uint8Array =>
       encodeCommand({ op: 'put', key: text(key), value: new Uint8Array(1_000_000) });
 
-    it('take turns, and small ones of others pass by', () => {
+    it('are queued, and small ones of other clients overtake them', () => {
       const { start, node, clock } = setUp();
       node.held = true;
       const replies = [large('a'), large('b'), large('c'), put('d', '1')].map((request) => start(request));
@@ -158,7 +158,7 @@ describe('KvService', () => {
       ]);
     });
 
-    it('keep their place before what came together with them', () => {
+    it('stay ahead of later requests of the same batch', () => {
       const { service, node, clock } = setUp();
       node.held = true;
       const order: string[] = [];
@@ -201,7 +201,7 @@ describe('KvService', () => {
       return { ...all, replies, order, hand };
     };
 
-    it('share an entry of the log, and are answered each in its place', () => {
+    it('share an entry of the log, and are answered in order', () => {
       const { hand, clock, node, replies, order, service } = from([
         encodeCommand(put('a', '1')),
         encodeCommand({ op: 'append', key: text('a'), value: text('2') }),
@@ -257,7 +257,7 @@ describe('KvService', () => {
     });
   });
 
-  it('answers a serializable read at once, even where nobody leads', () => {
+  it('answers a serializable read at once, even without a leader', () => {
     const { run, start, node } = setUp();
     run(put('a', '1'));
     node.error = notLeader(null);
@@ -287,7 +287,7 @@ describe('KvService', () => {
     expect(run(put('a', '1'))).toMatchObject({ refusal: { code: expected } });
   });
 
-  it('sends those who watch elsewhere when it has known no leader for a while', () => {
+  it('redirects watches when it has known no leader for a while', () => {
     const { clock, node, start } = setUp();
     const range = { key: text('a'), end: null };
     const body = encodeWatch({ range, since: 1, waitMs: 10_000, previous: false, only: 'all' });
@@ -381,7 +381,7 @@ describe('a node that follows', () => {
     node.proposals = 0;
   };
 
-  it('refuses writes and names the leader, without troubling anybody', () => {
+  it('refuses writes and names the leader, without proposing anything', () => {
     const all = setUp();
     follow(all);
     expect(all.run(put('a', '1'))).toMatchObject({
@@ -397,7 +397,7 @@ describe('a node that follows', () => {
     expect(all.run(get('a')), 'which needs no leader of its own').toMatchObject({ ok: true });
   });
 
-  it('passes on what is to be passed on, and puts no time of its own into the log', () => {
+  it('forwards a write on request, and puts no time of its own into the log', () => {
     const all = setUp();
     all.clock.advance(500);
     all.run(put('a', '1'));
@@ -412,7 +412,7 @@ describe('a node that follows', () => {
     expect([all.node.proposals, all.machine.logTime]).toEqual([1, 500]);
   });
 
-  it('takes its time out of what it passes on, when it is deposed after it has taken it', () => {
+  it('removes its log time from a write that it forwards after being deposed', () => {
     const all = setUp();
     all.clock.advance(500);
     all.run(put('a', '1'));
@@ -435,7 +435,7 @@ describe('a node that follows', () => {
     expect(all.machine.logTime).toBe(700);
   });
 
-  it('passes on everything if it is set up so', () => {
+  it('forwards all writes if configured to', () => {
     const all = setUp({ forwardWrites: true });
     follow(all);
     expect(all.run(put('a', '1'))).toMatchObject({ ok: true });
@@ -497,7 +497,7 @@ describe('log time', () => {
     const { clock, machine, node, run } = setUp();
     run({ op: 'open-session' });
     const { proposals } = node;
-    // As followers pass it on.
+    // A forwarded write carries no time.
     const passedOn = encodeCommand(put('a', '1'));
     clock.advance(INITIAL_SETTINGS.sessionTtlMs / 2);
     machine.apply([{ index: logIndex(++node.index), term: term(1), kind: 'command', data: passedOn }]);
@@ -508,7 +508,7 @@ describe('log time', () => {
     expect(node.proposals - proposals).toBeLessThan(7);
     const after = node.proposals;
     clock.advance(10 * INITIAL_SETTINGS.sessionTtlMs);
-    expect(node.proposals, 'with nobody to care').toBe(after);
+    expect(node.proposals, 'without a session').toBe(after);
   });
 
   it('goes on while a lease is over, also where the leader was busy at first', () => {
@@ -527,7 +527,7 @@ describe('log time', () => {
     expect(node.proposals).toBe(proposals);
   });
 
-  it('is no longer looked after by a node that follows or stops', () => {
+  it('is no longer advanced by a node that follows or stops', () => {
     const { clock, node, run, service } = setUp();
     run({ op: 'open-session' });
     const { proposals } = node;
@@ -551,7 +551,7 @@ describe('log time', () => {
 describe('settings', () => {
   const own = { ...INITIAL_SETTINGS, valueBytes: 77 };
 
-  it('are proposed by whoever leads, once', () => {
+  it('are proposed by the leader, once', () => {
     const { clock, machine, node, agreed } = setUp({ settings: own });
     expect(machine.settings).toEqual(own);
     // The settings, and the feature level.

@@ -50,14 +50,17 @@ import { Watches, type OnChanges, type OpenWatch } from './watch/watches.ts';
 export const DEFAULT_MAX_IN_FLIGHT = 131_072;
 const EMPTY_TRANSACTION = encodeTransaction({ if: [], then: [], else: [] });
 
-/** Carries out encoded commands. Every door leads here, so that every request is read, limited and authorised alike. */
+/**
+ * Executes encoded commands. Every API calls it, so that all requests are parsed, limited and authorised
+ * alike.
+ */
 export class KvService extends DeprecatedMethods {
   readonly limits: Limits;
-  /** Doors take what requests need from it. */
+  /** The memory budget from which the APIs reserve for their requests. */
   readonly memory: RequestMemory;
-  /** Tells doors when their bulk work may go on. */
+  /** Schedules the bulk work of the APIs. */
   readonly bulkThrottle: BulkThrottle;
-  /** Doors ask it for every request; null where there are no such limits. */
+  /** The APIs check every request against it; null if no rate limit is set. */
   readonly rates: RateLimiter | null;
   readonly writesDone: Readonly<WritesDone> = { count: 0, waitedMs: 0 };
   readonly #options: KvServiceOptions;
@@ -69,12 +72,12 @@ export class KvService extends DeprecatedMethods {
   readonly #scans: ScanScheduler;
   readonly #sortedIndex: SortedIndexBuilder;
   readonly #guard: AccessGuard;
-  /** What not everybody may do, and is no command of the store. */
+  /** Authorises administrative actions, which are not store commands. */
   readonly privileges: Privileges;
   readonly #audit: Audit | null;
   readonly #tracer: Tracer | null;
   readonly #proposer: Proposer<Read>;
-  /** The request that is being taken. */
+  /** Reused to parse the current request. */
   readonly #request = new CommandReader();
   readonly #counters = new RequestCounters();
   #node: KvNode | null = null;
@@ -124,7 +127,8 @@ export class KvService extends DeprecatedMethods {
       clock: options.clock,
       bulkThrottle: this.bulkThrottle,
       done: this.writesDone,
-      // Only leaders know the time. What is passed on has none, and the log's goes on by the leader's own.
+      // Only the leader stamps log time. A forwarded write carries none; the leader's ticker advances it
+      // instead.
       logTime: () => (this.#leads ? this.#logTime.stamp(options.stateMachine.logTime) : 0),
       onReply: (respond, reply) => respond(this.#counters.replied(reply)),
       onFailure: (respond, error) => this.#refuseFor(respond, error),
@@ -166,7 +170,7 @@ export class KvService extends DeprecatedMethods {
     return this.#counters.refusals;
   }
 
-  /** Whether the data of this server is there, so that it can answer. */
+  /** Whether this server has recovered its data and can answer requests. */
   get hasRecovered(): boolean {
     return this.#node !== null;
   }
@@ -190,7 +194,7 @@ export class KvService extends DeprecatedMethods {
     return this.#leader === null ? null : this.#options.findUrl(this.#leader);
   }
 
-  /** Whether a client that calls this server `host` uses the address that the server advertises. */
+  /** Whether the `Host` header `host` is the address that this server advertises. */
   isAdvertised(host: string | undefined): boolean {
     return this.#node === null || isAdvertised(host, this.#options.findUrl(this.#node.id));
   }
@@ -243,8 +247,8 @@ export class KvService extends DeprecatedMethods {
   }
 
   /**
-   * Begins a watch that may stay open: `onChanges` hears of each answer, in its turn, and whether more follow. Returns null if it is
-   * over already. Throws a `TypeError` if the context names no caller.
+   * Opens a watch: `onChanges` receives each answer in order, and whether more follow. Returns null if the
+   * watch is refused at once. Throws a `TypeError` if the context names no caller.
    */
   openWatch(encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null {
     const caller = requireCaller(context);
@@ -278,7 +282,7 @@ export class KvService extends DeprecatedMethods {
     );
   }
 
-  /** Carries out what came with feature level 2. */
+  /** Executes the operations of feature level 2, which have a body. */
   #handleBody(
     op: 'txn' | 'query' | 'watch',
     encoded: Uint8Array,
@@ -312,7 +316,8 @@ export class KvService extends DeprecatedMethods {
 
   #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array): BodyRequest {
     const { findUrl, stateMachine } = this.#options;
-    // Without a leader, this server may only be waiting to be added, and not know what the members can do.
+    // A server without a leader may be waiting to be added, and then does not know the cluster's feature
+    // level.
     if (stateMachine.level === 1 && this.#leader === null)
       return { op: 'refused', refusal: notLeading(null, findUrl) };
     return readBody(op, body, this.limits, stateMachine);
@@ -345,7 +350,10 @@ export class KvService extends DeprecatedMethods {
     else go(null);
   }
 
-  /** Calls `run` when everything is applied here that anybody was told of before: a user may have lost a right. */
+  /**
+   * Read barrier: calls `run` once every acknowledged write is applied here, since one may have revoked a
+   * permission.
+   */
   #whenUpToDate(respond: ReplyCallback, run: () => void): void {
     const why = this.#whyClosed();
     if (why !== null) return this.#refuse(respond, why);
@@ -356,7 +364,9 @@ export class KvService extends DeprecatedMethods {
     });
   }
 
-  /** Why a write would be refused now, whatever its value of about `bytes` is; that is not worth reading then. */
+  /**
+   * Why a write with a value of about `bytes` would be refused now, so that an API need not read the value.
+   */
   refuseUnread(keyBytes: number, bytes: number, forwardWrites: boolean): ErrorReply | null {
     const why =
       this.#whyClosed() ??
@@ -366,15 +376,15 @@ export class KvService extends DeprecatedMethods {
     return why === null ? null : this.refused(why);
   }
 
-  /** Whether so many writes wait that one of so many bytes would be refused now. */
+  /** Whether load shedding would refuse a write of this size now. */
   readonly isFull = (bytes: number): boolean => this.#proposer.isFull(bytes, true);
 
-  /** Counts a refusal that a door gave. */
+  /** Counts a refusal that an API issued itself. */
   refused<Why extends ErrorReply>(refusal: Why): Why {
     return this.#counters.refused(refusal);
   }
 
-  /** Calls `hand` to {@link execute} requests that came together: their writes share entries of the log, in their order. */
+  /** Batches the requests that `hand` passes to {@link execute}: their writes share log entries, in order. */
   together(hand: () => void): void {
     this.#proposer.together(hand);
   }

@@ -10,65 +10,74 @@ import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { KvNode } from './kv-node.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 
-/** More than what keeps disk and peers busy only makes everybody wait. */
+/** A queue longer than is needed to keep the disk and the peers busy only adds latency. */
 const WRITE_SHEDDING: LoadShedderOptions = { maxWaitMs: 500, initialLimit: 16_384, minLimit: 1_024 };
-/** Counts bytes. Whoever writes much waits longer, and clients give up after 5 s. */
+/** Counts bytes. Large writes may wait longer, but clients time out after 5 s. */
 const LARGE_WRITE_SHEDDING: LoadShedderOptions = {
   maxWaitMs: 4_000,
   initialLimit: Infinity,
   minLimit: 2 * 1_048_576,
 };
-/** Bytes that are on their way into the log at a time behind each gate: each MiB keeps disk, peers and this process for a while. */
+/** Bytes in flight per semaphore: each MiB occupies the disk, the peers and this process for a while. */
 const MAX_COST_IN_FLIGHT = 2 * 1_048_576;
 
-/** Transactions that go through more keys keep others waiting. */
+/** A transaction that scans more keys would delay other writes, and takes the lane for wide transactions. */
 const MAX_LIGHT_SCAN_COST = 512;
 
-/** The way that writes of a kind take into the log. */
+/** The queue through which one class of writes enters the log. */
 interface Lane {
   readonly shedder: LoadShedder;
-  /** Null lets everything pass. */
+  /** Null: the bytes in flight are not limited. */
   readonly semaphore: ByteSemaphore | null;
 }
 
 /** Writes that were done since the start. */
 export interface WritesDone {
   count: number;
-  /** How long all of them took, one added to the other. */
+  /** The sum of their latencies. */
   waitedMs: number;
 }
 
 export interface ProposerOptions<Read> {
   readonly clock: Clock;
   readonly bulkThrottle: BulkThrottle;
-  /** Is kept up to date. */
+  /** Counters that the proposer updates. */
   readonly done: WritesDone;
-  /** The time for what goes into the log now; 0 where this node does not know it. */
+  /** The log time for an entry proposed now; 0 unless this node is the leader. */
   readonly logTime: () => number;
-  /** A write has its reply. */
+  /** Called with the reply of an applied write. */
   readonly onReply: (respond: ReplyCallback, reply: Reply) => void;
-  /** A write came to nothing, or nobody knows. */
+  /** Called when a write failed or its outcome is unknown. */
   readonly onFailure: (respond: ReplyCallback, error: RaftError) => void;
-  /** Whether a read may be answered from here on, or why not. */
+  /** Called when a linearizable read is confirmed and may be answered, or has failed. */
   readonly onRead: (read: Read, outcome: ReadOutcome) => void;
 }
 
-/** Hands writes and linearizable reads to the node: those that come together in few entries of the log, and fairly. */
+/**
+ * Submits writes and linearizable reads to the Raft node. Requests that arrive together are batched into few
+ * log entries. Each class of writes has its own lane with load shedding, which prevents head-of-line blocking
+ * of light clients behind bulk work.
+ */
 export class Proposer<Read> {
   readonly #options: ProposerOptions<Read>;
-  /** Of clients that have little under way: they wait for no gate, and so for nobody who has more. */
+  /** Writes of clients with few requests in flight. No semaphore, so they never queue behind bulk writes. */
   readonly #light: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: null };
   readonly #bulk: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
-  /** Transactions that go through many keys, on every node. */
+  /** Transactions that scan many keys, which every replica must do. */
   readonly #wide: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
-  /** Large writes. Its line counts bytes, the others writes. */
+  /** Large writes. This lane's shedder counts bytes; the others count writes. */
   readonly #large: Lane = { shedder: new LoadShedder(LARGE_WRITE_SHEDDING), semaphore: this.#newSemaphore() };
   #batch: WriteBatch | null = null;
   #reads: Read[] = [];
   #gathering = false;
-  /** When what is being gathered came: to ask the clock for each write would cost more than to count it. */
+  /**
+   * When the current batch arrived. Reading the clock for each write would cost more than counting the write.
+   */
   #gatheredAt = 0;
-  /** Where a write waits that came together with what comes next, which is to follow it. */
+  /**
+   * The lane in which an earlier write of this batch is queued; later requests follow it, to keep their
+   * order.
+   */
   #blockedLane: Lane | null = null;
   #inFlight = 0;
   #whenDrained: (() => void)[] = [];
@@ -84,13 +93,13 @@ export class Proposer<Read> {
     return this.#inFlight;
   }
 
-  /** Whether a write of about so many bytes would wait for too long. */
+  /** Whether a write of about `bytes` would wait too long, and should be shed. */
   isFull(bytes: number, isLightClient: boolean, scanCost = 0): boolean {
-    // Many narrow ones together are wide, too.
+    // Many small scans in one batch add up to a wide one.
     const together = scanCost === 0 ? 0 : scanCost + (this.#batch?.scanCost ?? 0);
     const lane = this.#laneOf(bytes > LARGE_BYTES, isLightClient, together);
     const now = this.#gathering ? this.#gatheredAt : this.#options.clock.monotonicNow();
-    // It would wait where what came with it waits.
+    // The transaction would join the lane in which its batch is already queued.
     return (scanCost === 0 ? lane : (this.#blockedLane ?? lane)).shedder.isFull(now);
   }
 
@@ -99,7 +108,7 @@ export class Proposer<Read> {
     if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#whenDrained.push(resolve));
   }
 
-  /** What `hand` submits came together: writes share entries of the log, in their order. */
+  /** Batches the requests that `hand` submits: their writes share log entries, in order. */
   together(hand: () => void): void {
     this.#gatheredAt = this.#options.clock.monotonicNow();
     this.#gathering = true;
@@ -117,7 +126,10 @@ export class Proposer<Read> {
     if (!this.#gathering) this.#submit();
   }
 
-  /** `entry`: whether other writes may share its entry of the log. `scanCost`: the keys that its ranges go through. `sender`: the user whose rights the replicas check. */
+  /**
+   * `entry`: whether other writes may share its log entry. `scanCost`: the number of keys that its ranges
+   * scan. `sender`: the user whose permissions the replicas check.
+   */
   write(
     command: Uint8Array,
     respond: ReplyCallback,
@@ -146,7 +158,7 @@ export class Proposer<Read> {
     return isLarge ? this.#large : isLightClient ? this.#light : this.#bulk;
   }
 
-  /** Hands over what was gathered; the reads last, for they are to see the writes that came with them. */
+  /** Submits the batch; reads last, because they must see the writes that arrived with them. */
   #submit(): void {
     const reads = this.#reads;
     this.#reads = [];
@@ -195,8 +207,9 @@ export class Proposer<Read> {
   #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd?: () => void): void {
     const { clock, done, logTime, onReply, onFailure } = this.#options;
     const entry = batch.encode();
-    // Now, as a `KvNode` of somebody else's need not call `finish`; and again when the node takes it. A leader that was paused may be
-    // deposed by then, and would pass a time on that is far ahead of its successor's: leases would end early.
+    // Stamp now, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
+    // paused leader may be deposed by then, and would forward a time far ahead of its successor's: leases
+    // would expire early.
     const stamp = (): void => batch.stamp(entry, logTime());
     stamp();
     const onOutcome = (outcome: ProposalOutcome<Replies>): void => {

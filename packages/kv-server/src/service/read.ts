@@ -14,7 +14,7 @@ export interface Read {
   readonly key: Uint8Array;
   readonly isQuery: boolean;
   readonly respond: ReplyCallback;
-  /** Lets a query wait until there is room for its answer. */
+  /** Backpressure: delays a query until the client can take its answer. */
   readonly whenWritable?: WhenWritable;
   readonly caller: Caller | 'trusted';
   /** The whole command. */
@@ -23,7 +23,7 @@ export interface Read {
 
 type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal' | 'headroom'>;
 
-/** Answers a read from the state as it is now, if its visitor may have it. */
+/** Answers a read from the current state, if its caller is authorised. */
 export function answerRead(read: Read, source: Source, guard: AccessGuard, counters: RequestCounters): void {
   const { stateMachine: machine } = source;
   const { isQuery, respond, whenWritable = alwaysWritable, caller, encoded } = read;
@@ -39,7 +39,7 @@ export function answerRead(read: Read, source: Source, guard: AccessGuard, count
     whenWritable((isWanted) => {
       if (!isWanted) respond({ ok: false, refusal: refusal('busy', 'the client is gone') });
       else if (machine.lastIndex === judgedAt) answer(null);
-      // The client decides how long its query waits, and may have lost the right meanwhile.
+      // The client controls how long its query waits, and may have lost the permission meanwhile.
       else guard.judge(caller, encoded, answer);
     });
   });

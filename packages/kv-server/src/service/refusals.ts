@@ -1,17 +1,17 @@
 import type { NodeId, RaftError } from '@seaworthy/core';
 import type { ErrorCode, Limits, ErrorReply, Reply } from '@seaworthy/client/wire';
 
-/** Where the clients of a node go, or null where nobody said. */
+/** The client URL of a node, or null if it is unknown. */
 export type FindUrl = (node: NodeId) => string | null;
 
 export function refusal(code: ErrorCode, message: string): ErrorReply {
   return { code, message, leader: null, leaderUrl: null };
 }
 
-/** The client hears no more of a fault of the server: its text may quote what the client may not read. */
+/** Clients get no details of a server fault: the error's text may quote data that they may not read. */
 export const INTERNAL: ErrorReply = refusal('internal', 'internal server error; see the log of the server');
 
-/** It passes as soon as those are done. */
+/** The refusal of load shedding; a retry succeeds once the queue has drained. */
 export const TOO_MANY_WRITES: ErrorReply = refusal('busy', 'too many writes are waiting');
 
 /** Whether something that was thrown is a refusal of the service. */
@@ -19,7 +19,7 @@ export function isRefusal(thrown: unknown): thrown is ErrorReply {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;
 }
 
-/** Says after how many milliseconds to try again. Clients that know nothing of it pass over it. */
+/** A refusal with a retry delay in milliseconds. Older clients ignore the extra field. */
 export interface LateRefusal extends ErrorReply {
   readonly retryAfterMs: number;
 }
@@ -36,7 +36,7 @@ export function notLeading(leader: NodeId | null, findUrl: FindUrl): ErrorReply 
   return { code: 'not_leader', message: `this node is not the leader; ${hint}`, leader, leaderUrl };
 }
 
-/** Says in the terms of the wire why Raft did not do what was asked. */
+/** Maps a Raft error to a wire error. */
 export function refusalOf(error: RaftError, findUrl: FindUrl): ErrorReply {
   switch (error.code) {
     case 'not_leader':
@@ -60,7 +60,10 @@ export function refusalOf(error: RaftError, findUrl: FindUrl): ErrorReply {
   }
 }
 
-/** Keeps from a user how long a value would have become: who may append to a key need not be allowed to read it. */
+/**
+ * Redacts a value's length from `value_too_large`: a user who may append to a key may not be allowed to read
+ * it.
+ */
 export function withoutLength(respond: (reply: Reply) => void): (reply: Reply) => void {
   return (reply) => {
     if (reply.ok || reply.refusal.code !== 'value_too_large') return respond(reply);
@@ -69,7 +72,7 @@ export function withoutLength(respond: (reply: Reply) => void): (reply: Reply) =
   };
 }
 
-/** Why a key of so many bytes is refused. */
+/** Why a key of this length is refused, or null. */
 export function whyNoKey(bytes: number, { keyBytes }: Limits): ErrorReply | null {
   if (bytes <= keyBytes) return null;
   return refusal('key_too_long', `the key has ${bytes} bytes; the maximum is ${keyBytes}`);

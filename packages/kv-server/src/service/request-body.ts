@@ -14,11 +14,11 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { whyTooMuchWork } from '../machine/transactions/limits.ts';
 import { refusal } from './refusals.ts';
 
-/** A request with a body of its own, or why it is none. */
+/** The decoded body of a request, or its refusal. */
 export type BodyRequest =
   | { readonly op: 'refused'; readonly refusal: ErrorReply }
   | { readonly op: 'watch'; readonly watch: WatchRequest }
-  /** `usesOrder`: whether it needs keys in their order. */
+  /** `usesOrder`: whether the transaction needs the sorted index. */
   | { readonly op: 'transaction'; readonly transaction: Transaction; readonly usesOrder: boolean };
 
 /** Reads the body of a request, for a cluster whose state is `machine`. */

@@ -6,20 +6,29 @@ import type { Caller } from './auth/caller.ts';
  * not change; one can serve all requests of a connection.
  */
 export interface RequestContext {
-  /** The client that access control judges, or `'trusted'` for the embedding program itself, which may do everything. */
+  /**
+   * The client that access control judges, or `'trusted'` for the embedding program itself, which may do
+   * everything.
+   */
   readonly caller: Caller | 'trusted';
   /** Whether a follower forwards a write to the leader, once, instead of refusing it. Default false. */
   readonly forwardWrites?: boolean;
-  /** Whether the client has few requests in flight, so that its writes do not wait behind bulk writes. Default true. */
+  /**
+   * Whether the client has few requests in flight, so that its writes do not wait behind bulk writes. Default
+   * true.
+   */
   readonly isLightClient?: boolean;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
 }
 
-/** The context of what the server asks of itself. */
+/** The context of the server's own requests. */
 export const TRUSTED: RequestContext = { caller: 'trusted' };
 
-/** The caller of a context. Throws a `TypeError` if there is none: an omission in plain JavaScript must not grant every right. */
+/**
+ * The caller of a context. Throws a `TypeError` if there is none: an omission in plain JavaScript must not
+ * grant every right.
+ */
 export function requireCaller(context: RequestContext | undefined): Caller | 'trusted' {
   const caller = context?.caller;
   if (caller === 'trusted' || (typeof caller === 'object' && caller !== null)) return caller;

@@ -18,34 +18,43 @@ export interface KvServiceOptions {
   readonly limits: Limits;
   /** What this node proposes for all replicas whenever it leads. */
   readonly settings: Settings;
-  /** Fills in the limits that follow from the members as they are now. Default: `settings` hold as they are. */
+  /** Fills in the limits that depend on the current members. Default: `settings` apply unchanged. */
   readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
   readonly findUrl: FindUrl;
   /** By default everything is allowed. */
   readonly authorise?: Authorise;
-  /** Whether clients can show a certificate. If not, root must keep a password or a token. Default: they can. */
+  /**
+   * Whether clients can present a certificate. If not, root must keep a password or a token. Default: they
+   * can.
+   */
   readonly takesCertificates?: () => boolean;
-  /** Writes down who asks for what. Default: nobody does. */
+  /** The audit log. Default: none. */
   readonly audit?: AuditOptions | undefined;
-  /** Hears why the answer to a read or a watch could not be made. Its client gets `internal`. Default: nobody does. */
+  /**
+   * Receives the error when a read or a watch fails unexpectedly; its client gets `internal`. Default:
+   * ignored.
+   */
   readonly onInternal?: (error: unknown) => void;
-  /** Records what becomes of requests. Default: nobody does. */
+  /** Records spans for requests. Default: no tracing. */
   readonly tracer?: Tracer | undefined;
   /** Requests of all connections that may wait for their answers. Default 131,072. */
   readonly maxInFlight?: number;
-  /** Bytes that they may take, those that are still arriving among them. Default 64 MiB. */
+  /** Memory for those requests, including the ones still arriving, in bytes. Default 64 MiB. */
   readonly maxRequestMemoryBytes?: number;
   /** @internal The memory that is left for long answers. Default: there is always enough. */
   readonly headroom?: Headroom;
   /** @internal Whether this node has yet to apply the entry that made it a member. Default: it has. */
   readonly isReplaying?: () => boolean;
-  /** Bulk work gives way while it holds up light clients for longer than this, in milliseconds; 0: never. Default 5. */
+  /**
+   * Bulk work is throttled while it delays light clients by more than this many milliseconds; 0: never.
+   * Default 5.
+   */
   readonly maxQueueDelayMs?: number | undefined;
-  /** What callers may send per second. Default: as much as they like. */
+  /** Rate limits for callers. Default: none. */
   readonly rates?: RateLimits | undefined;
   /** The feature level that all members know. Default: the newest, as if there were no others. */
   readonly memberLevel?: () => number;
-  /** Whether all writes are passed on to the leader where another node leads. Default: those that ask for it. */
+  /** Whether a follower forwards all writes to the leader. Default: only those whose context requests it. */
   readonly forwardWrites?: boolean;
   /** @deprecated Use {@link KvServiceOptions.forwardWrites}. */
   readonly passOn?: boolean;

@@ -24,7 +24,10 @@ const countAll = encodeTransaction({
   else: [],
 });
 
-/** A leader and a follower with many keys, on a clock that then moves with every look at it, so that work is cut in turns. */
+/**
+ * A leader and a follower with many keys. The clock then advances at every reading, so that work is split
+ * across ticks.
+ */
 function setUp() {
   const clock = new VirtualClock();
   const [leader, follower] = [new KvStateMachine(), new KvStateMachine()];
@@ -58,8 +61,8 @@ function setUp() {
   return { clock, node, leader, follower, service, ask };
 }
 
-describe('OrderKeeper', () => {
-  it.each(['a range was read here before', 'nobody asked for a range before'])(
+describe('SortedIndexBuilder', () => {
+  it.each(['a range was read here before', 'no range was read before'])(
     'has all replicas put their keys in order before a transaction needs it, where %s',
     (which) => {
       const { clock, leader, follower, ask } = setUp();
@@ -99,7 +102,7 @@ describe('OrderKeeper', () => {
     expect(restored.hash()).toBe(leader.hash());
   });
 
-  it('lets a transaction through to be refused where nobody leads', () => {
+  it('lets a transaction through to be refused without a leader', () => {
     const { clock, node, ask } = setUp();
     node.role = 'follower';
     node.emit({ type: 'role', role: 'follower', leader: null, term: node.status().term });
@@ -111,7 +114,7 @@ describe('OrderKeeper', () => {
 });
 
 describe('work on many keys', () => {
-  it('is spread over turns, in which other clients have their place', () => {
+  it('is spread over ticks, and shared fairly between clients', () => {
     const { clock, service, ask } = setUp();
     ask('query');
     clock.runDeferred();
@@ -132,7 +135,7 @@ describe('work on many keys', () => {
     expect(answered.indexOf('polite')).toBeLessThan(6);
   });
 
-  it('is spread over turns where watches catch up', () => {
+  it('is spread over ticks where watches catch up', () => {
     const { clock, service } = setUp();
     const replies: Reply[] = [];
     for (let at = 0; at < 30; at++) {
@@ -166,7 +169,7 @@ describe('work on many keys', () => {
     expect(replies.flat().filter(({ ok }) => ok)).toHaveLength(500 - refused);
   });
 
-  it('does not give way to itself', () => {
+  it('does not throttle itself', () => {
     const { clock, service } = setUp();
     let now = clock.monotonicNow();
     clock.monotonicNow = () => now;

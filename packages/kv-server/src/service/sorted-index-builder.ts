@@ -2,25 +2,29 @@ import type { Clock } from '@seaworthy/core';
 
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 
-/** So few keys are in order in less than a millisecond. */
+/** Fewer keys than this are sorted in under a millisecond. */
 const FEW = 1_000;
-/** Work in one turn of the event loop. */
+/** The time slice per tick of the event loop. */
 const TICK_MS = 2;
 
 /**
- * Puts the keys of a large store in order before the first range is asked for: bit by bit, while everything goes on. A transaction
- * waits until the log has told all replicas to do so, for else they would all stand still when they apply it.
+ * Builds a large store's sorted index incrementally before the first range request, without blocking the
+ * event loop. A transaction waits until a log entry has told all replicas to build theirs; otherwise they
+ * would all stall when they apply it.
  */
 export class SortedIndexBuilder {
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
   readonly #replicate: (done: () => void) => void;
-  /** Until the log has told all. */
+  /** Transactions that wait for that log entry. */
   #awaitingReplication: (() => void)[] = [];
   #waiting: (() => void)[] = [];
   #isWorking = false;
 
-  /** `replicate` writes an empty transaction into the log, and calls `done` when it is applied here, or was refused. */
+  /**
+   * `replicate` writes an empty transaction into the log, and calls `done` when it is applied here, or was
+   * refused.
+   */
   constructor(clock: Clock, machine: KvStateMachine, replicate: (done: () => void) => void) {
     this.#clock = clock;
     this.#machine = machine;
@@ -28,7 +32,7 @@ export class SortedIndexBuilder {
     machine.onOrder = () => this.#begin();
   }
 
-  /** Calls `run` when keys are in order here: at once, as a rule. */
+  /** Calls `run` once the local index is built; usually at once. */
   whenReady(run: () => void): void {
     const { store } = this.#machine;
     if (store.keys.isInOrder || store.keys.size < FEW) return run();
@@ -36,13 +40,14 @@ export class SortedIndexBuilder {
     this.#begin();
   }
 
-  /** Calls `run` when keys are in order here, and about to be so everywhere. */
+  /** Calls `run` once the local index is built and all replicas have been told to build theirs. */
   whenAllReady(run: () => void): void {
     if (this.#machine.keepsOrder) return this.whenReady(run);
     this.#awaitingReplication.push(run);
     if (this.#awaitingReplication.length > 1) return;
     this.#replicate(() => {
-      // Where it was refused, the others will be too, or find out by themselves.
+      // If the entry was refused, the waiting transactions will be refused too, or the replicas sort on
+      // demand.
       for (const each of this.#awaitingReplication.splice(0)) this.whenReady(each);
     });
   }

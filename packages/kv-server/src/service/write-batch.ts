@@ -8,27 +8,27 @@ import type { ReplyCallback } from '../util/reply-callback.ts';
 const MAX_COMMANDS = 1_024;
 const MAX_BYTES = 128 * 1024;
 const COMMAND_COST_BYTES = 1_024;
-/** To go through so many keys takes as long as a write. */
+/** Scanning this many keys takes as long as one write. */
 const KEYS_PER_WRITE = 8;
 /** A single write of more than this is large. */
 export const LARGE_BYTES: number = 64 * 1024;
 
-/** Writes that are to share one entry of the log, and with it what an entry costs. */
+/** Writes that share one log entry, to amortise the cost of an entry. */
 export class WriteBatch {
-  /** With a record before them wherever the sender changes. */
+  /** The commands, with a sender record wherever the sender changes. */
   readonly #commands: Uint8Array[] = [];
   #sender: Sender | null = null;
   readonly responders: ReplyCallback[] = [];
-  /** Whether one of them is large. */
+  /** Whether any write is large. */
   isLarge = false;
-  /** Whether all of them are of clients that have little under way. */
+  /** Whether all writes come from light clients. */
   isLightClient = true;
-  /** The keys that their ranges go through. */
+  /** The number of keys that the writes' ranges scan. */
   scanCost = 0;
   #bytes = 0;
   readonly #traces: Uint8Array[] = [];
 
-  /** One of its writes belongs to a trace. */
+  /** Records the trace context of one of the writes. */
   trace(context: TraceContext): void {
     this.#traces.push(encodeTrace(context));
   }
@@ -54,12 +54,12 @@ export class WriteBatch {
     if (!isLightClient) this.isLightClient = false;
   }
 
-  /** Plain writes that would take as long. */
+  /** The batch's work, in plain writes. */
   get weight(): number {
     return this.responders.length + Math.floor(this.scanCost / KEYS_PER_WRITE);
   }
 
-  /** Bytes that would take as long: many small writes take longer than one that is as large. */
+  /** The batch's work, in bytes: many small writes take longer than one write of their total size. */
   get cost(): number {
     return this.#bytes + this.weight * COMMAND_COST_BYTES;
   }
@@ -72,14 +72,17 @@ export class WriteBatch {
     return this.weight >= MAX_COMMANDS || this.#bytes >= MAX_BYTES;
   }
 
-  /** The entry that holds them. */
+  /** Encodes the batch as one log entry. */
   encode(): Uint8Array {
     const [only] = this.#commands;
     if (this.#traces.length > 0) return encodeBatch([encodeTraces(this.#traces), ...this.#commands]);
     return this.#commands.length === 1 && only !== undefined ? only : encodeBatch(this.#commands);
   }
 
-  /** Gives all commands in what {@link encode} made a log time. They stand at its end. */
+  /**
+   * Stamps the log time on every command in an entry from {@link encode}. The commands are at the entry's
+   * end.
+   */
   stamp(entry: Uint8Array, time: number): void {
     let end = entry.length;
     for (let index = this.#commands.length - 1; index >= 0; index--) {

@@ -7,7 +7,7 @@ import { isBlank, type CertificateFiles } from './files.ts';
 
 /** TLS at the ports for clients. */
 export interface ClientTls {
-  /** Asked again every ten seconds; throws where there is nothing to be had at present. */
+  /** Called every ten seconds; throws if the files are unavailable. */
   readonly read: () => CertificateFiles;
   /** Whether clients without a certificate are turned away. Default false. */
   readonly requireCertificate?: boolean;
@@ -15,10 +15,16 @@ export interface ClientTls {
   readonly isOptional?: boolean;
 }
 
-/** TLS between nodes. Each knows the others by `ca`, and takes only certificates that are good for servers. */
+/**
+ * Mutual TLS between nodes. Each verifies its peers against `ca`, and accepts only certificates with
+ * `serverAuth`.
+ */
 export interface PeerTls {
   readonly read: () => CertificateFiles;
-  /** A name that the certificates of all nodes hold. Default: each holds the address at which it is called. */
+  /**
+   * A name that every node's certificate contains. Default: each must contain the address at which its node
+   * is dialled.
+   */
   readonly name?: string | undefined;
   /** Whether unencrypted connections are taken and made, too. Default false. */
   readonly isOptional?: boolean;
@@ -27,16 +33,22 @@ export interface PeerTls {
 const READ_EVERY_MS = 10_000;
 
 export interface CertificatesOptions {
-  /** Whose connections they are for. */
+  /** The kind of connections that the certificates secure. */
   readonly use: 'clients' | 'peers';
   readonly clock: Clock;
   readonly read: () => CertificateFiles;
-  /** Why connections would fail with these credentials; null if they would not. `before`: those that they are to replace. */
+  /**
+   * Why connections would fail with these credentials; null if they would not. `before`: those that they are
+   * to replace.
+   */
   readonly testHandshake: (credentials: Credentials, before?: Credentials) => Promise<string | null>;
   readonly onWarning: (message: string) => void;
 }
 
-/** Certificates that are read again while they are in use. New ones take the place of the old ones only after a trial handshake. */
+/**
+ * Hot reloading of certificates. New files replace the old ones only after a trial handshake, so that a bad
+ * rotation causes no outage.
+ */
 export class Certificates {
   readonly #options: CertificatesOptions;
   readonly #cancel: Cancel;
@@ -46,7 +58,7 @@ export class Certificates {
   #defect: string | null = null;
   /** Why the newest files are not in use. */
   #rejection: string | null = null;
-  /** The newest files that were loaded; they are tried again, as their time may not have come yet. */
+  /** The newest files loaded. They are tried again, because they may not be valid yet. */
   #candidate: Credentials;
   #renewal: Promise<void> | null = null;
 
@@ -56,7 +68,10 @@ export class Certificates {
     this.#cancel = every(options.clock, READ_EVERY_MS, () => void this.renew());
   }
 
-  /** Rejects if the files cannot be loaded. Files that fail their trial are used with a warning, as a single node needs no peers. */
+  /**
+   * Rejects if the files cannot be loaded. Files that fail their trial are used with a warning, as a single
+   * node needs no peers.
+   */
   static async open(options: CertificatesOptions): Promise<Certificates> {
     const first = await loadCredentials(options.read(), options.clock);
     const defect = await options.testHandshake(first);
@@ -67,7 +82,7 @@ export class Certificates {
     return certificates;
   }
 
-  /** Whether clients can name themselves with a certificate, for which an authority must be given. */
+  /** Whether clients can authenticate by certificate, which needs an authority (`ca`). */
   get knowsClients(): boolean {
     return this.use === 'clients' && this.#current.context.ca !== undefined;
   }
@@ -85,7 +100,10 @@ export class Certificates {
     return this.#current.expiry;
   }
 
-  /** When a list of revoked certificates expires, after which all of its authority are refused; Infinity without one. */
+  /**
+   * When a revocation list expires, after which all certificates of its authority are refused; Infinity
+   * without one.
+   */
   get revocationsEndAt(): number {
     return this.#current.revocationsEndAt;
   }
@@ -96,7 +114,7 @@ export class Certificates {
     return `connections of ${this.use} will fail: ${this.#defect}`;
   }
 
-  /** Calls `listener` whenever there are new ones. */
+  /** Calls `listener` after each renewal. */
   onRenewal(listener: (credentials: Credentials) => void): void {
     this.#listeners.push(listener);
   }

@@ -1,6 +1,6 @@
 /**
- * The suites that can be chosen, by their standard names, as OpenSSL calls them: those of TLS 1.3, and those of TLS 1.2 that keep past
- * connections secret when a key is stolen.
+ * The selectable suites, from IANA name to OpenSSL name: those of TLS 1.3, and those of TLS 1.2 with forward
+ * secrecy.
  */
 export const CIPHER_SUITES: Readonly<Record<string, string>> = {
   TLS_AES_128_GCM_SHA256: 'TLS_AES_128_GCM_SHA256',

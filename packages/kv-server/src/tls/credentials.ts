@@ -21,7 +21,7 @@ export interface Credentials {
   readonly expiry: Expiry;
   /** When the first list of revoked certificates expires; Infinity without one. */
   readonly revocationsEndAt: number;
-  /** Whether there are lists, and none is of an authority in the files. */
+  /** Whether there are revocation lists, but none from an authority in the files. */
   readonly hasForeignLists: boolean;
   /** Why a verified certificate of another party is refused; null if it is not. */
   whyRevoked(chain: DetailedPeerCertificate): string | null;
@@ -53,7 +53,10 @@ async function revocationsIn(pem: string): Promise<Revocations | null> {
   return isBlank(pem) ? null : new (await import('./revocations.ts')).Revocations(pem);
 }
 
-/** What the transport between nodes needs. `name`: what the certificates of all nodes hold, in the place of their addresses. */
+/**
+ * TLS options for the peer transport. `name`: the name that all nodes' certificates contain, instead of their
+ * addresses.
+ */
 export function transportTls(
   credentials: Credentials,
   { name, isOptional = false }: { readonly name?: string | undefined; readonly isOptional?: boolean },
@@ -70,7 +73,7 @@ export function transportTls(
       },
     },
     isOptional,
-    // The same authority may have signed those of clients, which are not to take part.
+    // The same authority may have signed client certificates, which must not admit a peer.
     admits: (certificate) =>
       certificate.ext_key_usage?.includes(SERVER_AUTH) === true && whyRevoked(certificate) === null,
   };

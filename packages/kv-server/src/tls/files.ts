@@ -8,7 +8,7 @@ import { certificatesIn, trustAnchors } from './chain.ts';
 export interface CertificateFiles {
   readonly cert: string;
   readonly key: string;
-  /** The authorities by which others are known; null where nobody is asked for a certificate. */
+  /** The authorities that verify the other side; null if no certificate is requested from it. */
   readonly ca: string | null;
   /** Certificates that were revoked. */
   readonly crl?: string | null;
@@ -19,7 +19,10 @@ export interface CertificateFiles {
 /** The first byte of a file in DER, which is how most authorities publish their lists. */
 const DER_SEQUENCE = 0x30;
 
-/** Reads a folder as Kubernetes and cert-manager fill it: `tls.crt`, `tls.key`, and where there are such, `ca.crt` and `ca.crl`. */
+/**
+ * Reads a folder as Kubernetes and cert-manager fill it: `tls.crt`, `tls.key`, and where there are such,
+ * `ca.crt` and `ca.crl`.
+ */
 export function readCertificates(directory: string): CertificateFiles {
   const read = (name: string): Buffer => readFileSync(join(directory, name));
   const readIfThere = (name: string): Buffer | null => {

@@ -73,8 +73,9 @@ export class Revocations {
 }
 
 /**
- * The library reads all of a list but its entries. It takes 0.2 ms and 12 KB for each, which for the tens of thousands of a large
- * authority would cost the node its place as leader, or its memory; and only their first field, the serial number, is needed.
+ * Parses a list's header with the library, and its entries by hand. The library takes 0.2 ms and 12 KB per
+ * entry; with tens of thousands, that would cost the node its leadership or its memory. Only an entry's first
+ * field, the serial number, is needed.
  */
 function parse(base64: string): { readonly header: TBSCertList; readonly serials: readonly string[] } {
   try {
@@ -107,7 +108,10 @@ function elementsIn(der: Buffer): readonly Element[] {
   return elements;
 }
 
-/** A tag, a length and the content (X.690 §8.1). A length of 128 or more has bytes of its own; the first one says how many. */
+/**
+ * A tag, a length and the content (X.690 §8.1). A length of 128 or more has bytes of its own; the first one
+ * says how many.
+ */
 function firstIn(der: Buffer): Element {
   const first = der.readUInt8(1);
   const start = first < 0x80 ? 2 : 2 + first - 0x80;

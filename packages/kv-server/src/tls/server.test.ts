@@ -66,7 +66,7 @@ describe('a server with TLS', () => {
     });
   }
 
-  it('serves clients over HTTPS, and those of the line protocol, and nobody else', async () => {
+  it('serves clients over HTTPS, and those of the line protocol, but none without TLS', async () => {
     const port = await freePort();
     const tls = { read: () => forServer('n1') };
     const server = await cluster.start('n1', { tls, listenLines: { host: '127.0.0.1', port } });

@@ -1,4 +1,7 @@
-/** Trial handshakes in memory. They show what files that load well would do to real connections, before any of these depends on them. */
+/**
+ * Trial handshakes in memory. They find files that load but would break connections, before any connection
+ * uses them.
+ */
 import { isIP } from 'node:net';
 import { Duplex, PassThrough } from 'node:stream';
 import { connect, createServer, type ConnectionOptions, type TlsOptions, type TLSSocket } from 'node:tls';
@@ -23,7 +26,10 @@ const CAUSES: Readonly<Record<string, string>> = {
     'the key usages of tls.crt or of one of its authorities do not allow this use. Have it issued with digitalSignature and serverAuth, for nodes also with clientAuth',
 };
 
-/** Why clients could not connect to a server with these files; null if they can. `before`: the files that they are to replace. */
+/**
+ * Why clients could not connect to a server with these files; null if they can. `before`: the files that they
+ * are to replace.
+ */
 export async function tryForClients(next: Credentials, before?: Credentials): Promise<string | null> {
   // The server does not know which authorities and names its clients expect.
   const failure = await tryTrusting(next, next.certificate.toString());
@@ -42,7 +48,10 @@ function tryTrusting({ context }: Credentials, ca: ConnectionOptions['ca']): Pro
   return handshake(context, client, () => null);
 }
 
-/** Why two nodes with these files could not connect; null if they can. `host`: the name that the others expect, where it is known. */
+/**
+ * Why two nodes with these files could not connect; null if they can. `host`: the name that the others
+ * expect, where it is known.
+ */
 export async function tryForPeers(credentials: Credentials, host: string | null): Promise<string | null> {
   const { certificate } = credentials;
   const subject = `tls.crt (${subjectOf(certificate)})`;

@@ -20,7 +20,9 @@ const [INTERNAL, SERVER] = [1, 2];
 const ERROR = 2;
 const MICROS_PER_MS = 1_000;
 
-/** Spans of a node as OTLP has them in JSON: ids in hexadecimal, enumerations and times as numbers, those of 64 bits as text. */
+/**
+ * Encodes a node's spans as OTLP JSON: ids in hexadecimal, enumerations as numbers, 64-bit times as strings.
+ */
 export function otlpOf(node: string, spans: readonly SpanRecord[]): string {
   const resource = {
     attributes: [

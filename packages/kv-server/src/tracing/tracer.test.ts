@@ -28,7 +28,7 @@ function setUp(ratio: number) {
     ratio,
     node: 'n1',
     send: async (body) => {
-      if (!collector.isUp) throw new Error('nobody listens');
+      if (!collector.isUp) throw new Error('connection refused');
       sent.push(body);
       return Promise.resolve();
     },
@@ -68,7 +68,7 @@ function setUp(ratio: number) {
   return { ask, spans, entries, collector, warnings, machine, tracer, clock };
 }
 
-it('records a request below that of the client, and tells the others by the log where it belongs', async () => {
+it('records a request below that of the client, and passes its trace context to the replicas in the log', async () => {
   const { ask, spans, entries, machine } = setUp(0);
   expect(ask()).toMatchObject([{ ok: true }, { ok: true }]);
   expect(machine.revision).toBe(2);
@@ -85,21 +85,21 @@ it('records a request below that of the client, and tells the others by the log 
   expect(entries.flatMap(tracesIn)).toEqual([{ traceId, spanId }]);
 });
 
-it('records others as often as it is told', async () => {
+it('samples other requests at the configured ratio', async () => {
   const { ask, spans } = setUp(1);
   ask(undefined);
   expect(await spans()).toHaveLength(2);
   expect(tracesIn(put())).toEqual([]);
 });
 
-it('says once that nobody takes the spans', async () => {
+it('warns once that spans cannot be sent', async () => {
   const { ask, collector, warnings, tracer } = setUp(1);
   collector.isUp = false;
   for (let round = 0; round < 3; round++) {
     ask();
     await tracer.close();
   }
-  expect(warnings).toEqual(['traces cannot be sent, and are dropped: nobody listens']);
+  expect(warnings).toEqual(['traces cannot be sent, and are dropped: connection refused']);
 });
 
 it.each([

@@ -5,9 +5,9 @@ import { every } from '../util/every.ts';
 import { otlpOf, type SpanRecord } from './otlp.ts';
 
 export interface TracingOptions {
-  /** Share of the requests that are recorded though nobody records what they belong to: from 0 to 1. */
+  /** The sampling ratio, from 0 to 1, for requests that are not part of a sampled trace. */
   readonly ratio: number;
-  /** Sends spans to whoever keeps them, as `ExportTraceServiceRequest` of OTLP in JSON. */
+  /** Sends spans to the collector, as OTLP's `ExportTraceServiceRequest` in JSON. */
   readonly send: (body: string) => Promise<void>;
 }
 
@@ -20,11 +20,11 @@ export interface TracerOptions extends TracingOptions {
 }
 
 const SEND_MS = 2_000;
-/** Beyond so many that were not sent yet, spans are dropped. */
+/** New spans are dropped while this many are unsent. */
 const MAX_WAITING = 8_192;
 const MAX_SENT = 1_024;
 
-/** Records what happens to requests, as far as somebody wants to know. */
+/** Records spans for sampled requests, and exports them in batches. */
 export class Tracer {
   readonly #options: TracerOptions;
   readonly #cancel: Cancel;
@@ -42,7 +42,10 @@ export class Tracer {
     this.#cancel = every(clock, SEND_MS, () => void this.#send());
   }
 
-  /** Calls `respond` with what is settled, and records the request if somebody wants to know, or now and then. */
+  /**
+   * Wraps `respond` to record a span, if the client's trace is sampled or the sampling ratio selects the
+   * request.
+   */
   follow(
     parent: TraceContext | undefined,
     encoded: Uint8Array,
@@ -60,12 +63,12 @@ export class Tracer {
     };
   }
 
-  /** Where a command belongs that is recorded; undefined for any other. */
+  /** The trace context of a sampled command; undefined for any other. */
   contextOf(encoded: Uint8Array): TraceContext | undefined {
     return this.#contexts.get(encoded);
   }
 
-  /** Records a part of a request from `since` until now. */
+  /** Records a child span from `since` until now. */
   endPart(name: string, parent: TraceContext, since: number): void {
     const { traceId, spanId: parentSpanId } = parent;
     this.#add({ traceId, spanId: this.#id(2), parentSpanId, name, isServer: false, since, refusal: null });

@@ -19,12 +19,12 @@ export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Whether only this machine can reach what listens there. */
+/** Whether only this machine can reach the host. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(?:\.\d{1,3}){3}$/.test(host);
 }
 
-/** Whether it stands for every address of this machine, and so names none that others could connect to. */
+/** Whether the host means all interfaces, and so is no address that a peer could connect to. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }

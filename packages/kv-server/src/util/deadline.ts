@@ -1,6 +1,6 @@
 import type { Clock } from '@seaworthy/core';
 
-/** Waits for `work`, but not longer than `ms`. Says whether it came to its end in time; its failure counts as one. */
+/** Waits at most `ms` for `work`. Returns whether it settled in time; a rejection counts as settled. */
 export async function within(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
   return await new Promise<boolean>((resolve) => {
     const cancel = clock.schedule(ms, () => resolve(false));

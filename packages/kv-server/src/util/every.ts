@@ -1,6 +1,9 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-/** Calls `run` every `ms` milliseconds, the first time after that long, until what is returned is called: by `run` itself, too. */
+/**
+ * Calls `run` every `ms` milliseconds, first after `ms`, until the returned function is called, which `run`
+ * may do too.
+ */
 export function every(clock: Clock, ms: number, run: () => void): Cancel {
   let cancel: Cancel;
   const next = (): void => {

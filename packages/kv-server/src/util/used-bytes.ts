@@ -1,8 +1,8 @@
 import { getHeapSpaceStatistics } from 'node:v8';
 
 /**
- * The memory of the objects and buffers of this process, those that wait to be collected among them. The youngest objects do not
- * count: they come and go by the megabyte even where there is little to do.
+ * The memory of this process's objects and buffers, including uncollected garbage. The young generation is
+ * left out: it fluctuates by megabytes even when the process is idle.
  */
 export function usedBytes(): number {
   const { heapUsed, external } = process.memoryUsage();

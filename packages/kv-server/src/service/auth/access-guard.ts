@@ -9,10 +9,13 @@ import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
 
-/** Hears why a request is refused, or null. `sender`: who may make it; missing where nobody is asked. */
+/**
+ * Receives the refusal, or null if the request is allowed. `sender` is the authenticated user, if one is
+ * needed.
+ */
 export type OnVerdict = (why: ErrorReply | null, sender?: Sender) => void;
 
-/** Decides what visitors may do, by what this replica knows. Writes are judged again when they are applied. */
+/** Authorises requests against this replica's state. Writes are checked again when they are applied. */
 export class AccessGuard {
   readonly authenticator: Authenticator;
   readonly #machine: KvStateMachine;
@@ -27,44 +30,47 @@ export class AccessGuard {
     return this.#machine.access.isOn;
   }
 
-  /** The user that a visitor is known to be; null where it is none, or where nobody asks. */
+  /** The caller's user name; null if the caller is not authenticated or access control is off. */
   userOf(caller: Caller): string | null {
     const identity = this.isOn ? this.authenticator.of(caller) : null;
     return identity !== null && 'user' in identity ? identity.user : null;
   }
 
-  /** Finds out who a visitor is: at once, unless its password is new. */
+  /** Authenticates a caller; synchronously, unless its password must be verified first. */
   authenticate(caller: Caller, done: OnVerdict): void {
     this.#judge(caller, done, () => null);
   }
 
-  /** Whether a visitor may have a command carried out. */
+  /** Checks whether the caller may execute a command. */
   judge(caller: Caller | 'trusted', encoded: Uint8Array, done: OnVerdict): void {
     if (caller === 'trusted') return done(null);
     this.#judge(caller, done, (sender) => this.#whyDenied(sender, encoded));
   }
 
-  /** Whether a visitor may do everything. */
+  /** Checks whether the caller has the root role. */
   judgeRoot(caller: Caller, done: OnVerdict): void {
     this.#judge(caller, done, ({ user }) =>
       this.#machine.access.rightsOf(user)?.isRoot === true ? null : lacksRoot(user),
     );
   }
 
-  /** Whether a visitor may make a change of access. */
+  /** Checks whether the caller may make this change to users, roles or tokens. */
   judgeChange(caller: Caller, change: AccessChange, done: OnVerdict): void {
     this.#judge(caller, done, (sender) => whyChangeDenied(this.#machine, sender, change));
   }
 
-  /** Why a change would lock root out of a server without client certificates, where the replicas are too old to see that. */
+  /**
+   * Refuses a change that would lock root out of a server without client certificates, if the replicas are
+   * too old to check that.
+   */
   whyLockedOut(change: AccessChange): ErrorReply | null {
     const { access, logTime, level } = this.#machine;
     return level < SENDER_LEVEL && locksOut(access, change, logTime) ? LOCKED_OUT : null;
   }
 
   /**
-   * Calls `done` with the command that opens a session for its user. It has one also where nobody asks yet, so that it goes on when
-   * access control is turned on.
+   * Calls `done` with the command that opens a session owned by the caller's user. The owner is recorded even
+   * while access control is off, so that the session survives turning it on.
    */
   ownSession(caller: Caller, encoded: Uint8Array, done: (entry: Uint8Array) => void): void {
     if (this.#machine.access.users.size === 0) return done(encoded);
@@ -94,7 +100,8 @@ export class AccessGuard {
     const machine = this.#machine;
     const command = this.#command.read(encoded);
     const { session } = command;
-    // Older replicas do not look at the owner, and another user may open this session before the command is applied.
+    // Older replicas do not check the owner, and another user may open this session before the command is
+    // applied.
     if (machine.level < SENDER_LEVEL && session !== 0 && machine.ownerOf(session) === undefined)
       return noSession(session, sender);
     return whyDenied(machine, sender, command);

@@ -187,7 +187,7 @@ describe('access control', () => {
     expect(heard).toHaveLength(2);
   });
 
-  it('tells a watch of no progress past changes that it kept back for a moment', async () => {
+  it('reports no progress to a watch past changes that it withheld', async () => {
     const { service, ask } = await setUp();
     const heard: string[] = [];
     service.openWatch(
@@ -201,7 +201,7 @@ describe('access control', () => {
     expect(heard).toEqual(['busy']);
   });
 
-  it('tells nobody what was answered in the session of somebody else', async () => {
+  it('does not reveal the answers in the session of another user', async () => {
     const { ask, change, codeOf } = await setUp();
     await change(
       { do: 'set-role', name: 'r', permissions: [permit('b', 'write')] },
@@ -245,13 +245,13 @@ describe('access control', () => {
     };
     const who = (one: Caller): Promise<string | null> => service.privileges.userOf(one);
     const right = basic('u', 'correct horse');
-    expect(await Promise.all([right, basic('u', 'wrong'), basic('nobody', 'x'), HOST].map(who))).toEqual([
+    expect(await Promise.all([right, basic('u', 'wrong'), basic('unknown', 'x'), HOST].map(who))).toEqual([
       'u',
       null,
       null,
       null,
     ]);
-    // Far more than may wait to be looked at, but all with one password.
+    // Far more than the password queue holds, but all with the same password.
     await change({ do: 'set-user', name: 'v', password, roles: [] });
     const many = Array.from({ length: 200 }, () => who(basic('v', 'correct horse')));
     expect(new Set(await Promise.all(many))).toEqual(new Set(['v']));
@@ -269,7 +269,7 @@ describe('access control', () => {
     expect(machine.access.tokens.size).toBe(0);
   });
 
-  it('refuses what a node passed on that did not know of it yet', async () => {
+  it('refuses a write forwarded by a node that did not know that it is on', async () => {
     const { machine } = await setUp();
     const data = encodeCommand({ op: 'put', key: text('a'), value: text('1') });
     const [replies] = machine.apply([{ index: 1_000 as never, term: 1 as never, kind: 'command', data }]);

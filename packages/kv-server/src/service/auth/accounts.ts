@@ -15,15 +15,15 @@ const SALT_BYTES = 16;
 const TOKEN_ID_BYTES = 6;
 const SECRET_BYTES = 32;
 
-/** What may be changed of a user; what is left out stays. */
+/** A change to a user; omitted fields stay as they are. */
 export interface UserChange {
   readonly name: string;
-  /** Null: no password will do, so that the user is known by tokens and certificates alone. */
+  /** Null removes the password, so that the user authenticates only by token or certificate. */
   readonly password?: string | null | undefined;
   readonly roles?: readonly string[] | undefined;
-  /** What must be so. */
+  /** Precondition: the user must not exist yet (`new`), or must exist (`there`). */
   readonly when?: 'new' | 'there' | undefined;
-  /** Whether a short password will do. Clients of etcd know no such limit. */
+  /** Skips the minimum length, which etcd clients do not expect. */
   readonly isAnyLength?: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface NewToken {
   readonly note: string;
 }
 
-/** Users, roles and tokens, for those who may see and change them. All methods reject with a `ErrorReply`. */
+/** Manages users, roles and tokens for authorised callers. All methods reject with an `ErrorReply`. */
 export class Accounts {
   readonly #privileges: Privileges;
   readonly #machine: KvStateMachine;
@@ -45,7 +45,7 @@ export class Accounts {
     this.#random = random;
   }
 
-  /** Whether anybody is asked who it is, and who the visitor is. */
+  /** Whether access control is on, and the caller's user name. */
   async show(caller: Caller): Promise<{ enabled: boolean; user: string | null }> {
     const user = await this.#privileges.logIn(caller);
     return { enabled: this.#machine.access.isOn, user };
@@ -62,16 +62,16 @@ export class Accounts {
       .sort(byName);
   }
 
-  /** Everybody who has shown the own password may change it. */
+  /** Needs the root role, except that a user who authenticated by password may change that password. */
   async setUser(
     caller: Caller,
     { name, password, roles, when, isAnyLength = false }: UserChange,
   ): Promise<void> {
-    // Before the work of hashing. The change itself is judged when it is made.
+    // An early check that saves the hashing. The change is authorised again when it is made.
     if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
       await this.#privileges.requireRoot(caller, 'set-user');
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
       throw refusal('invalid_request', `a password has at least ${MIN_PASSWORD} characters`);
     const hashed = typeof password === 'string' ? await this.#hash(caller, name, password) : password;
     await this.#privileges.request(caller, {
@@ -83,13 +83,16 @@ export class Accounts {
     });
   }
 
-  /** Changes one role of a user or one permission of a role, and leaves the others as they are by then. */
+  /**
+   * Changes one role of a user or one permission of a role, without overwriting concurrent changes to the
+   * others.
+   */
   async setOne(
     caller: Caller,
     change: Extract<AccessChange, { do: 'set-user-role' | 'set-permission' }>,
   ): Promise<void> {
     if (this.#machine.level < 4)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
       throw refusal('upgrade_incomplete', 'single grants wait until all members know them');
     await this.#change(caller, change);
   }
@@ -98,7 +101,7 @@ export class Accounts {
     await this.#change(caller, { do: 'delete-user', name });
   }
 
-  /** Without the one that allows everything. */
+  /** All roles except root. */
   async roles(caller: Caller): Promise<{ name: string; permissions: readonly PermissionText[] }[]> {
     await this.#privileges.requireRoot(caller, 'list-roles');
     return [...this.#machine.access.roles]
@@ -112,12 +115,12 @@ export class Accounts {
     change: Omit<Extract<AccessChange, { do: 'set-role' }>, 'do'>,
   ): Promise<void> {
     if (change.name === ROOT)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
       throw refusal('already_exists', `the role ${ROOT} allows everything, always`);
     await this.#change(caller, { do: 'set-role', ...change });
   }
 
-  /** Makes or deletes the role that allows everything as etcd's clients do, who make it first. What it holds means nothing. */
+  /** Creates or deletes the root role, as etcd clients do before they use it. Its permissions are ignored. */
   async declareRoot(caller: Caller, isThere: boolean): Promise<void> {
     await this.#change(
       caller,
@@ -127,7 +130,7 @@ export class Accounts {
 
   async deleteRole(caller: Caller, name: string): Promise<void> {
     if (name === ROOT)
-      // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+      // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
       throw refusal('role_not_found', `the role ${ROOT} cannot be deleted`);
     await this.#change(caller, { do: 'delete-role', name });
   }
@@ -140,13 +143,13 @@ export class Accounts {
     });
   }
 
-  /** Resolves to the token, which nobody can find out later. */
+  /** Resolves to the token. Only its hash is stored, so it cannot be shown again. */
   async createToken(caller: Caller, { user, ttlMs, note }: NewToken): Promise<{ id: string; token: string }> {
     await this.#privileges.requireRoot(caller, 'add-token');
     return await this.#addToken(caller, { user, ttlMs, note });
   }
 
-  /** A token for a user that names itself with its password; null where that is wrong. */
+  /** Issues a token for a user who authenticates by password; null if that fails. */
   async login(caller: Caller, ttlMs: number): Promise<string | null> {
     const user = await this.#privileges.logIn(caller);
     if (user === null) return null;

@@ -15,21 +15,22 @@ import type { AccessGuard } from './access-guard.ts';
 import type { Caller } from './caller.ts';
 import { NO_ANSWER } from './privileges.ts';
 
-/** Keys as they are told: what is no text is base64. */
+/** Keys as they are logged: base64 unless they are valid UTF-8. */
 type Keys = Readonly<Record<string, string>>;
 
-/** What one request was about, without any value. */
+/** One operation of a request with its keys; never a value. */
 export type AuditedPart = Readonly<Record<'do', string>> & Keys;
 
-/** One request, and what came of it. */
+/** One request and its result. */
 export interface AuditRecord {
   /** Of this server's clock, in milliseconds since 1970. */
   readonly time: number;
-  /** Null where nobody is asked, or it is not known. */
+  /** Null if access control is off or the caller is not authenticated. */
   readonly user: string | null;
-  /** Of a wrong password: the user that it was meant for, if there is such a user. */
+  /** After a wrong password: the user that the caller claimed to be, if that user exists. */
   readonly claimedUser?: string;
   readonly from: string;
+  /** The API that received the request. */
   readonly door: Caller['door'];
   readonly op: string;
   readonly parts: readonly AuditedPart[];
@@ -40,14 +41,14 @@ export interface AuditRecord {
 
 export interface AuditOptions {
   readonly write: (record: AuditRecord) => void;
-  /** Whether reads that were allowed are written down, too. Default false. */
+  /** Whether successful reads are logged too. Default false. */
   readonly reads?: boolean;
 }
 
 const READS: ReadonlySet<string> = new Set(['get', 'query', 'watch']);
 const DENIALS: ReadonlySet<string> = new Set(['unauthenticated', 'permission_denied']);
 
-/** Writes down who asked for what. */
+/** The audit log: records each request with its user and result. */
 export class Audit {
   readonly #options: AuditOptions;
   readonly #clock: Clock;
@@ -60,7 +61,7 @@ export class Audit {
     this.#guard = guard;
   }
 
-  /** Calls `respond` with what is settled, and writes it down. */
+  /** Wraps `respond` so that the reply is logged. */
   follow(caller: Caller, encoded: Uint8Array, respond: (reply: Reply) => void): (reply: Reply) => void {
     return (reply) => {
       this.#record(caller, encoded, reply);
@@ -68,7 +69,10 @@ export class Audit {
     };
   }
 
-  /** {@link follow} for a watch that has begun, which is judged with each answer: writes down that it was allowed, or denied. */
+  /**
+   * {@link follow} for an open watch, which is authorised before each answer: logs that it was allowed or
+   * denied.
+   */
   followWatch(caller: Caller, encoded: Uint8Array, onChanges: OnChanges): OnChanges {
     if (this.#options.reads === true)
       this.#guard.judge(caller, encoded, (why) => {
@@ -80,7 +84,7 @@ export class Audit {
     };
   }
 
-  /** Writes down what is no command of the store. */
+  /** Logs an action; called directly for those that are not store commands. */
   note(caller: Caller, op: string, parts: readonly AuditedPart[], reply: Reply): void {
     const { door, from } = caller;
     this.#options.write({
@@ -105,7 +109,7 @@ export class Audit {
   }
 
   #record(caller: Caller, encoded: Uint8Array, reply: Reply): void {
-    // What cannot be read is about nothing.
+    // A malformed command has no keys to log.
     const { op, parts, isRead } = this.#read(encoded) ?? { op: 'unreadable', parts: [], isRead: false };
     if (isRead && reply.ok && this.#options.reads !== true) return;
     this.note(caller, op, parts, reply);

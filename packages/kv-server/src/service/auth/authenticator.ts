@@ -1,4 +1,4 @@
-// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
+// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; only randomness must come from a port
 import { createHash, timingSafeEqual } from 'node:crypto';
 
 import type { ErrorReply } from '@seaworthy/client/wire';
@@ -11,7 +11,7 @@ import { refusal } from '../refusals.ts';
 import { addressOf, type Caller } from './caller.ts';
 import { TooManyPasswords, type Passwords } from './passwords.ts';
 
-/** What was found out about a visitor, as long as nobody changes users or rights. */
+/** A cached result, valid until users or permissions change. */
 interface Authentication {
   readonly revision: number;
   /** In log time. */
@@ -19,23 +19,23 @@ interface Authentication {
   readonly result: Sender | ErrorReply;
 }
 
-/** Passwords that fit are remembered, as programs send them with each request. */
+/** Verified passwords are cached, because programs send them with each request. */
 const MAX_REMEMBERED = 1_000;
 const CREDENTIALS_REQUIRED =
   'access control is on: send a user with its password, a token, or a client certificate';
 
-/** Finds out who visitors are, by the users that are known here. */
+/** Authenticates callers by password, token or client certificate, against this replica's users. */
 export class Authenticator {
   readonly #machine: KvStateMachine;
   readonly #passwords: Passwords;
   readonly #authentications = new WeakMap<Caller, Authentication>();
-  /** Digests of what is stored for a user with the password that fits. */
+  /** Digests of a stored hash together with the password that matched it. */
   readonly #verified = new Set<string>();
-  /** Those that are being looked at. */
+  /** Verifications in progress, by digest. */
   readonly #verifying = new Map<string, Promise<boolean>>();
-  /** What was stored for the user when the password of a visitor did not fit. It stays wrong whatever else changes. */
+  /** The stored hash that a caller's password failed against. The failure holds until that hash changes. */
   readonly #wrongFor = new WeakMap<Caller, string | null>();
-  /** The user that a visitor was last found to be. */
+  /** The user that each caller last authenticated as. */
   readonly #lastUsers = new WeakMap<Caller, string>();
 
   constructor(machine: KvStateMachine, passwords: Passwords) {
@@ -43,7 +43,7 @@ export class Authenticator {
     this.#passwords = passwords;
   }
 
-  /** Who a visitor is, or why it is refused; null where a password must be looked at first: see {@link verifyPassword}. */
+  /** The caller's identity or refusal; null if its password needs {@link verifyPassword} first. */
   of(caller: Caller): Sender | ErrorReply | null {
     const { access, logTime } = this.#machine;
     const known = this.#authentications.get(caller);
@@ -55,23 +55,28 @@ export class Authenticator {
     return authentication.result;
   }
 
-  /** The user that a visitor was last found to be, also where its credential has ended since. */
+  /** The user that the caller last authenticated as, even if the credential is no longer valid. */
   lastUserOf(caller: Caller): string | null {
     return this.#lastUsers.get(caller) ?? null;
   }
 
-  /** The user whose password a visitor claims to have; null where there is no such user, as the name may be a mistyped password. */
+  /**
+   * The user name sent with the caller's password; null if no such user exists, as it may be a mistyped
+   * password.
+   */
   claimOf(caller: Caller): string | null {
     const user = passwordOf(caller)?.[0];
     return user !== undefined && this.#machine.access.users.has(user) ? user : null;
   }
 
-  /** Looks at a visitor's password, after which {@link of} knows. Fails where that would have to wait for too many others. */
+  /**
+   * Verifies the caller's password, so that {@link of} has a result. Resolves to `busy` if the queue is full.
+   */
   async verifyPassword(caller: Caller): Promise<ErrorReply | null> {
     const [user, password] = passwordOf(caller) ?? ['', ''];
     const stored = this.#machine.access.users.get(user)?.password ?? null;
     try {
-      // For a user that does not exist it takes as long, so that nobody finds out who does.
+      // An unknown user takes equally long, so that timing does not reveal which users exist.
       const fits = await this.#fits(password, stored ?? DUMMY_HASH, [addressOf(caller), user]);
       if (fits && stored !== null) this.#remember(digestOf(stored, password));
       else this.#wrongFor.set(caller, stored);
@@ -82,9 +87,12 @@ export class Authenticator {
     }
   }
 
-  /** All clients of a user may come at once, such as after a failure; they wait for one answer. */
+  /**
+   * Single flight: all clients of a user may reconnect at once after a failure, and share one verification.
+   */
   #fits(password: string, stored: string, requester: Requester): Promise<boolean> {
-    // With the name, or else two users that do not exist would be told by their shared answer.
+    // Includes the name; otherwise two unknown users would share a verification, and timing would reveal
+    // that.
     const digest = digestOf(stored, JSON.stringify([requester[1], password]));
     const known = this.#verifying.get(digest);
     if (known !== undefined) return known;
@@ -142,10 +150,10 @@ export class Authenticator {
   }
 }
 
-/** Of a password that nobody has, as nobody can make this digest. */
+/** A hash that no known password matches. */
 const DUMMY_HASH = `scrypt$32768$8$3$${'A'.repeat(22)}==$${'A'.repeat(43)}=`;
 
-/** The user and the password that a visitor shows, if it shows any. */
+/** The user name and password that the caller sent, if any. */
 function passwordOf({
   credentials,
   authorization,
@@ -162,7 +170,7 @@ function basicIn(authorization: string): readonly [user: string, password: strin
   return cut < 0 ? null : [text.slice(0, cut), text.slice(cut + 1)];
 }
 
-/** What stands in the log for the secret of a token, which is long enough not to be guessed. */
+/** The form in which a token's secret is stored. A fast hash suffices, as the secret is too long to guess. */
 export function hashOfSecret(secret: string): string {
   return createHash('sha256').update(secret).digest('base64');
 }

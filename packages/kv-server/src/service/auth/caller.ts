@@ -6,32 +6,39 @@ import { traceIn, type TraceContext } from '@seaworthy/client/wire';
 
 import { creditOf, type ClientCredit } from '../../admission/client-credit.ts';
 
-/** Who sends requests, by what it says and shows of itself. Nothing of it is believed before it was looked at. */
+/**
+ * The client behind a request, with the credentials that it presents. They are unverified until
+ * authentication.
+ */
 export interface Caller {
+  /** The API that received the request. */
   readonly door: 'http' | 'websocket' | 'lines' | 'grpc';
   /** Address and port. */
   readonly from: string;
-  /** What the header `Authorization` of HTTP says. */
+  /** The HTTP `Authorization` header. */
   readonly authorization?: string | undefined;
-  /** In the place of `authorization`, which cannot hold a name with a colon. */
+  /** Replaces `authorization`, which cannot hold a user name with a colon. */
   readonly credentials?: readonly [user: string, password: string];
-  /** Where its request belongs in a trace that somebody records. */
+  /** The trace context that the client sent. */
   readonly trace?: TraceContext | undefined;
-  /** The common name in a certificate that an authority of ours has signed. */
+  /** The common name of a client certificate signed by a trusted authority. */
   readonly certificate?: string | undefined;
-  /** Whether a login that has expired still counts, as it does for the watches and lease renewals of etcd's clients. */
+  /**
+   * Whether a login that has expired still counts, as it does for the watches and lease renewals of etcd's
+   * clients.
+   */
   readonly outlivesLogin?: boolean;
-  /** How it uses its connection. */
+  /** The connection's credit, which tells light clients from bulk clients. */
   readonly credit?: ClientCredit;
 }
 
-/** Whoever sent a request of HTTP. */
+/** The caller of an HTTP request. */
 export function callerOf({ headers, socket }: IncomingMessage, door: Caller['door'] = 'http'): Caller {
   const trace = traceIn(headers['traceparent'] as string | undefined);
   return { ...callerAt(socket, door), authorization: headers.authorization, trace };
 }
 
-/** Whoever is at the other end of a connection. */
+/** The caller at the other end of a connection. */
 export function callerAt(socket: Socket | TLSSocket, door: Caller['door']): Caller {
   const { remoteAddress = '', remotePort = 0 } = socket;
   return {
@@ -42,12 +49,12 @@ export function callerAt(socket: Socket | TLSSocket, door: Caller['door']): Call
   };
 }
 
-/** The address of a visitor, without the port. */
+/** The caller's address, without the port. */
 export function addressOf({ from }: Caller): string {
   return from.slice(0, Math.max(0, from.lastIndexOf(':')));
 }
 
-/** Clients of etcd send a token without saying that it is one. */
+/** Adds `Bearer` to a bare token, which is how etcd clients send one. */
 export function withScheme(authorization: string): string {
   return authorization === '' || /^(?:basic|bearer) /i.test(authorization)
     ? authorization
@@ -57,6 +64,6 @@ export function withScheme(authorization: string): string {
 function certificateOf(socket: Socket | TLSSocket): string | undefined {
   if (!('authorized' in socket) || !socket.authorized) return undefined;
   const name = (socket.getPeerCertificate().subject as { readonly CN?: string | string[] } | undefined)?.CN;
-  // One with several names would be known by the one that suits it.
+  // A certificate with several common names is ambiguous, and identifies no user.
   return typeof name === 'string' ? name : undefined;
 }

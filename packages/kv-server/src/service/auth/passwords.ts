@@ -1,27 +1,27 @@
-// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; it is chance that nodes get from a port
+// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; only randomness must come from a port
 import { scrypt, timingSafeEqual } from 'node:crypto';
 
 import { FairQueue, type Requester } from '../../admission/fair-queue.ts';
 
-/** What makes guessing dear: 32 MiB and about a tenth of a second each (RFC 7914). */
+/** scrypt parameters (RFC 7914) that make guessing expensive: 32 MiB and about 0.1 s per hash. */
 const COST = { N: 32_768, r: 8, p: 3 } as const;
 const KEY_BYTES = 32;
 const MAX_WAITING = 64;
 const THIS_PROGRAM: Requester = ['', ''];
 
-/** Too many passwords wait to be looked at. */
+/** Too many passwords are waiting to be hashed or verified. */
 export class TooManyPasswords extends Error {}
 
 /**
- * Makes and checks what is stored in the place of passwords: one at a time, so that guessing does not keep the threads from the disk,
- * and for the parties in turn, so that it does not keep others from logging in.
+ * Hashes and verifies passwords. Runs one scrypt at a time, so that guessing cannot starve disk I/O of the
+ * thread pool, and queues requesters fairly, so that it cannot keep other clients from logging in.
  */
 export class Passwords {
   #isRunning = false;
-  /** Each is called with whether it has its turn, or must go. */
+  /** Each callback receives true when it may run, or false if it was dropped from the queue. */
   readonly #waiting = new FairQueue<(isAdmitted: boolean) => void>(MAX_WAITING);
 
-  /** `salt`: 16 bytes of chance. */
+  /** `salt`: 16 random bytes. */
   async hash(password: string, salt: Uint8Array, requester: Requester = THIS_PROGRAM): Promise<string> {
     const { N, r, p } = COST;
     const key = await this.#derive(password, salt, COST, requester);

@@ -15,17 +15,20 @@ export interface PrivilegesOptions {
   readonly guard: AccessGuard;
   readonly passwords: Passwords;
   readonly audit: Audit | null;
-  /** Calls `run` when everything is applied here that anybody was told of before, or settles with why not. */
+  /** Read barrier: calls `run` once every acknowledged write is applied here, or `respond` with a refusal. */
   readonly whenUpToDate: (respond: ReplyCallback, run: () => void) => void;
-  /** Whether another server leads, which may know of changes that this one does not. */
+  /** Whether this server follows a leader, which may know of changes that are not applied here yet. */
   readonly follows: () => boolean;
-  /** Whether clients can show a certificate here. */
+  /** Whether this server accepts client certificates. */
   readonly takesCertificates: () => boolean;
-  /** Writes an entry of the log that holds nothing else. */
+  /** Proposes a command in a log entry of its own. */
   readonly write: (entry: Uint8Array, respond: ReplyCallback, sender: Sender | undefined) => void;
 }
 
-/** What not everybody may do, and is no command of the store. All methods reject with a `ErrorReply`. */
+/**
+ * Authorises and audits administrative actions, which are not store commands. All methods reject with an
+ * `ErrorReply`.
+ */
 export class Privileges {
   readonly #options: PrivilegesOptions;
 
@@ -37,7 +40,7 @@ export class Privileges {
     return this.#options.passwords;
   }
 
-  /** The user that a visitor is; null where it is none, or where nobody is asked. */
+  /** The caller's user name; null if authentication fails or access control is off. */
   async userOf(caller: Caller): Promise<string | null> {
     const { guard } = this.#options;
     return await new Promise((resolve) =>
@@ -45,7 +48,7 @@ export class Privileges {
     );
   }
 
-  /** {@link userOf} for a visitor that tries its credential: a failure is written down. Rejects where it could not be checked. */
+  /** {@link userOf} for an explicit login: a failure is audited. Rejects if the password queue is full. */
   async logIn(caller: Caller): Promise<string | null> {
     const { guard, audit } = this.#options;
     const why = await new Promise<ErrorReply | null>((resolve) => guard.authenticate(caller, resolve));
@@ -53,25 +56,29 @@ export class Privileges {
     const { credentials, authorization, certificate } = caller;
     if ((credentials ?? authorization ?? certificate) !== undefined)
       audit?.note(caller, 'login', [], { ok: false, refusal: why });
-    // eslint-disable-next-line @typescript-eslint/only-throw-error -- doors turn refusals into errors of their own
+    // eslint-disable-next-line @typescript-eslint/only-throw-error -- each API maps refusals to its own errors
     if (why.code === 'busy') throw why;
     return null;
   }
 
-  /** Resolves when everything is applied here that anybody was told of before. */
+  /** Resolves once every acknowledged write is applied here. */
   async catchUp(): Promise<void> {
     await settled((respond) => this.#options.whenUpToDate(respond, () => respond(DONE)));
   }
 
-  /** Writes down who did something. */
+  /** Audits a successful action. */
   noteDone(caller: Caller, what: string, name: string): void {
     this.#options.audit?.note(caller, what, partsOf(what, name), DONE);
   }
 
-  /** Resolves if a visitor may do everything, such as `what`. `serializable`: by what this replica knows, without a leader. */
+  /**
+   * Resolves if the caller has the root role; `what` names the action for the audit log. With `serializable`,
+   * uses this replica's state and needs no leader.
+   */
   async requireRoot(caller: Caller, what: string, serializable = false): Promise<void> {
     const { guard, audit } = this.#options;
-    // A follower may not know yet that access control is on. Without a leader it goes by what it knows, so that a cluster can be repaired.
+    // A follower may not know yet that access control is on. Without a leader it uses its local state, so
+    // that a cluster can be repaired.
     if (!guard.isOn && !serializable && this.#options.follows()) await this.catchUp().catch(() => undefined);
     if (!guard.isOn) return;
     const whenUpToDate = serializable
@@ -89,7 +96,7 @@ export class Privileges {
     );
   }
 
-  /** Changes who may do what, if the visitor may: now, and when the change is applied. */
+  /** Changes users, roles or tokens if the caller is allowed to, both now and when the change is applied. */
   async request(caller: Caller, change: AccessChange): Promise<void> {
     const { guard } = this.#options;
     const takesCertificates = this.#options.takesCertificates();
@@ -104,7 +111,10 @@ export class Privileges {
     );
   }
 
-  /** Changes who may do what for the program itself, which may do everything. The visitor is only written down. */
+  /**
+   * Makes the change for the embedding program, without authorisation. `caller` is used only for the audit
+   * log.
+   */
   async change(caller: Caller, change: AccessChange): Promise<void> {
     await this.#write(caller, change, (respond) =>
       this.#options.write(encodeAccess(change), respond, undefined),
@@ -132,7 +142,7 @@ const DONE: Reply = { ok: true, answer: NO_ANSWER };
 
 function settled(begin: (respond: ReplyCallback) => void): Promise<void> {
   return new Promise((resolve, reject) =>
-    // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- doors turn refusals into errors of their own
+    // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- each API maps refusals to its own errors
     begin((reply) => (reply.ok ? resolve() : reject(reply.refusal))),
   );
 }

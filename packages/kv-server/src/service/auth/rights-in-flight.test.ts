@@ -35,7 +35,7 @@ const withPassword = (user: string, password: string, from = STRANGER.from): Cal
   credentials: [user, password],
 });
 const codeOf = (reply: Reply): string => (reply.ok ? 'ok' : reply.refusal.code);
-/** A hash that is cheap to check, of a password that nobody knows. */
+/** A hash that is cheap to check and matches no known password. */
 const STORED = `scrypt$16$1$1$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
 
 /** `ann` may read and write the key `a`, and append to `w`. */
@@ -107,7 +107,7 @@ async function setUp(level = 5) {
 
 describe('what changes while a request is under way', () => {
   it.each([5, 4])(
-    'gives nobody a sequence number in a session that is being opened, at level %i',
+    'gives no other user a sequence number in a session that is being opened, at level %i',
     async (level) => {
       const { machine, send, replies } = await setUp(level);
       const mark = { session: machine.lastIndex + 1, sequence: 1, floor: 1 };
@@ -137,7 +137,7 @@ describe('what changes while a request is under way', () => {
     expect((await replies(send(txn(put), ANN))).map(codeOf)).toEqual(['unauthenticated']);
   });
 
-  it('refuses a query that has waited for its turn until its right was gone', async () => {
+  it('refuses a query whose permission was revoked while it was queued', async () => {
     const { change, send, replies, clock } = await setUp();
     const turns: Parameters<WhenWritable>[0][] = [];
     const waiting = send(query(get), ANN, undefined, (run) => turns.push(run));

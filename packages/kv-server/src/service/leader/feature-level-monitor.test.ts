@@ -40,7 +40,7 @@ it('a cluster uses what is new once all of its members know it, and with it the 
 it('a leader proposes limits again when the members change, and only what their feature level knows', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
-  let [known, quotaBytes, looks] = [4, 100, 0];
+  let [known, quotaBytes, checks] = [4, 100, 0];
   const service = new KvService({
     stateMachine: machine,
     clock,
@@ -49,7 +49,7 @@ it('a leader proposes limits again when the members change, and only what their 
     findUrl: () => null,
     memberLevel: () => known,
     fitSettings: (settings) => {
-      looks++;
+      checks++;
       return { ...settings, quotaBytes, quotaCountsOverhead: true };
     },
   });
@@ -65,12 +65,12 @@ it('a leader proposes limits again when the members change, and only what their 
   clock.advance(10_000);
   expect(machine.lastIndex).toBe(lastIndex);
   service.refuseNew();
-  looks = 0;
+  checks = 0;
   clock.advance(10_000);
-  expect(looks).toBe(0);
+  expect(checks).toBe(0);
 });
 
-it('a server that has no leader sends elsewhere who asks for what is new: it may only be waiting to be added', () => {
+it('a server that has no leader redirects requests of a newer feature level: it may only be waiting to be added', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   const options = { stateMachine: machine, clock, limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS };

@@ -5,11 +5,11 @@ import { encodeSettings, sameSettings, settingsAt, type Settings } from '../../m
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvNode } from '../kv-node.ts';
 
-/** Between two looks at what the members know. */
+/** Interval for checking the members' feature levels. */
 const CHECK_MS = 200;
-/** Between two looks at whether the members have changed, or their memory. */
+/** Interval for checking whether the members or their memory have changed. */
 const REFIT_MS = 1_000;
-/** After something else was in the way. */
+/** Delay before a retry after `busy`. */
 const RETRY_MS = 1_000;
 
 export interface FeatureLevelMonitorOptions {
@@ -17,13 +17,16 @@ export interface FeatureLevelMonitorOptions {
   readonly clock: Clock;
   /** What this node proposes for all replicas whenever it leads. */
   readonly settings: Settings;
-  /** Fills in the limits that follow from the members as they are now. Default: `settings` hold as they are. */
+  /** Fills in the limits that depend on the current members. Default: `settings` apply unchanged. */
   readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
   /** The feature level that all members know. */
   readonly memberLevel: () => number;
 }
 
-/** What a leader sees to: that its settings hold for all replicas, and that the cluster uses what all members know. */
+/**
+ * Runs on the leader: replicates its settings, and raises the cluster's feature level once all members
+ * support it. This version gate keeps a rolling upgrade from writing entries that an old member cannot read.
+ */
 export class FeatureLevelMonitor {
   readonly #options: FeatureLevelMonitorOptions;
   /** The node, as long as it leads. */
@@ -35,12 +38,12 @@ export class FeatureLevelMonitor {
     this.#options = options;
   }
 
-  /** Whether the settings of another leader may still hold. */
+  /** Whether a previous leader's settings may still be in force. */
   get isPending(): boolean {
     return this.#isPending;
   }
 
-  /** This node leads. */
+  /** Call when this node becomes leader. */
   start(node: KvNode): void {
     this.stop();
     this.#node = node;
@@ -54,7 +57,7 @@ export class FeatureLevelMonitor {
     this.#cancel();
   }
 
-  /** Everything that was committed before is applied here first. */
+  /** Starts with a read barrier, so that the comparison sees all committed settings. */
   #begin(node: KvNode): void {
     node.read((outcome) => {
       if (this.#node !== node) return;
@@ -78,7 +81,7 @@ export class FeatureLevelMonitor {
   #propose(node: KvNode, entry: Uint8Array): void {
     node.propose(entry, (outcome) => {
       if (this.#node !== node) return;
-      // With any other error this node leads no more, and its successor sees to it.
+      // Any other error means that this node lost leadership; the next leader takes over.
       if (outcome.ok) this.#check(node);
       else if (outcome.error.code === 'busy') this.#later(RETRY_MS, () => this.#check(node));
     });

@@ -2,15 +2,20 @@ import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 
-/** How often the log's time is looked after while a session lasts. */
+/** Checks of the log time per session TTL. */
 const CHECKS_PER_SESSION = 4;
 const MIN_CHECK_MS = 1_000;
 const MAX_CHECK_MS = 3_600_000;
-/** So late may a lease end. */
+/** The most that a lease expires late. */
 const LEASE_CHECK_MS = 100;
-/** What has passed and is not in the log is lost with the leader: so much may a lease gain by that. */
+/**
+ * Time that is not yet in the log is lost with the leader; this bounds how much a failover extends a lease.
+ */
 const MAX_UNWRITTEN_MS = 2_000;
-/** A token that a follower passes on begins at the newest time in the log: so much it may lose, and so late may any end. */
+/**
+ * A forwarded token starts at the newest log time; this bounds how early it may expire, and how late any
+ * token may.
+ */
 const TOKEN_UNWRITTEN_MS = 10_000;
 
 export interface LogTimeTickerOptions {
@@ -18,27 +23,28 @@ export interface LogTimeTickerOptions {
   readonly stateMachine: KvStateMachine;
   /** The time that the next entry would have. */
   readonly now: () => number;
-  /** Writes the time of now into the log, and nothing else. Calls `done` when it is there, or was refused. */
+  /** Proposes an entry that carries only the current time. Calls `done` when it is applied or refused. */
   readonly writeTime: (done: () => void) => void;
 }
 
 /**
- * Lets the log's time go on where no write brings it along: those that followers pass on carry none. Sessions and leases then end in
- * time, and no leader's time is ever far ahead of the log's, so that little of it is lost with the leader.
+ * Advances the log time when no write does; writes forwarded by followers carry no time. Sessions and leases
+ * then expire on time, and the leader's time is never far ahead of the log's, so that a failover loses little
+ * of it.
  */
 export class LogTimeTicker {
   readonly #options: LogTimeTickerOptions;
   #cancelCheck: Cancel = () => undefined;
   #cancelLeaseCheck: Cancel = () => undefined;
   #seen = 0;
-  /** Whether a time for leases is on its way. */
+  /** Whether an entry of the lease check is in flight. */
   #isWriting = false;
 
   constructor(options: LogTimeTickerOptions) {
     this.#options = options;
   }
 
-  /** This node leads. */
+  /** Call when this node becomes leader. */
   start(): void {
     this.stop();
     this.#isWriting = false;

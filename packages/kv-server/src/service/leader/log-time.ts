@@ -1,9 +1,9 @@
 import type { Clock } from '@seaworthy/core';
 
 /**
- * The time that a leader writes into the log, in milliseconds. It goes on from the newest time in the log by what the
- * leader's monotonic clock says has passed since it began to lead. The time of day plays no part, so that a clock
- * that jumps ends no session; and the time in which nobody leads does not count, so that an outage ends none either.
+ * The time that a leader stamps on log entries, in milliseconds: the newest time in the log, plus the
+ * monotonic time since this node became leader. Wall-clock time plays no part, so a clock jump expires no
+ * session; time without a leader does not count, so an outage expires none either.
  */
 export class LogTime {
   readonly #clock: Clock;

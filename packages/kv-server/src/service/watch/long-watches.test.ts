@@ -45,7 +45,7 @@ function setUp() {
   return { clock, machine, run, watch };
 }
 
-/** The revisions that an answer tells, and up to where these are all. */
+/** The revisions in an answer, and the revision up to which it is complete. */
 function told([reply]: readonly Reply[]): unknown {
   if (reply === undefined) return 'nothing yet';
   if (!reply.ok) return reply.refusal.code;
@@ -53,8 +53,8 @@ function told([reply]: readonly Reply[]): unknown {
   return { revisions: changes.map(({ item }) => item.modRevision), through: reply.answer.revision };
 }
 
-describe('who waits for a change of one key', () => {
-  it('hears of it, however many changes of others came first', () => {
+describe('a watch of one key', () => {
+  it('receives its change, however many changes of others came first', () => {
     const { clock, run, watch } = setUp();
     const replies = watch();
     for (let round = 0; round < 25_000; round++) {
@@ -68,10 +68,10 @@ describe('who waits for a change of one key', () => {
     expect(told(replies)).toEqual({ revisions: [25_002], through: 25_002 });
   });
 
-  it('is never told to have seen what was not looked at', () => {
+  it('gets no progress past changes that were not examined', () => {
     const { clock, run, watch } = setUp();
     const replies = watch({ only: 'deletes' });
-    // All of it comes in one turn.
+    // All of these changes are applied in one tick.
     run(put('quiet'));
     for (let round = 0; round < 25_000; round++) run(put(`loud ${round % 10}`));
     run({ do: 'delete', range: { key: bytes('quiet'), end: null }, previous: false });
@@ -79,7 +79,7 @@ describe('who waits for a change of one key', () => {
     expect(told(replies)).toEqual({ revisions: [25_003], through: 25_003 });
   });
 
-  it('hears of it though what was before is forgotten by then', () => {
+  it('receives its change although earlier history is compacted', () => {
     const { clock, machine, run, watch } = setUp();
     const replies = watch();
     run(put('loud'));

@@ -1,24 +1,30 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-/** Between two looks. */
 const CHECK_MS = 1_000;
-/** Looks in a row at which a follower has neither applied an entry nor confirmed that it lacks none. */
+/**
+ * A follower is stalled after this many checks in a row without applying an entry or confirming that it is
+ * current.
+ */
 const STALLED_CHECKS = 5;
 
 export interface StallDetectorOptions {
   readonly clock: Clock;
   /** The index up to which this node has applied the log. */
   readonly applied: () => number;
-  /** Calls `done` with true once this node has applied all that the leader had committed (ReadIndex, thesis §6.4). */
+  /**
+   * Calls `done` with true once this node has applied all that the leader had committed (ReadIndex, thesis
+   * §6.4).
+   */
   readonly catchUp: (done: (hasCaughtUp: boolean) => void) => void;
-  /** Whether a client depends on the answer. An idle node asks the leader nothing. */
+  /** Whether any watch depends on the result. An idle node sends the leader no requests. */
   readonly isNeeded: () => boolean;
   readonly onChange: (isStalled: boolean) => void;
 }
 
 /**
- * Stall detection. A follower may hear its leader and yet apply nothing: its disk is full, or its own messages are lost. To a watch
- * that looks like a quiet store, and only the leader's commit index tells the two apart.
+ * Stall detection. A follower may receive heartbeats and yet apply nothing: its disk is full, or its own
+ * messages are lost. To a watch that looks like a quiet store, and only the leader's commit index tells the
+ * two apart.
  */
 export class StallDetector {
   readonly #options: StallDetectorOptions;
@@ -31,7 +37,7 @@ export class StallDetector {
     this.#options = options;
   }
 
-  /** Looks from now on, for as long as that is needed or the node is stalled. */
+  /** Checks periodically, for as long as that is needed or the node is stalled. */
   start(): void {
     this.#cancel ??= this.#options.clock.schedule(CHECK_MS, () => this.#check());
   }

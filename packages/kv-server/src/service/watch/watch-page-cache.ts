@@ -1,35 +1,35 @@
 import type { Reply } from '@seaworthy/client/wire';
 
-/** Changes that were read for somebody. */
+/** An encoded page of changes for one group of watches. */
 export interface WatchPage {
-  /** The first revision that it is about. */
+  /** The first revision that the page covers. */
   readonly since: number;
   /** The store's revision when it was read. */
   readonly revision: number;
-  /** These are all changes up to this revision. */
+  /** The page holds all changes up to this revision. */
   readonly through: number;
   readonly isEmpty: boolean;
   readonly reply: Reply;
   readonly bytes: number;
 }
 
-/** Memory for pages that others may want, too. */
+/** The cache's capacity. */
 const MAX_BYTES = 8 * 1_048_576;
-/** What a page takes beside its changes. */
+/** The overhead of a page. */
 const PAGE_BYTES = 512;
-/** Whoever is behind gets so much at once, rather than each small page that others got. */
+/** A stale page below this size is not reused: a lagging watch is better served by one large page. */
 const WORTHWHILE_BYTES = 16_384;
 
-/** Remembers what was read last, so that all who want the same get the same bytes. `Group`: those who do. */
+/** Caches recent pages, so that the watches of a `Group`, which want the same changes, share one encoding. */
 export class WatchPageCache<Group extends object> {
   /** The oldest first. */
   readonly #pages = new Map<WatchPage, Group>();
   readonly #bySince = new WeakMap<Group, Map<number, WatchPage>>();
   #bytes = 0;
-  /** Thousands may ask for it, one after the other. */
+  /** Fast path: thousands of watches may request the same page in a row. */
   #latest: { readonly group: Group; readonly page: WatchPage } | null = null;
 
-  /** What follows from revision `since` on; undefined if that must be read (again). */
+  /** The page that starts at revision `since`; undefined if it must be read (again). */
   find(group: Group, since: number, revision: number): WatchPage | undefined {
     const latest = this.#latest;
     if (latest?.group === group && latest.page.since === since && latest.page.revision === revision)

@@ -89,7 +89,7 @@ describe('a watch', () => {
     expect(told(watch({ since: 4 }))).toBe('waits');
   });
 
-  it('that hears nothing is told up to where there was nothing', () => {
+  it('without changes gets a progress notification', () => {
     const { clock, run, put, watch } = setUp();
     run(put('b', '1'));
     const [replies, future] = [watch(), watch({ since: 9 })];
@@ -100,7 +100,7 @@ describe('a watch', () => {
     expect([told(replies), told(future)]).toEqual(['2:', '8:']);
   });
 
-  it('of the future hears nothing of before', () => {
+  it('from a future revision receives no earlier change', () => {
     const { run, put, watch } = setUp();
     const replies = watch({ since: 3 });
     run(put('a', '1'));
@@ -110,19 +110,19 @@ describe('a watch', () => {
     expect(told(replies)).toBe('3: a=3@3');
   });
 
-  it('of what is forgotten is refused with where history begins', () => {
+  it('from a compacted revision is refused with the oldest one left', () => {
     const { run, put, watch } = setUp();
     for (const value of ['1', '2', '3', '4']) run(put('a', value));
     run({ do: 'compact', revision: 3 });
     expect([told(watch({ since: 2 })), told(watch({ since: 3 }))]).toEqual(['compacted 3', '4: a=3@3 a=4@4']);
   });
 
-  it('hears of everything once and in order, however slow it is beside others', () => {
+  it('receives everything once and in order, however slow it is beside others', () => {
     const { clock, service, run, put } = setUp();
     const range = { key: bytes('a'), end: bytes('b') };
     const wanted = { range, since: 1, waitMs: 500, previous: false, only: 'all', stays: true } as const;
     const body = encodeWatch(wanted);
-    // How many changes pass before each takes its turn.
+    // The number of changes between two deliveries to each watch.
     const all = [1, 2, 3, 7, 20, 50].map((budget) => {
       const heard: string[] = [];
       const turns: ((isWanted: boolean) => void)[] = [];
@@ -157,7 +157,7 @@ describe('a watch', () => {
 
 describe('a watch that has kept up', () => {
   it.each([false, true])(
-    'hears of a change that is compacted in the same turn (after a snapshot: %s)',
+    'receives a change that is compacted in the same tick (after a snapshot: %s)',
     async (isRestored) => {
       const { clock, machine, service, put, watch } = setUp();
       if (isRestored) await machine.restore(machine.snapshot());

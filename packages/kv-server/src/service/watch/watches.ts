@@ -11,48 +11,49 @@ import { compacted } from '../../machine/transactions/transactions.ts';
 import { INTERNAL, refusal } from '../refusals.ts';
 import { WatchPageCache, type WatchPage } from './watch-page-cache.ts';
 
-/** Hears of each answer, and whether more follow. */
+/** Receives each answer of a watch, and whether more follow. */
 export type OnChanges = (reply: Reply, hasMore: boolean) => void;
 
-/** A watch that was begun. */
 export interface OpenWatch {
   readonly end: () => void;
-  /** The revision up to which everything was told; null while more is to come. */
+  /**
+   * The revision up to which all changes were delivered; null while a delivery is pending, or after the end.
+   */
   readonly told: number | null;
 }
 
-/** Somebody who waits for changes. */
+/** One open watch. */
 interface Waiter {
   /** The first revision whose changes it lacks. */
   since: number;
   readonly stays: boolean;
   readonly waitMs: number;
   readonly onChanges: OnChanges;
-  /** Lets an answer wait until the client has taken those before. */
+  /** Backpressure: delays an answer until the client has read the earlier ones. */
   readonly whenWritable: WhenWritable;
-  /** Tells it what has changed, when it is its turn. */
+  /** Delivers the pending changes; passed to `whenWritable`. */
   readonly run: (isWanted: boolean) => void;
-  /** Whether it has a turn already, in which it will see all that has changed by then. */
+  /** Whether a delivery is queued, which will include all changes up to the time it runs. */
   isQueued: boolean;
   isOver: boolean;
   /** Stops the timer. */
   cancel: () => void;
 }
 
-/** Those who watch the same: what changes is looked for, and written down, once for all of them. */
+/** Watches with the same request. Their changes are found and encoded once for all of them. */
 interface Group {
   readonly name: string;
   readonly request: Pick<WatchRequest, 'range' | 'previous' | 'only'>;
   readonly waiters: Set<Waiter>;
 }
 
-/** Nobody waits longer than this, so that places of clients that are gone are given back. */
+/** Caps a watch's wait, so that the watches of vanished clients are released. */
 const MAX_WAIT_MS = 30_000;
-/** Keys that are compared with ranges in one turn of the event loop. */
+/** Comparisons of keys with ranges per tick of the event loop. */
 const COMPARED_AT_ONCE = 50_000;
-/** Who lacks more revisions is catching up, and takes turns with others who do. */
+/** A watch that lags by more revisions is catching up, and goes through the scan scheduler. */
 const FAR_BEHIND = 256;
-/** A server that has known no leader for so long may be cut off from the others, and hear of no change. */
+/** A server without a leader for this long may be partitioned, and miss changes. */
 const LEADERLESS_MS = 2_000;
 const CUT_OFF = 'this server has no leader, and may be cut off';
 const STALLED = 'this server does not keep up with its leader; watch on another one';
@@ -60,8 +61,9 @@ const REPLAYING = 'this server has not yet applied the log up to its own admissi
 const NOTHING = new Uint8Array(0);
 
 /**
- * Answers those who watch keys, on every member, from what is applied there. It keeps nothing but where each range was read up to:
- * who is slow reads on from the history of the store, and hears from where on that exists if it was too slow for it.
+ * Serves watches on every member, from the locally applied state. It buffers no events and keeps only a
+ * cursor per watch, so slow clients cannot fill the memory: they read on from the store's history, and get
+ * `compacted` with the oldest revision left if they fall behind it.
  */
 export class Watches {
   readonly #clock: Clock;
@@ -73,11 +75,11 @@ export class Watches {
   readonly #byKey = new Map<string, Set<Group>>();
   readonly #ranges = new Set<Group>();
   readonly #pageCache = new WatchPageCache<Group>();
-  /** Changes up to this revision were looked at. */
+  /** Changes up to this revision have been matched against the watches. */
   #seen = 0;
   #isScheduled = false;
   #waiting = 0;
-  /** Stops the wait for a leader; null while there is one. */
+  /** Cancels the leaderless timer; null while a leader is known. */
   #cancelCutOff: Cancel | null = null;
   #isCutOff = false;
   #isStalled = false;
@@ -87,26 +89,26 @@ export class Watches {
    */
   isReplaying: () => boolean = () => false;
 
-  /** `onInternal` hears why changes could not be encoded. That ends only the watches that want them. */
+  /** `onInternal` receives errors from encoding changes. Such an error ends only the affected watches. */
   constructor(clock: Clock, machine: KvStateMachine, onInternal: (error: unknown) => void = () => undefined) {
     this.#onInternal = onInternal;
     this.#clock = clock;
     this.#machine = machine;
-    // They give way to nobody: history would be gone before they have caught up.
+    // Not throttled as bulk work: the history could be compacted before the watches have caught up.
     this.#scans = new ScanScheduler(clock);
     machine.onChange = () => this.#dispatchSoon();
-    // A change and its compaction may be applied in one turn. Who has kept up is not too late for it.
+    // A change and its compaction may be applied in one tick. A watch that has kept up must still get the
+    // change.
     machine.store.onForget = (revision) => {
       if (this.#waiting > 0 && revision > this.#seen) this.#dispatch();
     };
   }
 
-  /** How many wait for a change. */
+  /** The number of open watches. */
   get waiting(): number {
     return this.#waiting;
   }
 
-  /** Begins a watch. */
   watch(request: WatchRequest, onChanges: OnChanges, whenWritable: WhenWritable = alwaysWritable): OpenWatch {
     const { range, since, waitMs, previous, only, stays = false } = request;
     const { revision } = this.#machine;
@@ -146,7 +148,9 @@ export class Watches {
     return Math.min(this.#machine.revision, Math.max(since - 1, this.#seen));
   }
 
-  /** Sends everybody elsewhere when there was no leader for a while: the others may go on without this server. */
+  /**
+   * Redirects all watches after a while without a leader: the majority may be committing without this server.
+   */
   follow(hasLeader: boolean): void {
     if (hasLeader) {
       this.#cancelCutOff?.();
@@ -159,7 +163,7 @@ export class Watches {
       });
   }
 
-  /** Sends all clients elsewhere for as long as this server does not apply what the others commit. */
+  /** Redirects all watches for as long as this server does not apply what the leader commits. */
   stall(isStalled: boolean): void {
     this.#isStalled = isStalled;
     if (isStalled) this.#endAll(redirect(STALLED));
@@ -175,7 +179,9 @@ export class Watches {
       for (const waiter of [...group.waiters]) this.#end(group, waiter, reply);
   }
 
-  /** Where nothing comes in time, what was looked at is all that there was. */
+  /**
+   * Sends a progress notification, with the revision checked so far, if no change arrives within `waitMs`.
+   */
   #expect(group: Group, waiter: Waiter): void {
     waiter.cancel = this.#clock.schedule(waiter.waitMs, () => {
       if (waiter.isQueued) return this.#expect(group, waiter);
@@ -236,15 +242,15 @@ export class Watches {
     });
   }
 
-  /** Finds whom the changes since the last look concern. */
+  /** Finds the watches that the changes since the last dispatch affect, and notifies them. */
   #dispatch(): void {
     const { store, revision } = this.#machine;
     const { journal } = store;
     const touched = new Set<Group>();
     let [left, through] = [COMPARED_AT_ONCE, revision];
-    // Up to here nobody lacks anything that was not put in their turn, however long they have waited.
+    // Up to this revision, a watch without a queued delivery has missed nothing, however long it has waited.
     const known = this.#seen < store.changesAfter ? 0 : this.#seen;
-    // A snapshot may have taken the place of more than is remembered: then nobody knows who is concerned.
+    // After a snapshot the history may not reach back far enough, so any watch may be affected.
     if (this.#seen < store.changesAfter) for (const group of this.#groups.values()) touched.add(group);
     else
       for (
@@ -277,7 +283,7 @@ export class Watches {
       if (!touched.has(group) && store.isIn(location, group.request.range)) touched.add(group);
   }
 
-  /** Tells what has changed, when it is this one's turn. */
+  /** Queues a delivery, unless one is queued already. */
   #notify(waiter: Waiter): void {
     if (waiter.isQueued) return;
     waiter.isQueued = true;
@@ -300,7 +306,7 @@ export class Watches {
     }
     if (page === null) return this.#end(group, waiter, tooLarge(since));
     waiter.since = page.through + 1;
-    // Only what it does not want to hear of may have changed.
+    // The page is empty if only filtered changes occurred.
     if (!page.isEmpty && !waiter.stays) return this.#end(group, waiter, page.reply);
     if (!page.isEmpty) waiter.onChanges(page.reply, true);
     if (page.through < revision) this.#notify(waiter);
@@ -334,7 +340,7 @@ function historyLost(since: number, store: number): Reply {
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, since: store + 1 } };
 }
 
-/** To the watcher it is the same as history that is lost: it reads the keys again. */
+/** Reported as `compacted`, because the remedy is the same: the client reads the keys again. */
 function tooLarge(revision: number): Reply {
   const message = `the changes of revision ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
   return { ok: false, refusal: { ...refusal('compacted', message), since: revision + 1 } };
