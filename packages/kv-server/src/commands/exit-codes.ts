@@ -11,15 +11,15 @@ export const EXIT = {
   ok: 0,
   /** The configuration is wrong. */
   configuration: 64,
-  /** The data is corrupt, belongs to another node, cluster or release, or contradicts what was asked for. */
+  /** The data is corrupt, belongs to another node, cluster or release, or contradicts the options. */
   data: 65,
-  /** An address is in use or not to be had. */
+  /** An address is in use or unavailable. */
   address: 69,
-  /** A mistake in this program. */
+  /** A bug in this program. */
   internal: 70,
   /** The data directory cannot be written to, or another process holds it. */
   directory: 73,
-  /** The disk failed. What was not synced is not acknowledged; the process does not carry on. */
+  /** The disk failed. Unsynced writes were not acknowledged, and the process does not retry. */
   disk: 74,
 } as const;
 
@@ -52,7 +52,7 @@ const ADDRESS_ERRORS: ReadonlySet<unknown> = new Set([
   'EAI_AGAIN',
 ]);
 
-/** The exit code that goes with an error, or with the cause of it. */
+/** The exit code for the first known error in the chain of causes. */
 export function exitCodeOf(error: unknown): number {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     const code = knownCode(cause);

@@ -4,8 +4,8 @@ import { EXIT, exitCodeOf } from './exit-codes.ts';
 
 const USAGE = `Usage: seaworthy-server inspect <data directory> [--json]
 
-Prints what a node has stored: whose it is, its log, its snapshots, and whether all of it verifies.
-Changes nothing. What a running node is writing at the same time may look torn.
+Prints a node's identity, log and snapshots, and verifies their checksums.
+Changes nothing. If the node is running, a write in progress may look torn.
 `;
 
 /** `seaworthy-server inspect`: resolves with 0 for a sound directory, 65 for one with problems. */

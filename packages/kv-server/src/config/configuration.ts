@@ -28,7 +28,7 @@ import { path, type Members } from './option-types.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
 
 const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
-/** What the command-line client and the chaos runner read; it may well be set where a server runs. */
+/** Variables of the command-line client and the chaos runner, which may be set where a server runs. */
 const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
   'SEAWORTHY_ENDPOINTS',
   'SEAWORTHY_USER',
@@ -38,7 +38,7 @@ const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
   'SEAWORTHY_PARENT',
 ]);
 const MIN_SECRET_BYTES = 16;
-/** What a frame holds besides one key and two values, which is all that one request can need. */
+/** The bytes that a frame needs besides one key and two values, the most that one request carries. */
 const FRAME_OVERHEAD_BYTES = 64;
 
 /** A checked configuration of a server. */
@@ -46,9 +46,9 @@ export interface Configuration extends EngineOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly members: Members;
-  /** In the place of names: so many nodes that are found under this one begin the cluster. */
+  /** DNS discovery: the cluster bootstraps once `expect` nodes are found at this name. */
   readonly discover: { readonly at: Address; readonly expect: number } | null;
-  /** Null for a node that is not to be added to a cluster; empty for one that waits for it. */
+  /** Peers to join through. Empty if the node waits to be added; null if it does not join. */
   readonly join: readonly Address[] | null;
   readonly joinAs: Options['join-as'];
   readonly listenClients: Address;
@@ -62,7 +62,7 @@ export interface Configuration extends EngineOptions {
   readonly secret: string | null;
   readonly tls?: ClientTls | undefined;
   readonly peerTls?: PeerTls | undefined;
-  /** Null where nobody said so and no flag tells of other nodes: the data decide. */
+  /** Null if `--repair` is not set and no flag names other nodes; the stored membership then decides. */
   readonly repair: boolean | null;
   readonly scrubEveryMs: number;
   readonly limits: Limits;
@@ -94,9 +94,9 @@ export type ConfigurationResult =
   | {
       readonly ok: true;
       readonly configuration: Configuration;
-      /** Every option's value as text, and who said so. */
+      /** Every option's raw value and its source. */
       readonly effective: Readonly<Record<string, { readonly value: unknown; readonly from: string }>>;
-      /** What was ignored, and may have been meant. */
+      /** Ignored variables that may be typos, and doubtful memory settings. */
       readonly warnings: readonly Mistake[];
     }
   | { readonly ok: false; readonly mistakes: readonly Mistake[] };
@@ -173,7 +173,7 @@ class Reading {
     this.#mistakes = mistakes;
   }
 
-  /** Reads one option, once; what nobody gave is `derived`, or the schema's default. */
+  /** Reads one option, once. An option that is not set gets `derived`, or else the schema's default. */
   read(name: OptionName, derived?: string): void {
     if (this.#read.has(name)) return;
     this.#read.add(name);
@@ -201,7 +201,7 @@ class Reading {
   }
 }
 
-/** Reads every option, those first that the defaults of others are derived from. */
+/** Reads every option, starting with the ones that other defaults depend on. */
 function readAll(reading: Reading, { hostname, memoryBytes }: ConfigurationInput): void {
   const { values } = reading;
   reading.read('node-id', hostname);
@@ -213,7 +213,7 @@ function readAll(reading: Reading, { hostname, memoryBytes }: ConfigurationInput
   reading.read('join');
   reading.read('wait-to-be-added');
   const self = nodeId && membersIn(values)?.get(nodeId);
-  // Where a node alone listens says nothing about where others would reach it.
+  // Without `--cluster`, this node's entry is only its listen address, which peers may be unable to reach.
   const host = reading.isGiven('cluster') ? self : undefined;
   reading.read('advertise-peers', peers && formatAddress(reachable(host ?? peers, hostname)));
   reading.read('tls-dir');
@@ -236,18 +236,18 @@ function membersIn({ cluster }: Partial<Options>): Members | undefined {
   return cluster !== undefined && 'size' in cluster ? cluster : undefined;
 }
 
-/** Whether an option tells of other nodes. */
+/** Whether the options imply that the cluster has other nodes. */
 function hasOthers(values: Partial<Options>): boolean {
   const isAlone = (membersIn(values)?.size ?? 2) < 2;
   return !isAlone || values.join !== undefined || values['wait-to-be-added'] === true;
 }
 
-/** An address that listens everywhere names no host that others could connect to. */
+/** Replaces a wildcard host, which peers cannot connect to, with the host name. */
 function reachable({ host, port }: Address, hostname: string): Address {
   return { host: isWildcard(host) ? hostname : host, port };
 }
 
-/** The URL of a server that listens at `listen`, at the host that its peers know it by if it listens everywhere. */
+/** The client URL for a listen address. A wildcard host is replaced with the node's host in `--cluster`. */
 function derivedUrl(
   scheme: 'http' | 'https',
   { host, port }: Address,
@@ -320,8 +320,8 @@ function checkTls(reading: Reading): void {
     const directory = values[name];
     if (directory === undefined) continue;
     try {
-      const asksOthers = directory === peers || values['require-client-cert'] === true;
-      if (readCertificates(directory).ca === null && asksOthers)
+      const verifiesRemote = directory === peers || values['require-client-cert'] === true;
+      if (readCertificates(directory).ca === null && verifiesRemote)
         reading.complain(
           name,
           `${directory} has no ca.crt or an empty one; it is needed to verify other certificates`,
@@ -373,7 +373,7 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
 function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
   const { cluster, join } = options;
   const self = new Map([[options['node-id'], options['listen-peers']]]);
-  // What nobody gave stays what all releases take for it.
+  // Options that are not set stay absent, so that every release applies the same defaults.
   const history: Partial<Settings> = {
     historyMs: options['history-ms'],
     historyBytes: options['history-bytes'],

@@ -1,7 +1,7 @@
 import { given, LOG_OPTIONS, RAFT_OPTIONS, type EngineOptions } from '../server/engine-options.ts';
 import type { Options } from './schema.ts';
 
-/** What is passed on to Raft and the storage, by the names that it has there: `keepEntries` for `keep-entries`. */
+/** The options for Raft and the storage, under their names there: `keepEntries` for `keep-entries`. */
 export function engineOptions(options: Options): EngineOptions {
   const flags: Readonly<Record<string, unknown>> = options;
   const names = [...RAFT_OPTIONS, ...LOG_OPTIONS];

@@ -4,9 +4,9 @@ import { z } from 'zod';
 /** How an option is shown to people; held in the metadata of its schema. */
 export interface OptionFacts {
   readonly description: string;
-  /** What stands for the value in the help; without one, the option is a switch. */
+  /** The name of the value in the help; without one, the option is a switch. */
   readonly placeholder?: string;
-  /** Used when nobody says anything. Where it depends on other options, `defaultText` says how. */
+  /** Used if no source sets the option. If it depends on other options, `defaultText` says how. */
   readonly default?: string | number | boolean;
   readonly defaultText?: string;
 }
@@ -19,10 +19,10 @@ export type Source =
   | { readonly kind: 'file'; readonly name: string; readonly file: string }
   | { readonly kind: 'default' };
 
-/** One thing that is wrong with a configuration, for people. */
+/** An error message about the configuration. */
 export type Mistake = string;
 
-/** A value as somebody gave it, not yet checked. */
+/** A raw value and its source, not yet validated. */
 export interface Given {
   readonly value: unknown;
   readonly source: Source;
@@ -73,7 +73,7 @@ export function commandFor(name: string, summary: string, shape: Shape): Command
   return command;
 }
 
-/** Reads flags. Unknown ones, and words that belong to none, are mistakes. */
+/** Reads flags. Unknown flags and positional arguments are mistakes. */
 export function readFlags(
   command: Command,
   shape: Shape,
@@ -110,7 +110,7 @@ export function readEnvironment(
   );
   const given = new Map<string, Given>();
   for (const [name, value] of Object.entries(env)) {
-    // Set to nothing is how a compose file leaves a variable out.
+    // Compose files leave a variable out by setting it to the empty string.
     if (!name.startsWith(prefix) || value === undefined || value === '' || foreign.has(name)) continue;
     const option = names.get(name);
     if (option === undefined) warnings.push(`environment variable ${name}: ${unknownVariable(name, names)}`);
@@ -125,7 +125,7 @@ function unknownVariable(name: string, names: ReadonlyMap<string, string>): stri
   return `unknown option; ${meant === undefined ? 'see --help' : `did you mean ${meant}?`}`;
 }
 
-/** How UTF-16 looks to a reader of UTF-8: its mark is no text there, and every other byte of ASCII is 0. */
+/** UTF-16 decoded as UTF-8: the byte order mark is invalid, and every second byte of ASCII text is 0. */
 const UTF_16 = /^\uFFFD\uFFFD|^.?\0/s;
 
 /** Reads the text of a configuration file: a JSON object with the names of options. */
@@ -142,7 +142,7 @@ export function readFileText(
   }
   let parsed: unknown;
   try {
-    // Editors on Windows put a mark in front.
+    // Editors on Windows write a byte order mark.
     parsed = JSON.parse(text.replace(/^\uFEFF/, ''));
   } catch (error) {
     mistakes.push(`${file}: expected JSON: ${error instanceof Error ? error.message : String(error)}`);
@@ -159,7 +159,7 @@ export function readFileText(
   return given;
 }
 
-/** Checks one option's value. A wrong one is a mistake and comes out as undefined. */
+/** Validates one option. For an invalid value, records a mistake and returns undefined. */
 export function check(name: string, schema: z.ZodType, given: Given, mistakes: Mistake[]): unknown {
   const { value, source } = given;
   if (source.kind === 'flag' && value === true && factsOf(schema).placeholder !== undefined) {

@@ -5,8 +5,8 @@ import { CIPHER_SUITES } from '../tls/cipher-suites.ts';
 import { formatAddress, parseAddress, type Address } from '../util/address.ts';
 
 /*
- * Types of options. Each reads what a flag or the environment says, which is text, and what a file says, which may be
- * a number or a truth value; its error says what was expected.
+ * Option types. Each accepts a string (from a flag or the environment) or a JSON number or boolean (from a
+ * file); its error message says what was expected.
  */
 
 export type OptionType<Value> = z.ZodPipe<z.ZodUnknown, z.ZodTransform<Value, unknown>>;
@@ -75,7 +75,7 @@ export function address(): OptionType<Address> {
   );
 }
 
-/** The parts of a list, which may have blanks around them and a comma too many. */
+/** Splits a comma-separated list, ignoring blanks and empty items. */
 function partsOf(list: string): readonly string[] {
   return list
     .split(',')
@@ -83,7 +83,7 @@ function partsOf(list: string): readonly string[] {
     .filter((part) => part !== '');
 }
 
-/** Reads an address where people also write a URL. */
+/** Parses a peer address, which may also be written as a URL. */
 function parsePeer(text: string): Address | undefined {
   const bare = text.trim().replace(/^(?:https?|wss?):\/\/([^/]+)\/?$/i, '$1');
   return URL.canParse(`ws://${bare}`) ? parseAddress(bare) : undefined;
@@ -103,7 +103,7 @@ export function addresses(): OptionType<readonly Address[]> {
   });
 }
 
-/** Suites by their standard names, separated by commas; read as OpenSSL wants them. */
+/** Comma-separated cipher suites by their standard names, converted to OpenSSL's format. */
 export function cipherSuites(): OptionType<string> {
   return readAs(`a list of ${Object.keys(CIPHER_SUITES).join(', ')}`, (input, blame) => {
     if (typeof input !== 'string') return undefined;
@@ -151,16 +151,16 @@ export function members(): OptionType<Members | Address> {
       if (typeof input !== 'string') return undefined;
       if (!input.includes('=') && !input.includes(',')) return parseName(input.trim());
       const found = new Map<NodeId, Address>();
-      const places = new Set<string>();
+      const seen = new Set<string>();
       for (const part of partsOf(input)) {
         const cut = part.indexOf('=');
         const id = part.slice(0, cut).trim();
         const where = parsePeer(part.slice(cut + 1));
         if (cut < 0 || !isNodeId(id) || where === undefined) return blame(JSON.stringify(part));
         if (found.has(id)) return blame(`${id} twice`);
-        if (places.has(formatAddress(where))) return blame(`${formatAddress(where)} twice`);
+        if (seen.has(formatAddress(where))) return blame(`${formatAddress(where)} twice`);
         found.set(id, where);
-        places.add(formatAddress(where));
+        seen.add(formatAddress(where));
       }
       return found.size > 0 ? found : undefined;
     },

@@ -24,7 +24,7 @@ import {
 } from './option-types.ts';
 
 const MIB = 1_048_576;
-/** What a timer can hold, in milliseconds: 24 days. */
+/** The longest delay of a timer: 24 days. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Every option of a server, once: flags, environment, file, help and reference are all made from this. */

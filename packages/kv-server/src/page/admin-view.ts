@@ -19,27 +19,27 @@ interface Member {
 }
 
 const members = signal<readonly Member[]>([]);
-/** What is under way, or why it failed. */
+/** The status or error of the last action. */
 const notice = signal('');
-/** What would be done on the next click. */
-const sure = signal('');
+/** The action that awaits a confirming click. */
+const unconfirmed = signal('');
 const CHECK_MS = 3_000;
 
 async function refresh(): Promise<void> {
   ({ members: members.value } = await requestJson<{ members: readonly Member[] }>('v1/members'));
 }
 
-/** Keeps the list new as long as it is looked at. */
+/** Polls the member list until the returned function is called. */
 export function watchMembers(): () => void {
-  const look = (): void => void refresh().catch(() => undefined);
-  look();
-  const timer = window.setInterval(look, CHECK_MS);
+  const poll = (): void => void refresh().catch(() => undefined);
+  poll();
+  const timer = window.setInterval(poll, CHECK_MS);
   return () => window.clearInterval(timer);
 }
 
 async function change(what: string, path: string, options: RequestInit): Promise<void> {
   notice.value = `${what}…`;
-  sure.value = '';
+  unconfirmed.value = '';
   try {
     await requestJson(path, options);
     notice.value = `${what}: done.`;
@@ -55,7 +55,7 @@ export function adminView(): VNode {
   return h(
     'div',
     { class: 'care' },
-    h('section', { class: 'card' }, h('h2', null, 'What to see to'), troubles(frame)),
+    h('section', { class: 'card' }, h('h2', null, 'What to see to'), warnings(frame)),
     h(
       'section',
       { class: 'card' },
@@ -68,7 +68,7 @@ export function adminView(): VNode {
   );
 }
 
-function troubles(frame: Frame): VNode {
+function warnings(frame: Frame): VNode {
   const { spare } = summaryOf(frame);
   const lines = [...frame.nodes].flatMap(([node, sample]) => {
     const { look, silentSince, why } = sample;
@@ -93,19 +93,19 @@ function troubles(frame: Frame): VNode {
 
 function memberTable(frame: Frame): VNode {
   const isPast = moment.value !== null;
-  const act = (label: string, what: string, path: string, options: RequestInit, isGrave = false): VNode =>
+  const act = (label: string, what: string, path: string, options: RequestInit, isDestructive = false): VNode =>
     h(
       'button',
       {
-        class: isGrave ? 'alarm' : '',
+        class: isDestructive ? 'alarm' : '',
         disabled: isPast,
         title: isPast ? 'You are looking at the past' : '',
         onClick: () => {
-          if (isGrave && sure.value !== what) sure.value = what;
+          if (isDestructive && unconfirmed.value !== what) unconfirmed.value = what;
           else void change(what, path, options);
         },
       },
-      sure.value === what ? `${label}: sure?` : label,
+      unconfirmed.value === what ? `${label}: sure?` : label,
     );
   return h(
     'table',

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 
-/** What a server answers that refuses. */
+/** An error response of the server. */
 export class ApiError extends Error {
   readonly status: number;
   readonly code: string;
@@ -18,9 +18,9 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** What the user logged in with. It is kept nowhere else, so it is gone with the page. */
+/** The user's credentials. They are kept only in memory, so a reload forgets them. */
 let authorization: string | null = null;
-/** Whether the server wants to know who asks. */
+/** Whether the server requires authentication. */
 export const needsLogin = signal(false);
 
 export function logIn(user: string, password: string): void {
@@ -34,9 +34,9 @@ export async function send(path: string, options: RequestInit = {}): Promise<Res
   const headers = new Headers(options.headers);
   if (authorization !== null) headers.set('authorization', authorization);
   if (typeof options.body === 'string') headers.set('content-type', 'application/json');
-  // A browser would follow a redirection to another server, which the page may not talk to.
+  // Have the server forward the request: the page may not follow a redirect to another origin.
   if (options.method !== undefined) headers.set('seaworthy-pass-on', 'true');
-  // Otherwise the browser would ask for a password itself, in a window of its own.
+  // Without `omit`, a 401 would open the browser's own password dialog.
   const response = await fetch(path, { ...options, headers, credentials: 'omit' });
   if (response.ok) return response;
   if (response.status === 401) needsLogin.value = true;
@@ -48,7 +48,7 @@ export async function requestJson<Answer>(path: string, options: RequestInit = {
   return (await (await send(path, options)).json()) as Answer;
 }
 
-/** What stands between separators, as it comes. */
+/** Splits a stream of text at `separator`. */
 export async function* piecesOf(
   texts: ReadableStream<string> | null,
   separator: string,
@@ -62,43 +62,43 @@ export async function* piecesOf(
   }
 }
 
-/** The text of an answer that goes on and on. */
+/** The text of a streaming response. */
 export async function textsOf(path: string, signal: AbortSignal): Promise<ReadableStream<string> | null> {
   const { body } = await send(path, { signal });
   return body?.pipeThrough(new TextDecoderStream()) ?? null;
 }
 
-/** So long a WebSocket may take to open. */
+/** The timeout for opening a WebSocket. */
 const OPEN_MS = 3_000;
 
-/** What comes over a WebSocket. Rejects where none opens, as behind some proxies. */
+/** The messages of a WebSocket. Rejects if it cannot be opened, as behind some proxies. */
 async function listen(path: string, signal: AbortSignal): Promise<ReadableStream<string>> {
   const url = new URL(path, location.href);
   url.protocol = url.protocol.replace('http', 'ws');
   const socket = new WebSocket(url);
   const end = (): void => socket.close();
   signal.addEventListener('abort', end);
-  const patience = window.setTimeout(end, OPEN_MS);
+  const timeout = window.setTimeout(end, OPEN_MS);
   return await new Promise((resolve, reject) => {
     const texts = new ReadableStream<string>({
       start: (controller) => {
         socket.onmessage = ({ data }) => controller.enqueue(String(data));
         socket.onclose = () => {
           signal.removeEventListener('abort', end);
-          window.clearTimeout(patience);
+          window.clearTimeout(timeout);
           controller.close();
           reject(new Error('no WebSocket could be opened'));
         };
       },
     });
     socket.onopen = () => {
-      window.clearTimeout(patience);
+      window.clearTimeout(timeout);
       resolve(texts);
     };
   });
 }
 
-/** Lines of JSON as they come: over a WebSocket, or where that is not possible, as an answer that goes on. */
+/** Streams JSON lines over a WebSocket, falling back to a streaming HTTP response. */
 export async function* linesOf(path: string, signal: AbortSignal): AsyncGenerator<unknown, void, undefined> {
   const texts = await listen(path, signal).catch(() => textsOf(path, signal));
   for await (const line of piecesOf(texts, '\n')) yield JSON.parse(line) as unknown;

@@ -3,18 +3,18 @@ import { signal } from '@preact/signals';
 import { moment, save, shift, shown, STEP_MS, view, walk } from './state.ts';
 import { replay, SPEEDS } from './timeline.ts';
 
-/** Something that can be done by name, and by key if it has one. */
+/** An entry of the command palette, with an optional shortcut. */
 export interface Command {
   readonly name: string;
-  /** As browsers name it, letters small. */
+  /** A `KeyboardEvent.key`, with letters in lower case. */
   readonly key?: string;
   readonly act: () => void;
 }
 
-/** Whoever dictates or types by accident may want no key to do anything by itself. */
+/** Single-key shortcuts can be turned off, for users of speech input or who press keys by accident. */
 const areKeysOn = signal(true);
 
-/** What can be done in all views. */
+/** The commands available in every view. */
 export function commandsFor(views: readonly string[]): readonly Command[] {
   return [
     ...views.map((name, position) => ({
@@ -45,7 +45,7 @@ export function commandsFor(views: readonly string[]): readonly Command[] {
   ];
 }
 
-/** What a key that was pressed outside of fields and menus stands for. */
+/** The command for a key pressed outside form controls. */
 export function commandOf(event: KeyboardEvent, commands: readonly Command[]): Command | undefined {
   // Buttons take the space bar only.
   const takers =
@@ -58,7 +58,7 @@ export function commandOf(event: KeyboardEvent, commands: readonly Command[]): C
 
 const NAMES: Readonly<Record<string, string>> = { ' ': 'Space', ArrowLeft: '←', ArrowRight: '→' };
 
-/** What stands on a key. */
+/** The label of a key. */
 export function nameOfKey(key: string): string {
   return NAMES[key] ?? (key.length === 1 ? key.toUpperCase() : key);
 }

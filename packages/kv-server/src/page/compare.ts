@@ -1,16 +1,16 @@
-/** A line of a text, and whether both have it. */
+/** A line of a diff. */
 export interface Line {
   readonly text: string;
   readonly kind: 'same' | 'added' | 'removed';
 }
 
-/** Longer texts are compared only as far as this. */
+/** Lines beyond this are not compared. */
 const MAX_LINES = 1_000;
 
-/** How one text became another, line by line: the longest lines that they share in order stay. */
+/** A line diff by longest common subsequence. */
 export function compareLines(before: string, after: string): readonly Line[] {
   const [a, b] = [before, after].map((text) => text.split('\n').slice(0, MAX_LINES)) as [string[], string[]];
-  /** How many lines the rests share, from each pair of places on. */
+  /** `shared[x][y]` is the length of the longest common subsequence of `a` from x and `b` from y. */
   const shared = Array.from({ length: a.length + 1 }, () => new Uint16Array(b.length + 1));
   const at = (x: number, y: number): number => shared[x]?.[y] ?? 0;
   for (let x = a.length - 1; x >= 0; x--)

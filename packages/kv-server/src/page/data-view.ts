@@ -12,7 +12,7 @@ import { choose, chosen, create, isOutdated, valueView } from './value-view.ts';
 const prefix = signal('');
 const folder = signal<Folder | null>(null);
 const trouble = signal('');
-/** Changes in the folder that are not shown yet: nothing moves while somebody reads. */
+/** The number of changes not shown yet: the list does not move while the user reads it. */
 const changes = signal(0);
 let watching = new AbortController();
 const RETRY_MS = 1_000;
@@ -32,22 +32,22 @@ async function enter(next: string): Promise<void> {
   }
 }
 
-/** Counts what changes, and says if the key is concerned that is open. */
+/** Watches a prefix, counts its changes, and marks the open key as outdated if it changed. */
 async function watch(wanted: string, revision: number, end: AbortSignal): Promise<void> {
   let since = revision + 1;
   while (!end.aborted) {
     try {
       const events = await textsOf(`v1/watch?${rangeOf(wanted)}&since=${since}`, end);
-      for await (const event of piecesOf(events, '\n\n')) since = Math.max(since, 1 + see(event));
+      for await (const event of piecesOf(events, '\n\n')) since = Math.max(since, 1 + handleEvent(event));
     } catch {
-      // The stream is begun again below, unless nobody wants it.
+      // The loop reconnects unless the watch was aborted.
     }
     await new Promise((resolve) => window.setTimeout(resolve, RETRY_MS));
   }
 }
 
-/** Returns the revision of an event. */
-function see(event: string): number {
+/** Handles a server-sent event and returns its revision. */
+function handleEvent(event: string): number {
   const data = /^data: (.*)$/m.exec(event)?.[1];
   const id = Number(/^id: (\d+)$/m.exec(event)?.[1] ?? 0);
   if (data === undefined) return id;
@@ -59,7 +59,7 @@ function see(event: string): number {
   return id;
 }
 
-/** Begins to show keys. Returns what stops it. */
+/** Loads and watches the current folder until the returned function is called. */
 export function watchData(): () => void {
   void enter(prefix.value);
   return () => watching.abort();
@@ -75,7 +75,6 @@ export function dataView(): VNode {
   );
 }
 
-/** The folders that lead here. */
 function breadcrumbs(): VNode {
   const parts = prefix.value.split('/').slice(0, -1);
   return h(

@@ -1,6 +1,6 @@
 import { h as create, type VNode } from 'preact';
 
-/** What an element may hold: strings are shown as they are, and can never become markup. */
+/** A child of an element. Strings are rendered as text, never as markup. */
 type Child = VNode | string | number | null | undefined;
 
 /** An element with its properties and children. */

@@ -1,10 +1,10 @@
 import type { Configuration, NodeEvent } from '@seaworthy/core';
 
-/** Tells in plain words what happens on the nodes. It runs in browsers as well. */
+/** Turns Raft events into sentences, for the page and for `up`. */
 export class EventFormatter {
   readonly #leading = new Set<string>();
 
-  /** Null for what is no news. */
+  /** Null for an event that is not worth showing. */
   format(node: string, event: NodeEvent): string | null {
     switch (event.type) {
       case 'started':
@@ -25,7 +25,7 @@ export class EventFormatter {
       case 'snapshot-installed':
         return `received a snapshot up to ${event.index} from ${event.from}`;
       case 'configuration':
-        // The others say the same a moment later.
+        // Followers report the same configuration a moment later.
         return this.#leading.has(node) ? formatMembers(event.configuration) : null;
       case 'removed':
         return 'is not a member any more';

@@ -1,4 +1,4 @@
-/** What stands in the fields of a form that was sent, by their names. */
+/** Returns a lookup, by name, of the fields of a submitted form. */
 export function fieldsOf(event: Event): (name: string) => string {
   const fields = new FormData(event.currentTarget as HTMLFormElement);
   return (name) => {

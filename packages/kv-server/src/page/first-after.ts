@@ -1,4 +1,4 @@
-/** Where in something that is ordered by time begins what came after a moment. */
+/** Binary search: the index of the first item after `moment` in a list sorted by time. */
 export function firstAfter(all: readonly { readonly at: number }[], moment: number): number {
   let [low, high] = [0, all.length];
   while (low < high) {

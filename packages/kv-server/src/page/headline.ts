@@ -2,7 +2,7 @@ import { plural } from '@seaworthy/porcupine/page';
 
 import type { Frame, NodeSample } from './recording.ts';
 
-/** Whoever did not answer for so long is taken for silent. */
+/** A node that has not responded for this long is shown as unresponsive. */
 const SILENT_MS = 1_500;
 
 export function isSilent({ silentSince }: NodeSample, now: number): boolean {
@@ -14,19 +14,19 @@ export interface ClusterSummary {
   readonly term: number;
   readonly voters: readonly string[];
   readonly up: readonly string[];
-  /** Up, but the leader does not hear them. */
+  /** Nodes that are up but that the leader cannot reach. */
   readonly cutOff: readonly string[];
-  /** Of the voters that are up and not cut off, so many may fail. */
+  /** How many more voters may fail before the quorum is lost; negative if it is lost. */
   readonly spare: number;
 }
 
-/** Who leads, and how many more may fail. */
+/** Finds the leader and the remaining fault tolerance. */
 export function summaryOf({ nodes, at }: Frame): ClusterSummary {
   const up = [...nodes].filter(([, sample]) => sample.look !== null && !isSilent(sample, at));
-  const looks = up.flatMap(([, { look }]) => (look === null ? [] : [look.status]));
-  // Who was cut off may still take itself for the leader, of an older term.
-  const leading = looks.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
-  const newest = leading ?? [...looks].sort((a, b) => b.last - a.last)[0];
+  const statuses = up.flatMap(([, { look }]) => (look === null ? [] : [look.status]));
+  // A partitioned node may still claim to be the leader of an older term.
+  const leading = statuses.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
+  const newest = leading ?? [...statuses].sort((a, b) => b.last - a.last)[0];
   const voters = newest?.voters ?? [];
   const names = up.map(([name]) => name);
   const peers = leading?.peers ?? [];
@@ -34,11 +34,11 @@ export function summaryOf({ nodes, at }: Frame): ClusterSummary {
     peers.some(({ id, recentlyActive }) => id === name && !recentlyActive),
   );
   const votersUp = voters.filter((name) => names.includes(name) && !cutOff.includes(name)).length;
-  // Who votes is not known as long as nobody has answered.
+  // The voters are unknown until a node has responded.
   const majority = Math.floor((voters.length || nodes.size) / 2) + 1;
   return {
     leader: leading !== undefined && votersUp >= majority ? leading.node : null,
-    term: Math.max(0, ...looks.map(({ term }) => term)),
+    term: Math.max(0, ...statuses.map(({ term }) => term)),
     voters,
     up: names,
     cutOff,
@@ -46,7 +46,7 @@ export function summaryOf({ nodes, at }: Frame): ClusterSummary {
   };
 }
 
-/** What matters most, in a sentence or two. */
+/** The cluster's state in a sentence or two. */
 export function headlineOf(frame: Frame): string {
   const { leader, term, voters, up, cutOff, spare } = summaryOf(frame);
   const all = frame.nodes.size;
@@ -62,7 +62,7 @@ export function headlineOf(frame: Frame): string {
   return `${leader} leads term ${term}. ${reached}; ${rest}.`;
 }
 
-/** For whoever cannot see the picture. */
+/** The diagram's text alternative for screen readers. */
 export function inWords(frame: Frame): string {
   return `${plural(frame.nodes.size, 'node')}: ${[...frame.nodes]
     .map(

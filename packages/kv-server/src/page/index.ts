@@ -1,5 +1,5 @@
 /**
- * The live page of a cluster, for those who add something to it. For browsers.
+ * The live page of a cluster, for packages that extend it. For browsers.
  *
  * @internal
  * @packageDocumentation

@@ -1,6 +1,6 @@
 import { requestJson } from './api.ts';
 
-/** A key as the server tells it. */
+/** A key as the HTTP API returns it. */
 export interface Item {
   readonly key: string;
   readonly keyEncoding?: 'base64';
@@ -28,22 +28,22 @@ export interface Folder {
 
 const MOST_ENTRIES = 300;
 const PAGE_KEYS = 100;
-/** The character behind the slash, where the keys behind a folder begin. */
+/** The character after `/`: a range that starts with it skips a folder's keys. */
 const BEHIND_SLASH = '0';
 
-/** The path of a key. Dots alone would mean another place in a URL. */
+/** The URL path of a key, percent-encoded. */
 export function pathOf({ key, keyEncoding }: Pick<Item, 'key' | 'keyEncoding'>): string {
   if (keyEncoding !== 'base64') return `v1/kv/${encodeURIComponent(key)}`;
   const bytes = Array.from(atob(key), (character) => character.charCodeAt(0));
   return `v1/kv/${bytes.map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')}`;
 }
 
-/** The part of a query that asks for all keys that begin so. */
+/** The query string that selects all keys with a prefix. */
 export function rangeOf(prefix: string): string {
   return prefix === '' ? 'from=%00' : `prefix=${encodeURIComponent(prefix)}`;
 }
 
-/** Reads what is in a folder, and passes over all that is deeper. */
+/** Lists a folder's direct children and skips deeper keys. */
 export async function readFolder(prefix: string): Promise<Folder> {
   const entries: (Item | string)[] = [];
   let from = prefix;
@@ -71,7 +71,7 @@ export async function readFolder(prefix: string): Promise<Folder> {
   return { revision, entries, isCut: true };
 }
 
-/** A key as it was before its change at a revision; null where it did not exist, or that is forgotten. */
+/** The previous version of a key; null if there is none or it was compacted. */
 export async function readBefore(item: Item): Promise<Item | null> {
   if (item.version <= 1) return null;
   const found = await requestJson<Item>(`${pathOf(item)}?revision=${item.modRevision - 1}`).catch(() => null);

@@ -2,7 +2,7 @@ import { plural } from '@seaworthy/porcupine/page';
 
 import type { Sent } from './message-log.ts';
 
-/** What stands at the arrow of a message. */
+/** The label on a message's arrow. */
 export function labelOf({ type, granted, entries = 0 }: Sent): string {
   switch (type) {
     case 'pre-vote-request':

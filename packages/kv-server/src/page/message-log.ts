@@ -6,17 +6,17 @@ export interface Sent extends SeenMessage {
   readonly from: string;
 }
 
-/** More is forgotten, elections last. */
+/** Beyond this, old messages are dropped, election messages last. */
 const MAX_PER_NODE = 8_000;
 
-/** What the nodes told each other. */
+/** The sampled Raft messages between nodes. */
 export class MessageLog {
   /** By sender, the oldest first. */
   readonly #sent = new Map<string, readonly Sent[]>();
   readonly #newest = new Map<string, SeenMessage>();
 
   add(from: string, messages: readonly SeenMessage[]): void {
-    // After a break, what is known may be told again.
+    // After a reconnect, the feed may repeat messages.
     const newest = this.#newest.get(from);
     const updates = messages.filter(
       ({ at, number }) => newest === undefined || number > newest.number || at > newest.at,
@@ -31,7 +31,7 @@ export class MessageLog {
     this.#sent.set(from, all.length > MAX_PER_NODE ? forget(all) : all);
   }
 
-  /** What was sent after a moment and up to another, in order. */
+  /** The messages sent in (`after`, `upTo`], in order. */
   between(after: number, upTo: number): readonly Sent[] {
     return [...this.#sent.values()]
       .flatMap((all) => all.slice(firstAfter(all, after), firstAfter(all, upTo)))

@@ -12,7 +12,7 @@ import type { Frame, NodeSample, FormattedEvent } from './recording.ts';
 import { ring } from './ring.ts';
 import { moment, play, shown, speed } from './state.ts';
 
-/** What the words in the list mean, for those who learn. */
+/** Explanations of event types, for users new to Raft. */
 const MEANINGS: Readonly<Record<string, string>> = {
   note: 'This was done to the cluster on purpose.',
   role: 'One node leads and orders all writes. When the others do not hear from it for a while, they ask whether anybody does, and elect another one in a new term.',
@@ -30,11 +30,13 @@ const MEANINGS: Readonly<Record<string, string>> = {
 };
 const SHOWN_EVENTS = 60;
 const MOST_SENT = 16;
-/** So long a message is to be seen: on the screen in motion, of the past that stands still, and now. */
+/**
+ * How long a message stays visible: in screen time during a replay, in recorded time when paused, and live.
+ */
 const SEEN_MS = 500;
 const STILL_MS = 2;
 const LIVE_MS = 1_000;
-/** An election is shown again from a little before, a hundred times slower. */
+/** An election's replay starts slightly before it and runs a hundred times slower. */
 const RUN_UP_MS = 10;
 const SLOWLY = 0.01;
 const SAME_ELECTION_MS = 300;
@@ -49,7 +51,7 @@ export function nowView(): VNode {
   return h(
     'div',
     { class: 'now' },
-    h('section', { class: 'card', 'aria-label': 'The nodes' }, ring(frame, sent), said(sent)),
+    h('section', { class: 'card', 'aria-label': 'The nodes' }, ring(frame, sent), messageList(sent)),
     h(
       'section',
       { class: 'card', 'aria-label': 'Their logs' },
@@ -62,11 +64,11 @@ export function nowView(): VNode {
       ),
       numbers(frame, recording),
     ),
-    h('section', { class: 'card words' }, h('h2', null, 'What happened'), words(formatted)),
+    h('section', { class: 'card words' }, h('h2', null, 'What happened'), eventList(formatted)),
   );
 }
 
-/** What is to be seen of the messages: in slow motion all, otherwise those that decide who leads. */
+/** The messages to draw: all in slow motion or when paused, otherwise only election messages. */
 function justSent(): readonly Sent[] {
   const { recording, at } = shown.value;
   const isPast = moment.value !== null;
@@ -76,7 +78,7 @@ function justSent(): readonly Sent[] {
   return (isSlow ? sent : sent.filter(isOfElection)).slice(-MOST_SENT);
 }
 
-function said(sent: readonly Sent[]): VNode | null {
+function messageList(sent: readonly Sent[]): VNode | null {
   if (moment.value === null) return null;
   return h(
     'ul',
@@ -169,19 +171,19 @@ function strip({ look }: NodeSample, start: number, end: number): VNode {
       : null,
     mark(snapshot, 'mark-snapshot'),
     mark(commit, 'mark-commit'),
-    // Only where it lags, as a rule they are the same.
+    // The applied index usually equals the commit index, so it is drawn only when it lags.
     applied < commit ? mark(applied, 'mark-applied') : null,
   );
 }
 
-/** When the election began that something belongs to. */
+/** The start of the election that the event at `at` belongs to. */
 function beginOf(formatted: readonly FormattedEvent[], at: number): number {
   return formatted
     .filter((each) => each.isElection && each.at <= at)
     .reduceRight((begin, each) => (begin - each.at < SAME_ELECTION_MS ? each.at : begin), at);
 }
 
-function words(formatted: readonly FormattedEvent[]): VNode {
+function eventList(formatted: readonly FormattedEvent[]): VNode {
   if (formatted.length === 0) return h('p', { class: 'hint' }, 'Nothing yet.');
   return h(
     'ol',

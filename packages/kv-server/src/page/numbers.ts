@@ -6,7 +6,7 @@ import { ago } from './format.ts';
 import { isSilent } from './headline.ts';
 import type { Frame, Recording, NodeSample } from './recording.ts';
 
-/** Rates are those of so long. */
+/** The window over which rates are computed. */
 const WINDOW_MS = 2_000;
 
 /** Requests per second that a node answered lately; null where it is not known. */
@@ -17,7 +17,7 @@ function rateOf(now: NodeSample | undefined, before: NodeSample | undefined): nu
 
 type Measure = (recording: Recording, moment: number) => number;
 
-/** A number of the cluster at a moment. Frames never change, so what is found out about one stays. */
+/** Makes a cluster-wide metric, memoized per frame, as frames are immutable. */
 function measure(find: (now: Frame, before: Frame | null) => number): Measure {
   const known = new WeakMap<Frame, number>();
   return (recording, moment) => {
@@ -34,7 +34,7 @@ export const rateAt: Measure = measure((now, before) =>
   [...now.nodes].reduce((sum, [node, sample]) => sum + (rateOf(sample, before?.nodes.get(node)) ?? 0), 0),
 );
 
-/** Milliseconds that writes took lately, on average over all that were asked of these nodes; null where none was done. */
+/** The mean latency of these nodes' recent writes, in milliseconds; null if there were none. */
 function writeMsOf(
   pairs: readonly (readonly [now: NodeSample, before: NodeSample | undefined])[],
 ): number | null {
@@ -47,17 +47,17 @@ function writeMsOf(
   return count > 0 ? waitedMs / count : null;
 }
 
-/** Milliseconds that a write takes, on average; 0 where none is done. */
+/** The mean write latency in milliseconds; 0 if there were no writes. */
 export const writeMsAt: Measure = measure(
   (now, before) => writeMsOf([...now.nodes].map(([node, sample]) => [sample, before?.nodes.get(node)])) ?? 0,
 );
 
-/** How long the slowest disk takes for a write, in milliseconds; 0 where nobody tells. */
+/** The sync latency of the slowest disk, in milliseconds; 0 if no node reports one. */
 export const diskMsAt: Measure = measure((now) =>
   Math.max(0, ...[...now.nodes.values()].map(({ look }) => look?.status.syncMs ?? 0)),
 );
 
-/** What can be said of each node in numbers. */
+/** The table of metrics per node. */
 export function numbers(frame: Frame, recording: Recording): VNode {
   const before = recording.frameAt(frame.at - WINDOW_MS);
   const row = ([node, sample]: readonly [string, NodeSample]): VNode => {

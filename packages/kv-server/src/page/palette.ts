@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { nameOfKey, type Command } from './commands.ts';
 import { h } from './element.ts';
 
-/** What is open: the commands, to be chosen from by name, or the table of keys. */
+/** The open dialog: the command palette or the table of shortcuts. */
 export const opened = signal<'commands' | 'keys' | null>(null);
 const wanted = signal('');
 const position = signal(0);
@@ -15,15 +15,15 @@ export function open(what: 'commands' | 'keys'): void {
   opened.value = what;
 }
 
-/** Keeps the focus inside, and gives it back at the end. */
+/** A modal dialog traps the focus, and restores it when it closes. */
 function show(dialog: HTMLDialogElement | null): void {
   if (dialog?.open === false) dialog.showModal();
 }
 
-/** The event `close` comes a frame later; a key that is pressed until then would be lost. */
+/** Closes at once: the `close` event comes a frame later, and a key pressed until then would be lost. */
 function close({ currentTarget }: Event): void {
   const dialog = (currentTarget as Element).closest('dialog');
-  // Another one may be open by now.
+  // Another dialog may be open by now.
   if (dialog?.isConnected !== true) return;
   dialog.close();
   opened.value = null;
@@ -41,7 +41,7 @@ export function palette(commands: () => readonly Command[]): VNode | null {
       'aria-label': isKeys ? 'Keys' : 'Commands',
       onCancel: close,
       onClose: close,
-      // The dialog itself is hit only beside what it holds.
+      // Only a click outside the content targets the dialog itself.
       onClick: (event: MouseEvent) => {
         if (event.target === event.currentTarget) close(event);
       },
@@ -74,7 +74,7 @@ function keys(commands: readonly Command[]): VNode {
   );
 }
 
-/** Those that hold all words that were typed, in any order. */
+/** The commands whose names contain all typed words, in any order. */
 function matching(commands: readonly Command[]): readonly Command[] {
   const words = wanted.value.toLowerCase().split(/\s+/);
   return commands.filter(({ name }) => words.every((word) => name.toLowerCase().includes(word)));

@@ -1,4 +1,4 @@
-/** What can be typed at the prompt. They are named as the commands of `seaworthy`. */
+/** The prompt's commands, named like those of `seaworthy`. */
 export const COMMANDS = {
   get: 'get KEY [REVISION]',
   put: 'put KEY VALUE',
@@ -8,7 +8,7 @@ export const COMMANDS = {
 } as const;
 export type Command = keyof typeof COMMANDS;
 
-/** Commands by the numbers of words that may follow them. */
+/** The minimum and maximum number of arguments of each command. */
 const MAY_FOLLOW: Readonly<Record<Command, readonly [least: number, most: number]>> = {
   get: [1, 2],
   put: [2, 2],
@@ -36,7 +36,7 @@ function wordsOf(line: string): string[] {
   return words;
 }
 
-/** Takes a line apart; throws in words what is wrong with it. */
+/** Parses a line. Throws an error with a message for the user. */
 export function readLine(line: string): readonly [command: Command, ...words: readonly string[]] {
   const [command = '', ...words] = wordsOf(line);
   if (!isCommand(command)) throw new Error(`Try one of these: ${Object.values(COMMANDS).join('; ')}.`);
@@ -45,7 +45,7 @@ export function readLine(line: string): readonly [command: Command, ...words: re
   return [command, ...words];
 }
 
-/** A word as it can be typed. */
+/** Quotes a word if the prompt requires it. */
 export function typed(word: string): string {
   return /^[^\s"'\\]+$/.test(word) ? word : JSON.stringify(word);
 }

@@ -8,12 +8,12 @@ import { fieldsOf } from './fields.ts';
 import { pathOf, rangeOf, type Item } from './keys.ts';
 import { COMMANDS, isCommand, readLine, typed } from './prompt-line.ts';
 
-/** What was typed, and what came of it, the newest last. */
-const said = signal<readonly { readonly line: string; readonly answer: string }[]>([]);
-/** Lines that may be meant. */
+/** The entered lines and their results, the newest last. */
+const transcript = signal<readonly { readonly line: string; readonly answer: string }[]>([]);
+/** Completions of the current line. */
 const offers = signal<readonly string[]>([]);
 const KEPT = 20;
-/** Of lines that were answered. */
+/** The number of lines answered so far. */
 const count = signal(0);
 const LISTED = 100;
 const OFFERED = 12;
@@ -54,7 +54,7 @@ function report({ revision }: { readonly revision: number }): string {
   return `Done, revision ${revision}.`;
 }
 
-/** The newest answer is to be seen, until somebody looks for another one. */
+/** Scrolls to a new result once; the user can then scroll back. */
 function toEnd(log: Element | null): void {
   if (log !== null) log.scrollTop = log.scrollHeight;
 }
@@ -71,7 +71,7 @@ async function complete(line: string): Promise<void> {
     .map(({ key }) => `${command} ${typed(key)}`);
 }
 
-/** A line for those who would rather type. */
+/** A command prompt for reading and writing keys. */
 export function promptView(): VNode {
   const onSubmit = (event: SubmitEvent): void => {
     event.preventDefault();
@@ -80,19 +80,19 @@ export function promptView(): VNode {
     void run(line)
       .catch(messageOf)
       .then((answer) => {
-        said.value = [...said.value, { line, answer }].slice(-KEPT);
+        transcript.value = [...transcript.value, { line, answer }].slice(-KEPT);
         count.value++;
       });
   };
   return h(
     'form',
     { class: 'card prompt', onSubmit, 'aria-label': 'Prompt' },
-    said.value.length === 0
+    transcript.value.length === 0
       ? null
       : h(
           'pre',
           { role: 'log', key: `answer ${count.value}`, ref: toEnd },
-          said.value
+          transcript.value
             .map(({ line, answer }) => `> ${visible(line)}\n${answer.split('\n').map(visible).join('\n')}`)
             .join('\n'),
         ),

@@ -6,11 +6,11 @@ import { MessageLog } from './message-log.ts';
 
 /** A node as it was last seen. */
 export interface NodeSample {
-  /** When, by the clock of the server that looked. */
+  /** The time of the sample, by the clock of the server that took it. */
   readonly at: number;
-  /** Null where it never answered. */
+  /** The node's last report; null if it never responded. */
   readonly look: State | null;
-  /** Since when it does not answer; null while it does. */
+  /** When the node stopped responding; null while it responds. */
   readonly silentSince: number | null;
   readonly why: string;
 }
@@ -21,7 +21,7 @@ export interface Frame {
   readonly nodes: ReadonlyMap<string, NodeSample>;
 }
 
-/** Something that happened, in words. */
+/** An event as readable text. */
 export interface FormattedEvent {
   readonly at: number;
   readonly node: string;
@@ -31,7 +31,7 @@ export interface FormattedEvent {
   readonly isElection: boolean;
 }
 
-/** So much is remembered of the last minutes, and of what was before: one picture in so many milliseconds. */
+/** Downsampling: frames younger than `youngerThan` are kept at one per `every` milliseconds. */
 const DETAIL = [
   { youngerThan: 120_000, every: 0 },
   { youngerThan: 3_600_000, every: 1_000 },
@@ -39,15 +39,15 @@ const DETAIL = [
 ] as const;
 const MAX_EVENTS = 10_000;
 
-/** What was seen of a cluster. Every picture is made of it and of a moment. */
+/** The history of a cluster. Every view is a function of the recording and a point in time. */
 export class Recording {
   readonly #nodes = new Map<string, NodeSample>();
-  /** Events by node and number: those that come again are the same. */
+  /** The keys of known events, to drop duplicates. */
   readonly #seen = new Set<string>();
   readonly #raw: { readonly node: string; readonly seen: SeenEvent }[] = [];
   readonly #notes: Extract<LiveLine, { readonly kind: 'deed' }>[] = [];
   #frames: Frame[] = [];
-  /** Null when there is news. */
+  /** A cache; null after a new event. */
   #formatted: readonly FormattedEvent[] | null = null;
   readonly messages = new MessageLog();
 
@@ -103,8 +103,8 @@ export class Recording {
   }
 
   /**
-   * As {@link frameAt}, with roles and terms as they were to the millisecond: nodes are looked at four times a second, and elections
-   * take less.
+   * Like {@link frameAt}, with roles and terms exact to the millisecond: nodes are sampled four times a
+   * second, and an election is shorter than that.
    */
   stillAt(moment: number): Frame | null {
     const frame = this.frameAt(moment);
@@ -121,7 +121,7 @@ export class Recording {
     return { at: frame.at, nodes };
   }
 
-  /** What makes an equal recording, line by line. */
+  /** Serializes the recording as feed lines that rebuild it. */
   *lines(): Generator<LiveLine, void, undefined> {
     for (const { node, seen } of this.#raw) yield { kind: 'events', node, events: [seen] };
     yield* this.#notes;
@@ -140,7 +140,7 @@ export class Recording {
   }
 
   #addFrame(at: number, members: readonly string[]): void {
-    // Who is no member any more is not missed.
+    // Drop removed members, so that they are not shown as unresponsive.
     for (const node of this.#nodes.keys()) if (!members.includes(node)) this.#nodes.delete(node);
     if (this.#nodes.size === 0) return;
     this.#frames.push({ at, nodes: new Map(this.#nodes) });
@@ -168,7 +168,7 @@ function thin(frames: readonly Frame[], now: number): Frame[] {
   });
 }
 
-/** Who leads decides what is said of others, so all of it is told anew, in order. */
+/** Formats all events again in time order, as an event's text depends on which node was the leader. */
 function formatAll(
   raw: readonly { readonly node: string; readonly seen: SeenEvent }[],
   notes: readonly { readonly at: number; readonly text: string }[],

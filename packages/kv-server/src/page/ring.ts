@@ -16,7 +16,7 @@ interface Point {
   readonly y: number;
 }
 
-/** The nodes in a circle: their shapes say what they are, their colours in which term. Arrows are what they just told each other. */
+/** Draws the nodes in a circle: shape shows the role, colour the term, and arrows the recent messages. */
 export function ring(frame: Frame, messages: readonly Sent[]): VNode {
   const names = [...frame.nodes.keys()].sort();
   const points = new Map(
@@ -44,7 +44,7 @@ export function ring(frame: Frame, messages: readonly Sent[]): VNode {
   );
 }
 
-/** From the leader to those who answer it, and broken to those who do not. */
+/** Lines from the leader to its peers, dashed for peers that do not respond. */
 function links(frame: Frame, leader: string, points: ReadonlyMap<string, Point>): VNode[] {
   const from = points.get(leader);
   const peers = frame.nodes.get(leader)?.look?.status.peers ?? [];
@@ -63,7 +63,7 @@ function links(frame: Frame, leader: string, points: ReadonlyMap<string, Point>)
   });
 }
 
-/** From the edge of one node to that of another; what goes back has a way of its own. */
+/** An arrow between two nodes' edges, offset so that opposite directions do not overlap. */
 function arrow(message: Sent, points: ReadonlyMap<string, Point>): VNode | null {
   const [from, to] = [points.get(message.from), points.get(message.to)];
   if (from === undefined || to === undefined) return null;
@@ -106,7 +106,7 @@ function drawNode(name: string, sample: NodeSample, { x, y }: Point, now: number
       'data-node': name,
     },
     shapeOf(role),
-    silent || leads || role === 'learner' ? null : patience(look.impatience),
+    silent || leads || role === 'learner' ? null : electionTimer(look.impatience),
     h('text', { class: 'name', y: 4 }, silent ? '?' : name),
     h(
       'text',
@@ -116,13 +116,13 @@ function drawNode(name: string, sample: NodeSample, { x, y }: Point, now: number
   );
 }
 
-/** An arc that empties until the node stands for election. */
-function patience(impatience: number): VNode {
+/** An arc that empties as the election timeout runs out. `elapsed` is the share of it that has passed. */
+function electionTimer(elapsed: number): VNode {
   const length = 2 * Math.PI * NODE;
   return h('circle', {
     class: 'patience',
     r: NODE,
-    'stroke-dasharray': `${length * (1 - impatience)} ${length}`,
+    'stroke-dasharray': `${length * (1 - elapsed)} ${length}`,
     transform: 'rotate(-90)',
   });
 }

@@ -15,22 +15,22 @@ import { open, opened, palette } from './palette.ts';
 import { follow, isFile, lostSince, moment, shown, view } from './state.ts';
 import { tape } from './timeline.ts';
 
-/** What can be looked at, by its name, in order. */
+/** The views by name, in the order of their tabs. */
 export type Panes = Readonly<Record<string, () => VNode>>;
 
 let panes: Panes = { Now: nowView, Data: dataView, Care: adminView };
-/** Says something more in the head of the page. */
+/** Renders extra content in the header. */
 let addition = (): VNode | null => null;
-/** The server may only be slow. */
+/** A shorter loss of the feed is not reported: the server may only be slow. */
 const LOST_MS = 2_000;
-/** What can be done besides, by name. */
-let notes = (): readonly Command[] => [];
+/** Extra commands for the palette. */
+let extraCommands = (): readonly Command[] => [];
 
 function commands(): readonly Command[] {
   return [
     ...commandsFor(Object.keys(panes)),
     { name: 'Show all keys', key: '?', act: () => open('keys') },
-    ...notes(),
+    ...extraCommands(),
   ];
 }
 
@@ -82,7 +82,7 @@ function page(): VNode {
   );
 }
 
-/** An old picture must not be taken for a new one. */
+/** Warns that the feed is lost, so that stale data is not taken for current. */
 function lost(lostMs: number): VNode {
   const others = [...(shown.value.frame?.nodes.values() ?? [])].flatMap(
     ({ look }) => look?.status.leaderUrl ?? [],
@@ -122,7 +122,7 @@ function login(): VNode {
   );
 }
 
-/** What a view needs goes on only while it is looked at. */
+/** Stops the current view's polling or watch; only the visible view has one. */
 let stop = (): void => undefined;
 function restart(): void {
   stop();
@@ -138,7 +138,7 @@ function onKey(event: KeyboardEvent): void {
   act();
 }
 
-/** Draws the page, and goes on doing so. `more` comes behind the other views. */
+/** Renders the page and keeps it updated. The views in `more` follow the built-in ones. */
 export function startPage(
   more: Panes = {},
   alsoSay: () => VNode | null = () => null,
@@ -146,8 +146,8 @@ export function startPage(
 ): void {
   panes = { ...panes, ...more };
   addition = alsoSay;
-  notes = alsoDo;
-  // What the server knows comes while the page is drawn for the first time.
+  extraCommands = alsoDo;
+  // Connect first, so that the feed loads during the first render.
   void follow();
   document.addEventListener('keydown', onKey);
   const root = document.body.appendChild(document.createElement('div'));

@@ -4,13 +4,13 @@ import type { LiveLine } from '../api/live/live-feed.ts';
 import { linesOf } from './api.ts';
 import { Recording, type Frame } from './recording.ts';
 
-/** The name of what is looked at. */
+/** The name of the current view. */
 export const view = signal('Now');
 /** The moment that is shown; null: now. */
 export const moment = signal<number | null>(null);
-/** Counts what came, so that what is shown of it is drawn again. */
+/** Incremented to trigger a render, as the recording itself is not a signal. */
 const updates = signal(0);
-/** Since when the server does not answer, by the clock of this computer. */
+/** When the feed was lost, by the browser's clock. */
 export const lostSince = signal<number | null>(null);
 /** Whether a file is shown, and not a cluster. */
 export const isFile = signal(false);
@@ -27,24 +27,24 @@ export const shown = computed<{
   return { recording, frame: moment.value === null ? recording.frameAt(at) : recording.stillAt(at), at };
 });
 
-/** How fast the past goes by; 0: it stands still. */
+/** The replay speed; 0 is paused. */
 export const speed = signal(0);
 let drawnAt = 0;
 const MAX_FRAME_MS = 50;
 
-/** Lets the past go by from a moment on; 1 is as fast as it was. */
+/** Replays the recording from a point in time; a speed of 1 is real time. */
 export function play(from: number, wanted: number): void {
-  const isPending = speed.value > 0;
+  const isPlaying = speed.value > 0;
   moment.value = from;
   speed.value = wanted;
   drawnAt = performance.now();
-  if (!isPending && wanted > 0) window.requestAnimationFrame(resume);
+  if (!isPlaying && wanted > 0) window.requestAnimationFrame(resume);
 }
 
 function resume(now: number): void {
   if (moment.value === null) speed.value = 0;
   if (speed.value === 0 || moment.value === null) return;
-  // A browser that is late shows everything all the same, only later.
+  // A slow browser delays the replay instead of skipping part of it.
   const passedMs = Math.min(MAX_FRAME_MS, Math.max(0, now - drawnAt));
   const next = moment.value + passedMs * speed.value;
   drawnAt = now;
@@ -57,7 +57,7 @@ function resume(now: number): void {
   moment.value = isFile.value ? recording.to : null;
 }
 
-/** What the arrow keys move. */
+/** The step of the arrow keys. */
 export const STEP_MS = 5_000;
 
 const RETRY_MS = 1_000;
@@ -71,16 +71,16 @@ export async function follow(): Promise<void> {
       for await (const line of linesOf('v1/live', end)) {
         recording.add(line as LiveLine);
         lostSince.value = null;
-        // All that came in a moment is drawn at once.
+        // Render once per tick, not once per line.
         if ((line as LiveLine).kind === 'tick' && !document.hidden) updates.value++;
       }
     } catch {
-      // It is tried again below.
+      // The loop reconnects.
     }
     if (end.aborted) return;
     lostSince.value ??= Date.now();
     await new Promise((resolve) => window.setTimeout(resolve, RETRY_MS));
-    // The picture grows older, and the page says how old it is.
+    // Render again to update the age in the warning.
     updates.value++;
   }
 }
@@ -94,7 +94,7 @@ export function save(): void {
   URL.revokeObjectURL(link.href);
 }
 
-/** Shows a file that was saved. Rejects if it is none. */
+/** Opens a saved recording. Rejects if the file is not one. */
 export async function open(file: Blob): Promise<void> {
   const next = new Recording();
   for (const line of (await file.text()).split('\n')) if (line !== '') next.add(JSON.parse(line) as LiveLine);
@@ -116,7 +116,7 @@ export function close(): void {
   void follow();
 }
 
-/** Goes to the next thing that happened, or the one before. */
+/** Jumps to the next or previous event. */
 export function walk(direction: 1 | -1): void {
   const {
     at,
@@ -129,7 +129,7 @@ export function walk(direction: 1 | -1): void {
   if (next !== undefined) moment.value = next.at;
 }
 
-/** Moves what is shown, in milliseconds; beyond the end it is now. */
+/** Seeks by `milliseconds`. Seeking past the end returns to the live view. */
 export function shift(milliseconds: number): void {
   const {
     at,

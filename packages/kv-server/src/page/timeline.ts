@@ -9,10 +9,10 @@ import type { Frame, Recording } from './recording.ts';
 import { close, isFile, moment, open, play, save, shift, shown, speed, STEP_MS, walk } from './state.ts';
 
 const WIDTH = 1_000;
-/** Of the colours that say who led; what happened is marked below. */
+/** The height of the bar of leaders; events are marked below it. */
 const HEIGHT = 24;
 const MARKS = 6;
-/** Whoever chooses a speed while looking at now sees the last seconds again. */
+/** Choosing a speed in the live view replays this much of the past. */
 const BACK_MS = 10_000;
 export const SPEEDS = [
   ['0', 'speed'],
@@ -24,13 +24,13 @@ export const SPEEDS = [
 /** Points of the lines of requests, writes and disks. */
 const POINTS = 120;
 
-/** Shows what is looked at again; at now, the last seconds. */
+/** Replays from the time shown or, in the live view, the last seconds. */
 export function replay(wanted: number): void {
   const { recording, at } = shown.value;
   play(moment.value === null ? Math.max(recording.from, recording.to - BACK_MS) : at, wanted);
 }
 
-/** The time line of all views: who led in which term, and what happened. */
+/** The timeline below every view: leaders by term, metrics and events. */
 export function tape(): VNode {
   const { recording, at } = shown.value;
   const { from, to, frames, formatted } = recording;
@@ -153,7 +153,7 @@ function openButton(): VNode {
   );
 }
 
-/** How a value changed over the time, as a line as high as the bar. */
+/** The points of a sparkline, scaled to the bar's height. */
 function course(recording: Recording, valueAt: (recording: Recording, moment: number) => number): string {
   const { from, to } = recording;
   const all = Array.from({ length: POINTS }, (_, point) =>
@@ -175,7 +175,7 @@ interface LeaderTerm {
   readonly term: number;
 }
 
-/** Frames never change, so who led then is found out once. */
+/** The leader of each frame, memoized, as frames are immutable. */
 const known = new WeakMap<Frame, { readonly leader: string | null; readonly term: number }>();
 
 function leaderTerms(frames: readonly Frame[]): readonly LeaderTerm[] {

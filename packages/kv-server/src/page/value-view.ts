@@ -9,22 +9,22 @@ import { ago } from './format.ts';
 import { pathOf, readBefore, type Item } from './keys.ts';
 
 const FORMS = ['Text', 'JSON', 'Bytes'] as const;
-/** More is shown when somebody asks for it. */
+/** A longer value is truncated until the user asks for all of it. */
 const SHOWN_CHARACTERS = 65_536;
 
-/** The key that is open, with what it was before, the newest first. */
+/** The loaded versions of the open key, the newest first. */
 export const chosen = signal<readonly Item[]>([]);
-/** Which of these is shown. */
+/** The index in `chosen` of the version shown. */
 const version = signal(0);
 const form = signal<(typeof FORMS)[number]>('Text');
 const isComparing = signal(false);
-/** What is being written; null: nobody edits. */
+/** The editor's text; null if the editor is closed. */
 const draft = signal<string | null>(null);
 const trouble = signal('');
 const isWhole = signal(false);
 /** When the lease of the key ends, by the clock of this computer; null: it has none, or that is not known. */
 const leaseEnd = signal<number | null>(null);
-/** Somebody else changed the key that is open. */
+/** Whether the open key has changed since it was read. */
 export const isOutdated = signal(false);
 
 export async function choose({ key, keyEncoding }: Pick<Item, 'key' | 'keyEncoding'>): Promise<void> {
@@ -39,7 +39,7 @@ export async function choose({ key, keyEncoding }: Pick<Item, 'key' | 'keyEncodi
   leaseEnd.value = null;
   const [open] = chosen.value;
   if (!open?.lease) return;
-  // It may just have ended.
+  // The lease may just have expired.
   const shown = await requestJson<{ readonly leftMs: number }>(`v1/leases/${open.lease}`).catch(() => null);
   // Another key may be open by now.
   if (chosen.value[0] === open) leaseEnd.value = shown === null ? null : Date.now() + shown.leftMs;
@@ -72,7 +72,7 @@ async function write(
   key: Pick<Item, 'key' | 'keyEncoding'>,
   value: string,
 ): Promise<boolean> {
-  // Nobody's change is written over: it must still be what was read.
+  // A conditional write, so that a concurrent change is never overwritten.
   const condition = item === null ? { 'if-none-match': '*' } : { 'if-match': `"${item.modRevision}"` };
   const lease = item?.lease ? `?lease=${item.lease}` : '';
   try {
@@ -95,7 +95,7 @@ async function write(
   }
 }
 
-/** Makes a key that does not exist yet. Says whether it did. */
+/** Creates a key unless it exists. Resolves with whether it was created. */
 export async function create(key: string, value: string): Promise<boolean> {
   const isDone = await write(null, { key }, value);
   if (isDone) await choose({ key });
@@ -169,7 +169,7 @@ export function valueView(): VNode {
   );
 }
 
-/** What was written here stays, and is compared with what there is now. */
+/** Loads the newest version of the key and keeps the user's draft. */
 async function reload(item: Item): Promise<void> {
   const mine = draft.value;
   await choose(item);

@@ -35,7 +35,7 @@ const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
 /** Clocks of other machines may be behind. */
 const GRACE_MS = 3_600_000;
 
-/** Makes a certificate that signs others, and itself. */
+/** Creates a self-signed certificate authority. */
 export function createAuthority(name: string, validity: Validity): Issued {
   return issue(name, validity, null, [
     extension(
@@ -51,7 +51,10 @@ export function createAuthority(name: string, validity: Validity): Issued {
   ]);
 }
 
-/** Makes a certificate that `authority` signs: for a client, or, where there are hosts, for a server, which is a client of others. */
+/**
+ * Creates a certificate signed by `authority`. With hosts it is for a server, which also authenticates as a
+ * client to its peers; without hosts it is for a client.
+ */
 export function createCertificate({ name, hosts }: Subject, validity: Validity, authority: Issued): Issued {
   const names = hosts.map((host) =>
     isIP(host) === 0 ? new asn1.GeneralName({ dNSName: host }) : new asn1.GeneralName({ iPAddress: host }),
@@ -67,7 +70,7 @@ export function createCertificate({ name, hosts }: Subject, validity: Validity, 
   ]);
 }
 
-/** RFC 5280, 4.1. Without an authority, the certificate is its own. */
+/** RFC 5280, 4.1. Without an authority, the certificate is self-signed. */
 function issue(
   name: string,
   { from, to }: Validity,
@@ -85,7 +88,7 @@ function issue(
   });
   const content = new asn1.TBSCertificate({
     version: asn1.Version.v3,
-    // Each has a key of its own, so this is as good as chance.
+    // Every certificate has a fresh key, so the key's digest serves as a random serial number.
     serialNumber: digestOf(subjectKey),
     signature: algorithm,
     issuer: authority === null ? nameOf(name) : subjectOf(authority),
@@ -124,7 +127,7 @@ function subjectOf({ certificate }: Issued): asn1.Name {
   return AsnConvert.parse(new X509Certificate(certificate).raw, asn1.Certificate).tbsCertificate.subject;
 }
 
-/** 19 bytes whose first is above 0 and below 128, so that they are a positive number too. */
+/** A 19-byte digest whose first byte is between 1 and 127, so that it is also a positive DER integer. */
 function digestOf(key: Buffer): ArrayBuffer {
   const digest = createHash('sha256').update(key).digest().subarray(0, 19);
   digest[0] = ((digest[0] as number) & 0x3f) | 0x40;

@@ -12,8 +12,8 @@ const USAGE = `Usage: seaworthy-server certs DIR [NODE[=HOST,…]]… [--client 
 
 Makes certificates for a cluster: DIR/NODE for --tls-dir of each node, and DIR/USER for a client that is known as USER.
 A node's certificate is valid for its name, localhost and every HOST, which may be an address or begin with "*.".
-The authority that signs them is DIR/ca.crt with its key, and is made at the first time. Further calls add certificates or
-renew them; running servers take the new ones by themselves.
+The authority that signs them is DIR/ca.crt with its key, and is created by the first call. Further calls add certificates or
+renew them; running servers reload them automatically.
 
   --client USER   common name of a client certificate
   --days N        days until the certificates expire (default: 398; the authority: 3650)
@@ -25,10 +25,10 @@ const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i;
 const HOST = /^(?:\*\.)?[a-z0-9_](?:[a-z0-9._-]{0,251}[a-z0-9])?$|^[0-9a-f:]*:[0-9a-f:.]*$/i;
 const LOCAL = ['localhost', '127.0.0.1', '::1'];
 
-/** A mistake in the arguments, or in the files that are there. */
+/** An invalid argument, or an unusable file in the directory. */
 class Mistake extends Error {}
 
-interface RestoreOptions {
+interface CertsOptions {
   readonly directory: string;
   readonly subjects: readonly Subject[];
   readonly days: number;
@@ -48,7 +48,7 @@ export function certs(argv: readonly string[]): number {
     for (const subject of subjects) {
       const { certificate, key } = createCertificate(subject, { from: now, to }, authority);
       const folder = join(directory, subject.name);
-      // The key first: servers that look in between take neither, as they do not fit.
+      // A server that reloads between the two writes sees a mismatched pair and keeps its old one.
       save(folder, 'tls.key', key);
       save(folder, 'tls.crt', certificate);
       save(folder, 'ca.crt', authority.certificate);
@@ -64,7 +64,7 @@ export function certs(argv: readonly string[]): number {
   }
 }
 
-function readArguments(argv: readonly string[]): RestoreOptions {
+function readArguments(argv: readonly string[]): CertsOptions {
   const options = {
     client: { type: 'string', multiple: true },
     days: { type: 'string', default: '398' },
@@ -105,7 +105,7 @@ function checkName(name: string): string {
   );
 }
 
-/** The authority whose files are there, or a new one. */
+/** Loads the certificate authority from `directory`, or creates one. */
 function authorityIn(directory: string, now: number): Issued {
   const [certificateFile, keyFile] = [join(directory, 'ca.crt'), join(directory, 'ca.key')];
   const [hasCertificate, hasKey] = [existsSync(certificateFile), existsSync(keyFile)];
@@ -116,7 +116,7 @@ function authorityIn(directory: string, now: number): Issued {
     say(`${directory}: a new authority; keep ca.key secret, and off the servers`);
     return made;
   }
-  // Another one would make all certificates worthless that are in use.
+  // A new authority would invalidate every certificate in use.
   if (!hasCertificate || !hasKey)
     throw new Mistake(
       `${hasKey ? certificateFile : keyFile} is missing; put it back to sign more certificates`,
@@ -134,7 +134,7 @@ function endOf({ certificate }: Issued): number {
   }
 }
 
-/** A reader finds the old file or the new one, and keys are nobody else's. */
+/** Replaces a file atomically. Private keys are readable only by their owner. */
 function save(folder: string, name: string, text: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const path = join(folder, name);

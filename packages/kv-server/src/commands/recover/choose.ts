@@ -4,7 +4,7 @@ import { EXIT } from '../exit-codes.ts';
 import { RecoveryError } from './recovery-error.ts';
 import type { Survivor } from './survivor.ts';
 
-/** Fails with a {@link RecoveryError} unless all of them can have belonged to one cluster. */
+/** Throws a {@link RecoveryError} unless all directories can belong to the same cluster. */
 export function assertOneCluster(survivors: readonly Survivor[]): void {
   const formatted = survivors.filter(({ identity }) => identity !== null);
   const kinds = new Set(formatted.map(({ cluster, identity }) => `${cluster} ${identity}`));
@@ -20,8 +20,8 @@ export function assertOneCluster(survivors: readonly Survivor[]): void {
 }
 
 /**
- * The best first: those that are not damaged, and of them the one with the later last term, then with the longer log. That is whom
- * Raft lets lead (§5.4.1): it has every acknowledged write that any of them has.
+ * Sorts the best copy first: undamaged before damaged, then by last term, then by log length. This is Raft's
+ * election restriction (§5.4.1): the most up-to-date log has every acknowledged write that any survivor has.
  */
 export function ranked(survivors: readonly Survivor[]): readonly [Survivor, ...Survivor[]] {
   const [best, ...others] = [...survivors].sort(
@@ -35,24 +35,24 @@ export function compare(a: LogPosition, b: LogPosition): number {
   return a.term - b.term || a.index - b.index;
 }
 
-/** Whether the node needs nobody else to go on. */
+/** Whether the node is the only voter and undamaged, so that it needs no recovery. */
 export function isAlone({ members, member, damage }: Survivor): boolean {
   if (members === null || damage.length > 0) return false;
   const { voters, outgoing } = members;
   return [...voters, ...outgoing].every((id) => id === member) && voters.length === 1;
 }
 
-/** What is left of the voters. */
+/** Which voters have survived. */
 export interface Remainder {
   readonly voters: readonly NodeId[];
-  /** Those whose directories are here, and those of them that are not damaged. */
+  /** The voters whose directories were given; `whole` lists the undamaged ones. */
   readonly here: readonly NodeId[];
   readonly whole: readonly NodeId[];
-  /** So many voters had each write before it was acknowledged. */
+  /** The quorum size: the number of voters that stored each write before it was acknowledged. */
   readonly majority: number;
 }
 
-/** Null where the directories do not tell who the voters are, or tell of two lists of them. */
+/** Null if the voters are unknown, or if the cluster was in a joint configuration. */
 export function remainderOf(survivors: readonly Survivor[]): Remainder | null {
   const [{ members }] = ranked(survivors);
   if (members === null || members.outgoing.length > 0) return null;

@@ -3,7 +3,9 @@ import type { Survivor } from './survivor.ts';
 
 const DEFAULT_CLUSTER = 'seaworthy';
 
-/** What to type to let the others join a cluster that was made of `best`, a line each; what they had is moved away first. */
+/**
+ * The shell commands that move the other nodes' old data aside and join them to the cluster made of `best`.
+ */
 export function commandsToJoin(best: Survivor, survivors: readonly Survivor[]): readonly string[] {
   const address = best.members?.addresses[best.member] ?? best.place?.addresses[best.member] ?? 'HOST:PORT';
   const { voters = [], learners = [] } = best.members ?? {};
@@ -30,7 +32,7 @@ export function commandToRecover(directories: readonly string[]): string {
   return `seaworthy-server recover ${directories.map(quoted).join(' ')} --yes`;
 }
 
-/** A word as a shell reads it back. */
+/** Quotes a word for a POSIX shell. */
 function quoted(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

@@ -3,7 +3,7 @@ import type { Survivor } from './survivor.ts';
 
 const WIDTH = 110;
 
-/** A report as people read it: several lines, the last one ended. */
+/** Formats a report for the terminal, with a final newline. */
 export function describeReport(report: Report): string {
   const { survivors, best, why, missing, recovered, next } = report;
   const found = survivors.flatMap((survivor) => [...linesOf(survivor), '']);

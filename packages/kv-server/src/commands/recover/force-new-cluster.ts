@@ -18,37 +18,41 @@ import { encodeSuccession, floorAbove, successionIn } from '../../machine/entrie
 import { randomId, laterId } from '../../members/member-id.ts';
 import { encodeRecord, newRecord } from '../../members/member-record.ts';
 
-/** Who begins a new cluster with its data. */
+/** The node whose data starts the new cluster. */
 export interface Founder {
   readonly name: string;
-  /** What it was in the old cluster. */
+  /** The node's member id in the old cluster. */
   readonly member: NodeId;
-  /** Names that `--cluster` may go on to list. */
+  /** Names that `--cluster` may still list. */
   readonly names: readonly string[];
-  /** Above which revisions, lease ids and session ids go on; see `floorAt`. */
+  /** New revisions, lease ids and session ids start above this number; see `floorAt`. */
   readonly floor: number;
-  /** The revision up to which its data are known to be committed; null if all of them are. */
+  /** The revision up to which the data is known to be committed; null if all of it is. */
   readonly committed: number | null;
   /** Whether the new cluster turns access control off. Users, roles and tokens stay. */
   readonly disablesAccess?: boolean;
 }
 
-/** A cluster that goes on with the data of one node. */
+/** A cluster created from the data of one node. */
 export interface NewCluster {
   readonly identity: string;
   /** Its only voter. */
   readonly member: NodeId;
-  /** Everything up to here is kept. */
+  /** The last log position kept from the old cluster. */
   readonly kept: LogPosition;
-  /** Whether the data hold numbers above the founder's floor, so that the clock does not keep two successors apart. */
+  /**
+   * Whether the data holds numbers above the founder's floor. The clock then no longer keeps two clusters
+   * recovered from the same data from issuing the same numbers.
+   */
   readonly isAheadOfClock: boolean;
 }
 
 /**
- * Makes the node whose storage this is the only voter of a new cluster. The new place is written first, the entry that
- * gives it the vote second. In between, the old cluster already refuses the node, as one of another cluster, and the node, which
- * has no vote by its log, cannot do anything alone. The other way round, a node of the old cluster would hold an entry of a term
- * in which others may have made a different one at the same place, and to Raft the two would be the same.
+ * Makes this node the only voter of a new cluster, like etcd's `--force-new-cluster`. The new member identity
+ * is written first, the configuration entry second. After a crash between the two, the old cluster rejects
+ * the node as foreign, and the node cannot act alone because its log does not make it a voter. In the
+ * opposite order, a member of the old cluster would hold an entry whose index and term its peers may have
+ * used for a different entry, which breaks Raft's Log Matching property.
  */
 export async function forceNewCluster(
   { logStore, snapshotStore, note }: Storage,
@@ -62,7 +66,7 @@ export async function forceNewCluster(
   const stored = { ...loaded, entries: [...loaded.entries, ...saved] };
   let kept = lastOf(stored);
   if (snapshot !== null && !holds(stored, snapshot)) {
-    // It was received just before the node stopped; each start ends what was begun then.
+    // The node stopped while installing this snapshot. Finish the installation, as a normal start would.
     kept = { index: snapshot.index, term: snapshot.term };
     await logStore.reset(kept);
   }
@@ -84,14 +88,16 @@ export async function forceNewCluster(
   } as const;
   await note.write(encodeRecord({ ...newRecord(directoryId), place }));
 
-  // Of a later term than any in which entries were lost to damage, so that nobody is waited for to bring them.
+  // A term above any in which entries were lost to damage, so that the node does not wait for peers to repair
+  // them.
   const next = term(Math.max(stored.hardState.term, kept.term) + 1);
   const data = encodeConfiguration(configuration([member]));
   const succession = encodeSuccession(founder.floor, founder.committed);
   await logStore.append({
     hardState: { term: next, votedFor: null },
     entries: [
-      // First: a node that has its vote is taken for recovered, and the power may go between the two.
+      // The succession comes first: a node counts as recovered once it is a voter, and power may fail between
+      // the two.
       { index: logIndex(index - 1), term: next, kind: 'command', data: succession },
       { index, term: next, kind: 'configuration', data },
       ...(founder.disablesAccess === true
@@ -107,7 +113,10 @@ export async function forceNewCluster(
   };
 }
 
-/** About the highest number in a log that follows a snapshot at `revision`: only successions raise numbers by much. */
+/**
+ * Estimates the highest number issued in a log that follows a snapshot at `revision`. Only succession entries
+ * raise the numbers by much.
+ */
 function highestIn({ entries }: StoredLog, revision: number): number {
   return entries.reduce((highest, { kind, data }) => {
     const succession = kind === 'command' ? successionIn(data) : null;
@@ -117,7 +126,7 @@ function highestIn({ entries }: StoredLog, revision: number): number {
 
 function disableAccessAt(position: LogPosition): Entry {
   const data = encodeAccess({ do: 'disable' });
-  // Who may write to the data directory may do everything.
+  // Write access to the data directory implies every permission.
   stampChecked(data);
   return { ...position, kind: 'command', data };
 }
@@ -136,7 +145,10 @@ function holds({ base, omitted, entries }: StoredLog, { index, term: ofTerm }: S
   return found === ofTerm;
 }
 
-/** What could be read behind damage and follows the log without a gap: it is what stood there (see `salvaged` of core). */
+/**
+ * The entries salvaged from behind damage that continue the log without a gap. They equal the original
+ * entries (see `salvaged` in core).
+ */
 function savedBehind(stored: StoredLog): readonly Entry[] {
   const { salvaged = [] } = stored;
   const last = lastOf(stored);

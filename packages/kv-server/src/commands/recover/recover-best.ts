@@ -18,7 +18,7 @@ import { forceNewCluster, type Founder, type NewCluster } from './force-new-clus
 import { reportOn, type Report } from './report.ts';
 import { inspectSurvivor, type Survivor } from './survivor.ts';
 
-/** Says what there is and what can be done. Changes nothing. */
+/** Reports the state of each directory and the possible next steps. Changes nothing. */
 export async function inspectSurvivors(
   directories: readonly string[],
   fileSystem: FileSystem,
@@ -27,7 +27,10 @@ export async function inspectSurvivors(
   return reportOn(await survivorsIn(directories, fileSystem), null, disablesAccess);
 }
 
-/** @internal Makes a new cluster of the best directory. One that needs nobody else is left as it is, unless `disablesAccess`. */
+/**
+ * @internal Creates a new cluster from the best directory. An undamaged sole voter is left unchanged, unless
+ * `disablesAccess` is set.
+ */
 export async function recoverBest(
   directories: readonly string[],
   fileSystem: FileSystem,
@@ -64,7 +67,10 @@ async function survivorsIn(
   return survivors;
 }
 
-/** No server may write to any of them while they are compared. Nothing is put into a directory that is not a node's. */
+/**
+ * Locks the directories so that no server writes to them during the comparison. Creates no lock file in a
+ * directory that is not a node's.
+ */
 async function lockAll(
   directories: readonly string[],
   fileSystem: FileSystem,
@@ -107,7 +113,7 @@ async function change(
   const known = [...voters, ...learners, ...outgoing].map(nameOf);
   const names = new Set([name, ...(place?.names ?? []), ...known, ...survivors.map((other) => other.name)]);
   const options = { directory, clusterId: cluster, nodeId: name, fileSystem, random };
-  // What is damaged is as good as it will get: there is nobody left to get the rest from.
+  // Accept damaged data as it is: no peer is left to repair it from.
   const storage = await openStorage({ ...options, repair: true });
   try {
     const committed = await committedRevision(storage.snapshotStore);
@@ -121,7 +127,7 @@ async function change(
   }
 }
 
-/** A node does not store its commit index, so only what is in its snapshot is known to be committed. */
+/** A node does not store its commit index, so only its snapshot is known to be committed. */
 async function committedRevision(snapshots: SnapshotStore): Promise<number> {
   const snapshot = await snapshots.latest();
   try {

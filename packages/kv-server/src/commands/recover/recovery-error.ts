@@ -1,4 +1,4 @@
-/** Why nothing can be recovered, in a sentence that names the way out, and the exit code that goes with it. */
+/** Recovery is impossible. The message tells the operator what to do instead. */
 export class RecoveryError extends Error {
   override readonly name = 'Refusal';
   readonly exitCode: number;

@@ -5,10 +5,10 @@ import { commandsToJoin, commandToRecover, commandToStart } from './commands.ts'
 import type { NewCluster } from './force-new-cluster.ts';
 import type { Survivor } from './survivor.ts';
 
-/** What there is, what to do, and what was done; sentences are for people. */
+/** The result of `recover`: findings, changes and next steps. The sentences are not meant to be parsed. */
 export interface Report {
   readonly survivors: readonly Survivor[];
-  /** The directory to go on with. */
+  /** The directory with the best copy. */
   readonly best: string;
   readonly why: string;
   readonly missing: string;
@@ -94,7 +94,7 @@ function beforeDisabling(survivors: readonly Survivor[]): Report['next'] {
   return [{ what, commands: [`${command} --disable-access`] }];
 }
 
-/** Why the nodes that are left may do better than a recovery would. */
+/** Why starting the surviving nodes may work better than a recovery; null if it would not. */
 function whyToStartFirst(survivors: readonly Survivor[]): string | null {
   const remainder = remainderOf(survivors);
   const isMajority = remainder !== null && remainder.here.length >= remainder.majority;

@@ -5,36 +5,36 @@ import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../../member
 import { EXIT } from '../exit-codes.ts';
 import { RecoveryError } from './recovery-error.ts';
 
-/** What is left of a node: its data directory, as a new cluster would go on with it. */
+/** The data directory of a surviving node, as a new cluster would use it. */
 export interface Survivor {
   readonly directory: string;
   readonly cluster: string;
   readonly name: string;
-  /** The name by which Raft knows it. */
+  /** The node's Raft member id. */
   readonly member: NodeId;
-  /** Of its cluster: empty for one that release 0.1.0 began, null where the directory does not tell. */
+  /** The cluster's identity: empty if release 0.1.0 created the cluster, null if unknown. */
   readonly identity: string | null;
-  /** Null where flags alone told who the members are. */
+  /** Null if the members were configured only by flags. */
   readonly members: Configuration | null;
-  /** What else the directory knows of its place in the cluster. */
+  /** The stored member identity. */
   readonly place: MemberIdentity | null;
   readonly term: number;
-  /** Where its log ends, or its newest snapshot where that reaches further. */
+  /** The end of the log, or the newest snapshot if that is later. */
   readonly position: LogPosition;
   readonly snapshot: LogPosition | null;
-  /** Why it may lack what it once had; empty where it does not. */
+  /** Reasons why data may be missing; empty if the directory is intact. */
   readonly damage: readonly string[];
   /** An earlier recovery of this directory was cut short. */
   readonly isHalfDone: boolean;
 }
 
-/** Looks at a data directory and changes nothing. Fails with a {@link RecoveryError} or a `StorageError`. */
+/** Inspects a data directory without changing it. Throws a {@link RecoveryError} or a `StorageError`. */
 export async function inspectSurvivor(directory: string, fileSystem: FileSystem): Promise<Survivor> {
   const inspection = await inspectStorage(directory, fileSystem);
   const { identity, watermark, log, problems } = inspection;
   const newer = problems.find(({ code }) => code === 'unknown_format');
   if (newer !== undefined) throw new RecoveryError(EXIT.data, newer.message);
-  // A new note is written in any case.
+  // A corrupt note is not damage: recovery writes a new one anyway.
   const damage = problems.filter(({ code }) => code !== 'corrupt_note').map(({ message }) => message);
   if (identity === null)
     throw new RecoveryError(EXIT.data, `${directory} is not the data directory of a node: ${damage[0]}`);
@@ -66,7 +66,7 @@ export async function inspectSurvivor(directory: string, fileSystem: FileSystem)
   };
 }
 
-/** A node goes on from its snapshot where the log does not hold that position (any more). */
+/** A node resumes from its snapshot if the log does not contain the snapshot's position. */
 function positionsIn({ log, remains, snapshots }: Inspection): {
   readonly position: LogPosition | null;
   readonly snapshot: LogPosition | null;

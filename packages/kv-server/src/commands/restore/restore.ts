@@ -17,16 +17,16 @@ import { writeSuccessor, type Successor } from './write-successor.ts';
 const USAGE = `Usage: seaworthy-server restore FILE --node-id ID [--data-dir DIR] [flags]
 
 Makes a new cluster of a backup: DIR becomes the data directory of its first node. Start that node, then add others to it
-with --join. Clients of the old cluster must read their keys again: revisions go on far above the old ones,
+with --join. Clients of the old cluster must read their keys again: revisions continue far above the old ones,
 at the time of day in microseconds, so the clock of this machine must be right.
 
   --node-id ID        name of the first node
   --data-dir DIR      its new data directory (default: ./data/<node-id>)
   --cluster-id NAME   name of the new cluster (default: seaworthy)
   --key-file FILE     the secret with which the backup was encrypted
-  --skip-revisions N  revisions go on at least so far above those of the backup
+  --skip-revisions N  minimum gap between the backup's revisions and new ones
   --drop-access       without the users of the backup, and with access control off
-  --verify            only read all of the backup, and write nothing
+  --verify            check the whole backup, and write nothing
 `;
 
 const OPTIONS = {
@@ -127,7 +127,7 @@ function readArguments(argv: readonly string[]): RestoreOptions {
   return { ...settings, node: { name, directory, cluster: values['cluster-id'] } };
 }
 
-/** Reads all of it, so that nothing is written of a backup that is damaged at its end. */
+/** Loads the whole backup first, so that nothing is written if its end is damaged. */
 async function load({
   file,
   key,
@@ -152,7 +152,7 @@ async function createNode(
 ): Promise<Successor> {
   if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))
     throw new Mistake(`${directory} has data already; choose another directory, or move it away`);
-  // Within it, as it may be a volume or a link to one.
+  // Stage inside the data directory, which may be a mount point or a link to one.
   const unfinished = join(directory, UNFINISHED);
   await rm(unfinished, { recursive: true, force: true });
   const identity = { clusterId: cluster, nodeId: name };
@@ -163,7 +163,7 @@ async function createNode(
     for (const entry of entries) await rename(join(unfinished, entry), join(directory, entry));
     await fileSystem.syncDirectory(resolve(directory));
   };
-  // No server starts on files without an identity, so half of a node is not taken for a whole one.
+  // The identity file moves last. A server refuses data without one, so it cannot start on a partial restore.
   await move(readdirSync(unfinished).filter((entry) => entry !== 'identity'));
   await move(['identity']);
   await rm(unfinished, { recursive: true });

@@ -6,23 +6,25 @@ import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { forceNewCluster } from '../recover/force-new-cluster.ts';
 
 export interface SuccessorOptions {
-  /** Of the first node. */
+  /** The name of the first node. */
   readonly name: string;
   readonly keepsAccess: boolean;
-  /** Revisions go on at least so far above those of the backup. */
+  /** The minimum gap between the backup's revision and new revisions. */
   readonly skip: number;
   readonly random: Random;
   readonly clock: Pick<Clock, 'wallNow'>;
 }
 
 export interface Successor {
-  /** Where revisions go on. */
+  /** The number at which revisions continue. */
   readonly floor: number;
-  /** Whether the floor is ahead of the clock, which then does not keep the numbers of two successors apart. */
+  /**
+   * Whether the floor is ahead of the clock, so that two restores of one backup may issue the same numbers.
+   */
   readonly isAheadOfClock: boolean;
 }
 
-/** @internal Makes empty storage that of the first node of a new cluster, which goes on with the state of a backup. */
+/** @internal Initializes empty storage as the first node of a new cluster with the state of a backup. */
 export async function writeSuccessor(
   storage: Storage,
   machine: KvStateMachine,
@@ -30,7 +32,7 @@ export async function writeSuccessor(
 ): Promise<Successor> {
   const byClock = floorAt(clock.wallNow());
   const index = logIndex(Math.max(1, machine.lastIndex));
-  // The entry of the succession is the next one, and its index counts as a session id that was given out.
+  // The succession is the next entry, and its index counts as an issued session id.
   const highest = machine.highestNumber + 2;
   const floor = Math.max(floorAbove(highest, byClock), machine.revision + skip);
   machine.succeed(machine.revision, keepsAccess);

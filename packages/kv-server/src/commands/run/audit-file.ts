@@ -5,13 +5,15 @@ import { LogOutput } from './log-output.ts';
 
 const OWN = 0o600;
 
-/** The file that records of requests are appended to, a JSON object in each line. */
+/** The audit log: an append-only file with one JSON object per line. */
 export class AuditFile {
   readonly #path: string;
   readonly #output: LogOutput;
   #descriptor: number;
 
-  /** Throws where the file cannot be opened. `onAgain` hears how many lines could not be written, once that is over. */
+  /**
+   * Throws if the file cannot be opened. `onAgain` gets the number of dropped lines once writing works again.
+   */
   constructor(path: string, onAgain: LogOutput['onAgain']) {
     this.#path = path;
     this.#descriptor = openSync(path, 'a', OWN);
@@ -24,7 +26,7 @@ export class AuditFile {
     this.#output.write(`${JSON.stringify(line)}\n`);
   }
 
-  /** Goes on in a new file where somebody has moved the old one away. */
+  /** Reopens the path after log rotation. */
   reopen(): void {
     const next = openSync(this.#path, 'a', OWN);
     closeSync(this.#descriptor);

@@ -3,8 +3,8 @@ import { lookup, resolveSrv } from 'node:dns/promises';
 import { formatAddress, type Address } from '../../util/address.ts';
 
 /**
- * Where the nodes are that a DNS name leads to: each host and port of its SRV records if it is a name of a service, such as
- * `_peers._tcp.seaworthy.example`, else each of its addresses at the port that was given.
+ * DNS discovery. A service name such as `_peers._tcp.seaworthy.example` resolves to the hosts and ports of
+ * its SRV records; any other name resolves to its addresses, with the given port.
  */
 export async function findNodes({ host, port }: Address): Promise<readonly string[]> {
   if (host.startsWith('_')) {

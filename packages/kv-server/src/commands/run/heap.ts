@@ -7,29 +7,31 @@ import { every } from '../../util/every.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
 
 /**
- * How much V8 may allocate between two full collections, in percent of what the last one left: memory of buffers counts in
- * the first, and hardly in the second. The heap proper of a server is small (some 20 MiB), while frames and entries are
- * buffers that come and go, so by its own rule V8 would mark the whole heap several times a second.
+ * How much V8 may allocate between two full collections, in percent of the heap that survived the last one.
+ * Buffers count as allocation but hardly as surviving heap. A server's JavaScript heap is small (about 20
+ * MiB) while frames and entries are short-lived buffers, so by default V8 would mark the whole heap several
+ * times a second.
  */
 const GROWTH_PERCENT = 400;
 
 /** Sets V8's heap up for a process that works with buffers. */
 export function tuneHeap(): void {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`);
-  // Requests that wait for the disk look long-lived. V8 would make the next ones old at birth, and they would keep their frames.
+  // Requests that wait for the disk look long-lived. V8 would pretenure later ones into the old generation,
+  // where they would keep their frames alive.
   setFlagsFromString('--no-allocation-site-pretenuring');
 }
 
 const MIB = 1_048_576;
 const CHECK_MS = 2_000;
-/** A collection keeps the process for some 30 ms, so it must be worth it. */
+/** A collection pauses the process for about 30 ms, so it must free at least this much. */
 const WORTHWHILE_BYTES = 32 * MIB;
-/** What comes and goes between two looks while there is little to do. */
+/** The process counts as idle if its memory use changes by less than this between two checks. */
 const QUIET_BYTES = 4 * MIB;
 
 /**
- * Collects garbage once it is quiet after a rush. V8 does so only when more is allocated, so buffers of requests that are long over
- * would keep their memory. `used` and `collect` are given by tests.
+ * Collects garbage when the process goes idle after a burst. V8 collects only on allocation, so the buffers
+ * of finished requests would otherwise stay in memory. Tests replace `used` and `collect`.
  */
 export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collectGarbage): Cancel {
   let [kept, before] = [used(), Infinity];
@@ -48,13 +50,13 @@ export function giveMemoryBack(clock: Clock, used = usedBytes, collect = collect
 const PRESSURE_CHECK_MS = 20;
 /** With less than this share of the memory resident, V8 decides when to collect. */
 const PRESSURE_SHARE = 0.6;
-/** With more room than this, the process cannot run out before the next slow look. */
+/** With more free memory than this, the process cannot run out before the next infrequent check. */
 const AMPLE_BYTES = 1024 * MIB;
 /** Garbage may take this part of the memory that is left, but a collection must be worth its pause. */
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
 
-/** What {@link collectUnderPressure} measures and does; tests give their own. */
+/** The heap operations of {@link collectUnderPressure}; tests replace them. */
 export interface Heap {
   readonly resident: () => number;
   readonly used: () => number;
@@ -64,8 +66,8 @@ export interface Heap {
 const HEAP: Heap = { resident: () => process.memoryUsage.rss(), used: usedBytes, collect: collectGarbage };
 
 /**
- * Collects garbage the more often the nearer the process is to `limitBytes`. V8 does not count buffers against the limit of a
- * container, and would let the kernel kill a process whose memory is largely garbage.
+ * Collects garbage more often as the process nears `limitBytes`. V8 does not count buffers against a
+ * container's limit, so the kernel could OOM-kill a process whose memory is mostly garbage.
  */
 export function collectUnderPressure(clock: Clock, limitBytes: number, heap: Heap = HEAP): Cancel {
   let kept = 0;
@@ -92,7 +94,7 @@ function collectGarbage(): void {
   collector();
 }
 
-/** V8 gives its collector to contexts that are made while this flag is set. */
+/** V8 exposes `gc` only to contexts created while this flag is set. */
 function exposeCollector(): () => void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;

@@ -1,15 +1,15 @@
 import { writeSync } from 'node:fs';
 
-/** Writes to a descriptor as `fs.writeSync` does: takes a part, or throws. */
+/** Like `fs.writeSync`: returns the number of bytes written, which may be fewer than given, or throws. */
 export type Write = (bytes: Uint8Array) => number;
 
-/** How often, and for how many milliseconds each time, a reader is waited for that is slow. */
+/** How many times, and for how long each time, a write waits for a slow reader. */
 const MAX_ATTEMPTS = 10;
 const PAUSE_MS = 10;
 
 /**
- * Where log lines go. They are written before the call returns. What cannot be written, as the disk is full or nobody reads any
- * more, is counted and dropped: a server does not end for want of somebody who listens.
+ * Writes log lines synchronously. Lines that cannot be written (a full disk, a closed or blocked pipe) are
+ * counted and dropped, so that a logging failure does not stop the server.
  */
 export class LogOutput {
   readonly #write: Write;
@@ -17,7 +17,7 @@ export class LogOutput {
   #reason = '';
   /** Part of a line was written, without its end. */
   #isBroken = false;
-  /** Called when lines can be written again, with how many were not and why. */
+  /** Called when writing works again, with the number of dropped lines and the reason. */
   onAgain: (dropped: number, reason: string) => void = () => undefined;
 
   constructor(write: Write) {
@@ -44,7 +44,7 @@ export class LogOutput {
 
   #writeAll(bytes: Uint8Array): void {
     let rest = bytes;
-    // Each pause holds up everything else; whoever was too slow once is not waited for again until lines get through.
+    // Each pause blocks the event loop, so after a dropped line there is no waiting until a write succeeds.
     const maxAttempts = this.#dropped === 0 ? MAX_ATTEMPTS : 0;
     for (let attempt = 1; rest.length > 0; attempt++) {
       try {

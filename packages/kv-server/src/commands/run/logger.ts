@@ -7,10 +7,7 @@ import { prettyLine } from './pretty-line.ts';
 
 const STDOUT = 1;
 
-/**
- * A logger to standard output. Lines are written before the call returns, so that a process that is killed has said
- * everything that it did.
- */
+/** A synchronous logger to standard output, so that a killed process loses no lines. */
 export function createLogger(
   { nodeId, logLevel, logFormat }: Pick<Configuration, 'nodeId' | 'logLevel' | 'logFormat'>,
   clock: Clock,
@@ -23,7 +20,7 @@ export function createLogger(
       base: { node: nodeId },
       timestamp: () => `,"time":${Math.round(clock.wallNow())}`,
       formatters: { level: (label) => ({ level: label }) },
-      // What is no error is one that was described already.
+      // A value that is not an `Error` has already been serialized.
       serializers: { err: (error: unknown) => (error instanceof Error ? stdSerializers.err(error) : error) },
     },
     logFormat === 'json' ? stdout : pretty,
@@ -32,7 +29,7 @@ export function createLogger(
   return logger;
 }
 
-/** One line for everything that happens to a node; whoever checks Raft's invariants from outside reads these. */
+/** Logs a Raft event. External checkers of Raft's invariants parse these lines. */
 export function logEvent(logger: Logger, clock: Clock, event: NodeEvent): void {
   const fields = {
     mono: clock.monotonicNow(),

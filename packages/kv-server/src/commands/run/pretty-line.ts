@@ -1,6 +1,6 @@
 const COMMON: ReadonlySet<string> = new Set(['level', 'time', 'node', 'msg', 'mono']);
 
-/** A line of the JSON log as people like to read it. */
+/** Formats a JSON log line as readable text. */
 export function prettyLine(line: string): string {
   const fields = JSON.parse(line) as Record<string, unknown>;
   const time = new Date(Number(fields['time'])).toISOString().slice(11, 23);

@@ -17,12 +17,12 @@ import { findNodes } from './find-nodes.ts';
 import { collectUnderPressure, giveMemoryBack, tuneHeap } from './heap.ts';
 import { createLogger, logEvent } from './logger.ts';
 
-/** Docker kills a container 10 s after it asked it to stop. */
+/** The shutdown deadline. Docker kills a container 10 s after SIGTERM. */
 const STOP_MS = 8000;
-/** A little more than members of a cluster wait between two attempts to reach one that they lack. */
+/** Slightly longer than the interval at which members retry an unreachable peer. */
 const PEER_DETECTION_MS = 1200;
-/** Ends that an operator can do something about: a port in use, a directory without permission. */
-const OPERATORS: ReadonlySet<number> = new Set([EXIT.configuration, EXIT.data, EXIT.address, EXIT.directory]);
+/** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
+const OPERATOR_ERRORS: ReadonlySet<number> = new Set([EXIT.configuration, EXIT.data, EXIT.address, EXIT.directory]);
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
 
 /** `seaworthy-server run`: one node, until it is told to stop. Resolves with an exit code, or ends the process. */
@@ -55,7 +55,7 @@ function say(text: string): number {
   return EXIT.ok;
 }
 
-/** The process around a server: what it logs, and how it ends. */
+/** The process around a server: logging, signals and shutdown. */
 class Daemon {
   readonly #configuration: Configuration;
   readonly #logger: Logger;
@@ -76,7 +76,7 @@ class Daemon {
     process.on('uncaughtException', (error) => this.#die('uncaught exception', error));
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal(signal));
     process.on('SIGHUP', () => this.#onHangUp());
-    // Whoever started this process with a channel is gone, and with it whoever would have stopped it.
+    // The IPC channel closed: the parent that would have stopped this process is gone.
     process.on('disconnect', () => void this.#stop('the parent process has exited'));
     try {
       await this.#start();
@@ -106,7 +106,7 @@ class Daemon {
     const server = await startServer({
       ...options,
       ...(audit === null ? {} : { audit: { write: (record) => audit.write(record), reads } }),
-      ...(this.#portIsOpen() ? {} : { advertiseClients }),
+      ...(this.#hasEphemeralPort() ? {} : { advertiseClients }),
       ...(discover === null
         ? {}
         : { discover: { expect: discover.expect, find: () => findNodes(discover.at) } }),
@@ -135,18 +135,18 @@ class Daemon {
     return audit;
   }
 
-  /** Port 0 becomes a real one when the server listens, which then is the one to advertise. */
-  #portIsOpen(): boolean {
+  /** Whether the port is 0. The server then advertises the port that it is assigned when it listens. */
+  #hasEphemeralPort(): boolean {
     return this.#configuration.advertiseClients.endsWith(':0');
   }
 
   #warn({ component, code, message, error }: Warning): void {
-    // As every new cluster does.
+    // Waiting for peers is normal in a new cluster.
     if (code === 'waiting') return this.#logger.info(message);
     this.#logger.warn({ component, code, ...(error === undefined ? {} : { err: error }) }, message);
   }
 
-  /** Without a terminal that could have hung up, it asks to begin new files. */
+  /** SIGHUP stops a server on a terminal. Otherwise it requests that the audit log be reopened. */
   #onHangUp(): void {
     if (process.stdout.isTTY) return void this.#stop('SIGHUP');
     try {
@@ -181,10 +181,10 @@ class Daemon {
     process.exit(exitCodeOf(error));
   }
 
-  /** What an operator did, and can undo, is told without a stack. */
+  /** Logs a fatal error, without a stack trace if the operator can fix its cause. */
   #explain(message: string, error: unknown): void {
     if (error instanceof MembershipError) this.#logger.fatal({ code: error.code }, error.message);
-    else if (error instanceof Error && OPERATORS.has(exitCodeOf(error)))
+    else if (error instanceof Error && OPERATOR_ERRORS.has(exitCodeOf(error)))
       this.#logger.fatal({ err: withoutStack(error) }, message);
     else this.#logger.fatal({ err: error }, message);
   }

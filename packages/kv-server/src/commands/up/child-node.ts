@@ -13,7 +13,7 @@ export interface ChildNodeOptions {
   readonly id: string;
   readonly url: string;
   readonly logFile: string;
-  /** What runs a server, as words for Node.js. */
+  /** The Node.js arguments that start a server. */
   readonly program: readonly string[];
   readonly flags: readonly string[];
   readonly clock: Clock;
@@ -22,9 +22,9 @@ export interface ChildNodeOptions {
 /** What is known about a node at one moment. */
 export type NodeState =
   | { readonly kind: 'status'; readonly status: ServerStatus }
-  /** It has not served anybody yet. */
+  /** The node is not listening yet. */
   | { readonly kind: 'starting' }
-  /** It has no data, and looks for its place in a cluster. */
+  /** The node has no data and is waiting to create or join a cluster. */
   | { readonly kind: 'waiting' }
   | { readonly kind: 'silent' }
   | { readonly kind: 'stopping' }
@@ -37,7 +37,7 @@ export class ChildNode {
   readonly url: string;
   /** Resolves with its exit code, or with null when a signal ended it. */
   readonly ended: Promise<number | null>;
-  /** How long the log was when it started. */
+  /** The size of the log file when the process started. */
   readonly logStart: number;
   readonly #options: ChildNodeOptions;
   readonly #process: ChildProcess;
@@ -51,8 +51,8 @@ export class ChildNode {
     this.#options = options;
     const log = openSync(options.logFile, 'a');
     this.logStart = fstatSync(log).size;
-    // In a session of its own, so that Ctrl-C reaches this process alone, which then stops the nodes in an orderly way.
-    // The channel tells the node when this process is gone.
+    // Detached, so that Ctrl-C reaches only this process, which then stops the nodes gracefully. The IPC
+    // channel lets the node notice when this process dies.
     this.#process = spawn(process.execPath, [...options.program, 'run', ...options.flags], {
       detached: true,
       stdio: ['ignore', log, log, 'ipc'],
@@ -83,16 +83,16 @@ export class ChildNode {
     return this.#exitCode ?? null;
   }
 
-  /** Whether it was asked to end. */
+  /** Whether `stop` or `kill` was called. */
   get isStopping(): boolean {
     return this.#isStopping;
   }
 
   /** Resolves with true when it serves, or with false when it has ended. */
   async serves(): Promise<boolean> {
-    // It tells over the channel: at its address, some other program might answer.
-    const formatted = new Promise<true>((resolve) => this.#process.once('message', () => resolve(true)));
-    return this.#isServing || (await Promise.race([formatted, this.ended.then(() => false)]));
+    // Wait for the IPC message instead of probing the port, where another program might answer.
+    const serving = new Promise<true>((resolve) => this.#process.once('message', () => resolve(true)));
+    return this.#isServing || (await Promise.race([serving, this.ended.then(() => false)]));
   }
 
   async poll(): Promise<NodeState> {
@@ -104,7 +104,7 @@ export class ChildNode {
     return answer.ok ? { kind: 'status', status: answer.body as ServerStatus } : { kind: 'waiting' };
   }
 
-  /** Asks it to stop, and resolves with its exit code; kills it when it takes longer than `timeoutMs`. */
+  /** Sends SIGTERM, then SIGKILL after `timeoutMs`. Resolves with the exit code. */
   async stop(timeoutMs: number): Promise<number | null> {
     this.#isStopping = true;
     if (!this.hasEnded) this.#process.kill('SIGTERM');
@@ -119,7 +119,7 @@ export class ChildNode {
     if (!this.hasEnded) this.#process.kill('SIGKILL');
   }
 
-  /** The end of its log, for people who wonder why it ended. */
+  /** The last lines of the node's log, to explain an exit. */
   logTail(): string {
     const text = readFrom(this.#options.logFile, this.logStart).text.trimEnd();
     return text.split('\n').slice(-TAIL_LINES).join('\n');
@@ -135,7 +135,7 @@ export class ChildNode {
   }
 }
 
-/** The nodes get all their options by flags; those of this process are not meant for them. */
+/** Nodes are configured only by flags and must not inherit `SEAWORTHY_*` variables. */
 function withoutOptions(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('SEAWORTHY_')));
 }

@@ -4,18 +4,18 @@ import { prettyLine } from '../run/pretty-line.ts';
 import { LogFile } from './log-file.ts';
 import { LogFormatter, type FormattedEvent } from './log-formatter.ts';
 
-/** What is kept of each log, and of what happened. */
+/** Lines kept of each node's log, and of the merged events. */
 const KEPT_LINES = 200;
 const TIME_OF_DAY = [11, 23] as const;
 
-/** What the logs of the nodes say, as it comes: each by itself, and all together in plain words. */
+/** Tails the nodes' logs, and merges them into one list of readable events. */
 export class ClusterLogs {
   readonly #formatter = new LogFormatter();
   readonly #files = new Map<string, LogFile>();
   readonly #logs = new Map<string, string[]>();
   #formatted: FormattedEvent[] = [];
 
-  /** Reads on in a node's log, from `offset` at first. */
+  /** Reads the new lines of a node's log; the first call starts at `offset`. */
   follow(node: string, file: string, offset: number): void {
     const log = this.#files.get(node) ?? new LogFile(file, offset);
     this.#files.set(node, log);
@@ -23,11 +23,11 @@ export class ClusterLogs {
     if (lines.length === 0) return;
     this.#logs.set(node, [...(this.#logs.get(node) ?? []), ...lines.map(readable)].slice(-KEPT_LINES));
     const formatted = lines.flatMap((line) => this.#formatter.format(node, line) ?? []);
-    // The clock is the same for all of them.
+    // All nodes share this machine's clock, so their timestamps are comparable.
     this.#formatted = [...this.#formatted, ...formatted].sort((a, b) => a.time - b.time).slice(-KEPT_LINES);
   }
 
-  /** What happened on all nodes, a line each. */
+  /** The events of all nodes, one per line. */
   get events(): readonly string[] {
     return this.#formatted.map(
       ({ time, node, text }) => `${new Date(time).toISOString().slice(...TIME_OF_DAY)} ${node} ${text}`,

@@ -1,14 +1,14 @@
 import { formatTable, leaderAmong, type Row } from './table.ts';
 
-/** What a terminal shows. */
+/** The contents of the screen. */
 export interface View {
   readonly rows: readonly Row[];
   /** The node that keys act upon. */
   readonly chosen: string;
-  /** What is shown beneath the table; of the lines, the last ones matter most. */
+  /** The pane below the table. If its lines do not fit, the last ones are shown. */
   readonly title: string;
   readonly lines: readonly string[];
-  /** What came of the last key. */
+  /** The result of the last key press. */
   readonly note: string;
   /** The keys, each with a word or two. */
   readonly hints: readonly string[];
@@ -24,7 +24,7 @@ export interface Line {
   readonly style: 'plain' | 'bold' | 'dim' | 'chosen';
 }
 
-/** Below, everything but the table has to make do with little. */
+/** In a window with fewer rows, the note and hints get less space. */
 const SHORT = 16;
 /** In an even narrower window, lines are cut off. */
 const NARROWEST = 16;
@@ -32,7 +32,7 @@ const MARK = '> ';
 const INDENT = '  ';
 const GAP = '  ';
 
-/** Lays out a view so that it fits into a window, however small: no more lines than it has, and none longer. */
+/** Lays out a view so that it never exceeds the window's rows or columns. */
 export function layOut(view: View, size: Size): readonly Line[] {
   const height = size.rows;
   const columns = Math.max(size.columns, NARROWEST);
@@ -63,7 +63,7 @@ export function layOutText(lines: readonly string[], { columns, rows }: Size): r
   return Array.from({ length: rows }, (_, at) => styled('plain', (wrapped[at] ?? '').slice(0, columns)));
 }
 
-/** The table, or as many of its rows around the chosen one as there is room for. */
+/** The table, or as many rows around the selected one as fit. */
 function layOutTable({ rows, chosen }: View, columns: number, available: number): Line[] {
   const [headings = '', ...texts] = formatTable(rows, columns - MARK.length);
   const leader = leaderAmong(rows);

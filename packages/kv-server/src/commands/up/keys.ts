@@ -1,4 +1,4 @@
-/** What can be done with a cluster while it runs: to the chosen node, where `isForNode` says so. */
+/** The keyboard actions. Those with `isForNode` apply to the selected node. */
 export const ACTIONS = [
   { key: '?', name: 'help', isForNode: false, help: 'this' },
   { key: 'q', name: 'quit', isForNode: false, help: 'stop all nodes and exit' },
@@ -18,17 +18,17 @@ export type Pressed =
   | { readonly type: 'choose'; readonly number: number }
   | { readonly type: 'move'; readonly by: 1 | -1 };
 
-/** More keys at once than anybody presses: something was pasted that was meant for another window. */
+/** More keys than this in one read are an accidental paste, and are ignored. */
 const MAX_AT_ONCE = 6;
 const CTRL_C = '\u0003';
 const ESCAPE = '\u001b';
 /** A sequence that a special key sends, or one character. */
 const KEY = new RegExp(`${ESCAPE}(?:\\[[\\d;]*[^\\d;]|O.|)|[^${ESCAPE}]`, 'gsu');
-/** Arrows send one of two sequences, as the terminal's mode wants it. */
+/** An arrow key sends one of two sequences, depending on the terminal's cursor mode. */
 const UP: readonly string[] = [`${ESCAPE}[A`, `${ESCAPE}OA`];
 const DOWN: readonly string[] = [`${ESCAPE}[B`, `${ESCAPE}OB`];
 
-/** Reads what a terminal sends in raw mode. Keys that mean nothing are left out. */
+/** Parses raw-mode input. Unbound keys are dropped. */
 export function readKeys(text: string): readonly Pressed[] {
   const keys: readonly string[] = text.match(KEY) ?? [];
   if (keys.includes(CTRL_C)) return [{ type: 'action', action: 'quit' }];

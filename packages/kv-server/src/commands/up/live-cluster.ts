@@ -20,14 +20,14 @@ const INTERRUPTED = 130;
 
 export interface LiveClusterOptions {
   readonly topology: Topology;
-  /** So many nodes are added as soon as somebody leads. */
+  /** The number of nodes to add once there is a leader. */
   readonly missing: number;
   readonly directory: string;
   readonly program: readonly string[];
   readonly clock: Clock;
 }
 
-/** A local cluster that is shown as it changes, until somebody asks to stop. */
+/** Runs a local cluster and displays its state until the user quits. */
 export class LiveCluster {
   readonly #options: LiveClusterOptions;
   readonly #cluster: LocalCluster;
@@ -35,7 +35,7 @@ export class LiveCluster {
   readonly #screen: Screen | null;
   readonly #display = new Display((text) => process.stdout.write(text));
   #missing: number;
-  /** Whether a node has been seen that belongs to a cluster. */
+  /** Whether any node has reported that it belongs to a cluster. */
   #hasBegun = false;
   #failed: ChildNode | null = null;
   #interrupted = false;
@@ -51,14 +51,14 @@ export class LiveCluster {
   async run(): Promise<number> {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
       process.on(signal, () => this.#interrupt());
-    // Whoever looked on is gone; that is told at every attempt to write, and is no reason to hurry.
+    // The terminal or pipe is gone. Every write reports that again, which must not count as a second Ctrl-C.
     for (const stream of [process.stdin, process.stdout])
       stream.on('error', () => {
         if (!this.#interrupted) this.#interrupt();
       });
     process.on('exit', () => this.#screen?.close());
     this.#screen?.open();
-    // All at once: together they need less time, and they wait for each other anyway.
+    // Start the nodes in parallel: they wait for each other anyway.
     for (const name of this.#cluster.names) this.#cluster.start(name);
     const exitCode = await this.#watch();
     const isOrderly = await this.#stop();
@@ -77,7 +77,7 @@ export class LiveCluster {
     });
   }
 
-  /** Shows the cluster until somebody asks to stop, or nothing is left to show. */
+  /** Displays the cluster until the user quits or the nodes have exited. */
   async #watch(): Promise<number> {
     while (!this.#interrupted) {
       const rows = await this.#poll();
@@ -115,7 +115,7 @@ export class LiveCluster {
     for (; this.#missing > 0; this.#missing--) this.#say(await this.#cluster.add());
   }
 
-  /** A cluster cannot begin without all of its nodes. */
+  /** A new cluster cannot bootstrap without all of its initial nodes. */
   #giveUp(child: ChildNode): number {
     this.#screen?.close();
     process.stderr.write(`${whyEnded(child)}\n`);
@@ -149,7 +149,7 @@ export class LiveCluster {
     void child.ended.then(() => {
       this.#wake();
       if (child.isStopping) return;
-      // Its own data say so, which outlive whoever removed it.
+      // The removal is stored in the node's data, so it may have happened outside this run of `up`.
       if (/was removed from its cluster/.test(child.logTail())) this.#say(this.#cluster.forget(child));
       else if (this.#hasBegun) this.#say(whyEnded(child));
       else this.#failed ??= child;
@@ -190,7 +190,7 @@ export class LiveCluster {
     (this.#screen ?? this.#display).say(text);
   }
 
-  /** The second time, nobody wants to wait any more. */
+  /** The first interrupt stops the nodes gracefully; the second kills them. */
   #interrupt(): void {
     if (this.#interrupted) {
       this.#cluster.killAll();
@@ -208,18 +208,18 @@ export class LiveCluster {
   }
 }
 
-/** In plain words where its last line is one of a server, else as the log ends. */
+/** Explains an exit with the node's last log line, or with the raw tail if that line is not a log record. */
 function whyEnded(child: ChildNode): string {
   const { id, exitCode } = child;
   const end = `${id} ${describe({ kind: 'ended', exitCode })}`;
-  // Somebody else asked it to.
+  // Another process stopped or killed the node.
   if (exitCode === null || exitCode === 0) return end;
   const tail = child.logTail();
   const formatted = new LogFormatter().format(id, tail.split('\n').at(-1) ?? '');
   return formatted === null ? `${end}; its log ends with\n${tail}` : `${end}: ${formatted.text}`;
 }
 
-/** Whoever sets up a terminal from its background is stopped by the system. */
+/** A background job that changes the terminal's mode is stopped with SIGTTOU. */
 function isInBackground(): boolean {
   try {
     // After the name of the program: state, parent, process group, session, terminal, and the group in its foreground.

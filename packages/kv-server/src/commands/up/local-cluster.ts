@@ -20,24 +20,27 @@ import {
 
 /** A node stops within 8 s. */
 const STOP_MS = 9000;
-/** A node that was removed finds out by itself, and soon. */
+/** How long a removed node gets to notice its removal and exit. */
 const LEAVE_MS = 3000;
 
 export interface LocalClusterOptions {
   readonly topology: Topology;
   readonly directory: string;
-  /** What runs a server, as words for Node.js. */
+  /** The Node.js arguments that start a server. */
   readonly program: readonly string[];
   readonly clock: Clock;
-  /** Hears of every process that is started. */
+  /** Called for every process that is started. */
   readonly onStart: (child: ChildNode) => void;
 }
 
-/** The nodes of a cluster on this machine, each a process, and what can be done with them. What cannot be done is told by an error. */
+/**
+ * Manages the node processes of a local cluster. An action that is not possible throws an error with a
+ * message for the user.
+ */
 export class LocalCluster {
   readonly #options: LocalClusterOptions;
   readonly #children = new Map<string, ChildNode>();
-  /** What is being done to a node that takes its time. */
+  /** The action in progress, by node. */
   readonly #busy = new Map<string, string>();
   #topology: Topology;
   #rows: readonly Row[] = [];
@@ -60,12 +63,12 @@ export class LocalCluster {
     return join(this.#options.directory, `${name}.log`);
   }
 
-  /** Lets the next `up` find the same nodes. Before a cluster has begun, there is nothing to find. */
+  /** Saves the topology for the next `up`. Call it only after the cluster has bootstrapped. */
   remember(): void {
     writeFileSync(join(this.#options.directory, 'cluster.json'), formatTopology(this.#topology));
   }
 
-  /** Looks at every node. */
+  /** Fetches the state of every node. */
   async poll(): Promise<readonly Row[]> {
     const children = this.names.flatMap((name) => this.#children.get(name) ?? []);
     this.#rows = await Promise.all(
@@ -130,7 +133,7 @@ export class LocalCluster {
       throw new Error(`${name} is the only node; press q to stop it`);
     return await this.#during(name, 'is being removed', async () => {
       await requestMemberChange(this.#rows, 'DELETE', `/v1/members/${name}`).catch((error: unknown) => {
-        // It has not joined yet, or somebody else removed it.
+        // The node has not joined yet, or another client removed it.
         if (!(error instanceof MemberChangeError && error.code === 'member_not_found')) throw error;
       });
       const timeout = new Promise((resolve) => this.#options.clock.schedule(LEAVE_MS, () => resolve(null)));
@@ -140,7 +143,7 @@ export class LocalCluster {
     });
   }
 
-  /** A node was removed from the cluster and has ended. Whoever hears of it first calls this; again, it does nothing. */
+  /** Drops a removed node that has exited, and moves its data aside. Idempotent. */
   forget(child: ChildNode): string {
     const name = child.id;
     if (this.#children.get(name) === child) {
@@ -156,9 +159,9 @@ export class LocalCluster {
     return `${name} leads`;
   }
 
-  /** Takes a node's data away and starts it with the same command. */
+  /** Moves a node's data aside and restarts it with the same flags. */
   async empty(name: string): Promise<string> {
-    // Another one could be what this one is to get its data from.
+    // A busy node may be the one that this node has to recover its data from.
     for (const other of this.#busy.keys()) this.#refuseIfBusy(other);
     return await this.#during(name, 'is being wiped', async () => {
       await this.#assertDispensable(name);
@@ -169,7 +172,7 @@ export class LocalCluster {
     });
   }
 
-  /** The others must have all that was acknowledged, and be able to take the node in again. */
+  /** Throws unless the other running voters hold every acknowledged write and can readmit the node. */
   async #assertDispensable(name: string): Promise<void> {
     const rows = (await this.poll()).filter(({ id }) => id !== name);
     const others = rows.flatMap(({ state }) => (state.kind === 'status' ? [state.status] : []));
@@ -181,7 +184,10 @@ export class LocalCluster {
     );
   }
 
-  /** Stops all nodes, and resolves with whether each of them ended only when it was asked to, and as it should. */
+  /**
+   * Stops all nodes. Resolves with whether every node that the user had not already stopped exited with code
+   * 0.
+   */
   async stop(): Promise<boolean> {
     this.#isEnding = true;
     const children = [...this.#children.values()];
@@ -195,7 +201,7 @@ export class LocalCluster {
     for (const child of this.#children.values()) child.kill();
   }
 
-  /** One thing at a time with one node. */
+  /** Allows one action at a time per node. */
   async #during(name: string, what: string, work: () => Promise<string>): Promise<string> {
     this.#refuseIfBusy(name);
     this.#busy.set(name, what);
@@ -216,7 +222,7 @@ export class LocalCluster {
     this.remember();
   }
 
-  /** Keeps what a node had under another name, in the place of what it had there before. */
+  /** Renames a node's data directory to `.old`, replacing an earlier one. */
   #setAside(name: string): void {
     const directory = this.#directoryOf(name);
     if (!existsSync(directory)) return;

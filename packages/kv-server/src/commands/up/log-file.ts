@@ -1,9 +1,9 @@
 import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
 
-/** More at once is of no use to anybody who looks on. */
+/** The most to read at once; the screen could not show more. */
 const MAX_BYTES = 262_144;
 
-/** What was added to a file since `offset`, and where it ends now; only the end of it where that is very much. */
+/** Reads the text appended since `offset`, at most its last `MAX_BYTES`, and returns the new end. */
 export function readFrom(file: string, offset: number): { readonly text: string; readonly end: number } {
   const descriptor = openSync(file, 'r');
   try {

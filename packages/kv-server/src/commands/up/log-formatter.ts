@@ -4,7 +4,7 @@ import type { NodeEvent } from '@seaworthy/core';
 
 import { EventFormatter } from '../../page/event-formatter.ts';
 
-/** Something that happened, in plain words. */
+/** An event as readable text. */
 export interface FormattedEvent {
   /** Milliseconds since 1970. */
   readonly time: number;
@@ -22,16 +22,16 @@ interface LogLine {
   readonly event?: NodeEvent;
 }
 
-/** Links that come and go are no news where nodes do. */
+/** Connection warnings are noise here, as users stop and start nodes on purpose. */
 const NOISY_COMPONENTS: ReadonlySet<string | undefined> = new Set(['peers', 'clients']);
 const SILENT: ReadonlySet<string> = new Set(['serving', 'stopped']);
 
-/** Tells what the logs of the nodes say as people would: who stands for election, who votes for whom, who leads. */
+/** Turns the nodes' JSON logs into sentences about elections, votes and leaders. */
 export class LogFormatter {
   readonly #events = new EventFormatter();
   readonly #last = new Map<string, string>();
 
-  /** Null for what is no news. */
+  /** Null for a line that is not worth showing, or that repeats the node's previous one. */
   format(node: string, line: string): FormattedEvent | null {
     const parsed = parse(line);
     if (parsed === null) return null;
@@ -55,7 +55,7 @@ function formatLogLine({ level, msg, component, reason, err }: LogLine): string 
   if (msg === 'starting') return 'starts';
   if (msg === 'stopping') return reason?.startsWith('SIG') === false ? `stops: ${reason}` : 'stops';
   if (SILENT.has(msg) || (NOISY_COMPONENTS.has(component) && level !== 'fatal')) return null;
-  // What follows says of each node that it cannot be reached yet.
+  // The rest of the message only lists the nodes that are not reachable yet.
   if (msg.startsWith('waits for all initial members')) return msg.split(': ')[0] ?? msg;
   return err?.message === undefined ? msg : `${msg}: ${err.message}`;
 }

@@ -1,9 +1,9 @@
 import { leaderAmong, type Row } from './table.ts';
 
-/** A change may wait for another one to end, and asks the leader. */
+/** A membership change goes through the leader and may wait for an earlier change. */
 const TIMEOUT_MS = 20_000;
 
-/** What a server does not do, and why. */
+/** The server rejected a membership change. */
 export class MemberChangeError extends Error {
   readonly code: string;
 
@@ -13,7 +13,10 @@ export class MemberChangeError extends Error {
   }
 }
 
-/** Asks the cluster to change its members, by way of a node that runs. Fails with a {@link MemberChangeError} where it says no. */
+/**
+ * Sends a membership change to the leader, or else to any running node. Throws a {@link MemberChangeError} if
+ * it is rejected.
+ */
 export async function requestMemberChange(
   rows: readonly Row[],
   method: 'POST' | 'DELETE',

@@ -7,11 +7,11 @@ import type { Terminal } from './terminal.ts';
 export interface ScreenOptions {
   readonly terminal: Terminal;
   readonly logs: ClusterLogs;
-  /** Whether there are keys. */
+  /** Whether keyboard input is available. */
   readonly hasKeys: boolean;
-  /** Does what a key asks for, to this node, and resolves with what came of it. */
+  /** Performs an action on a node, and resolves with a message for the user. */
   readonly perform: (action: Action, node: string) => Promise<string>;
-  /** More about a node than the table has room for. */
+  /** Details of a node that do not fit into the table. */
   readonly describe: (node: string) => string;
 }
 
@@ -47,7 +47,7 @@ export class Screen {
   show(rows: readonly Row[]): void {
     const position = this.#rows.findIndex(({ id }) => id === this.#chosen);
     this.#rows = rows;
-    // Where the chosen one was removed, the next one is.
+    // If the selected node was removed, select the next one.
     if (!rows.some(({ id }) => id === this.#chosen))
       this.#chosen = (rows[position] ?? rows.at(-1))?.id ?? this.#chosen;
     this.#draw();
@@ -58,7 +58,7 @@ export class Screen {
     this.#draw();
   }
 
-  /** What was seen last stays, without the keys. */
+  /** Leaves the last frame on the terminal, without the key hints. */
   close(): void {
     this.#hints = [];
     this.#draw();

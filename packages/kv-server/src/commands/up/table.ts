@@ -2,7 +2,7 @@ import type { ServerStatus } from '../../health/status.ts';
 import { nameOf } from '../../members/member-id.ts';
 import type { NodeState } from './child-node.ts';
 
-/** One node as it was seen. */
+/** The last polled state of a node. */
 export interface Row {
   readonly id: string;
   readonly url: string;
@@ -11,12 +11,12 @@ export interface Row {
 
 interface Column {
   readonly heading: string;
-  /** Numbers stand to the right. */
+  /** Numbers are right-aligned. */
   readonly isNumber: boolean;
   readonly cell: (status: ServerStatus, row: Row, leader: ServerStatus | null) => string | number;
 }
 
-/** The first ones matter most: what does not fit into the window is left out from the end. */
+/** In order of importance: a narrow window drops columns from the end. */
 const COLUMNS: readonly Column[] = [
   { heading: 'role', isNumber: false, cell: (status, _, leader) => roleOf(status, leader) },
   { heading: 'term', isNumber: true, cell: ({ term }) => term },
@@ -65,7 +65,7 @@ export function formatLine(rows: readonly Row[]): string {
     .join(' | ');
 }
 
-/** Who leads, as far as can be seen: one who was left behind may still think that it does. */
+/** The leader with the highest term; a deposed leader may still report itself as one. */
 export function leaderAmong(rows: readonly Row[]): ServerStatus | null {
   const leaders = rows.flatMap(({ state }) =>
     state.kind === 'status' && state.status.role === 'leader' ? [state.status] : [],
@@ -73,7 +73,7 @@ export function leaderAmong(rows: readonly Row[]): ServerStatus | null {
   return leaders.sort((a, b) => b.term - a.term)[0] ?? null;
 }
 
-/** One who does not vote yet has to catch up first. */
+/** A node's role; for a non-voter, its progress in catching up. */
 function roleOf({ node, role }: ServerStatus, leader: ServerStatus | null): string {
   if (leader === null || leader.voters.includes(node)) return role;
   const peer = leader.peers.find(({ id }) => id === node);

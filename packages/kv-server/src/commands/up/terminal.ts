@@ -1,6 +1,6 @@
 import type { Line, Size } from './frame.ts';
 
-/** What shows a cluster; `process.stdout` is one. */
+/** The part of `process.stdout` that the terminal uses. */
 export interface Output {
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -9,7 +9,7 @@ export interface Output {
   on(event: 'resize', listener: () => void): unknown;
 }
 
-/** Where keys come from; `process.stdin` is one. */
+/** The part of `process.stdin` that the terminal uses. */
 export interface Input {
   readonly isTTY?: boolean;
   setRawMode?(isRaw: boolean): unknown;
@@ -22,7 +22,7 @@ export interface Input {
 const HOME = '\u001b[H';
 const CLEAR_LINE = '\u001b[2K';
 const CLEAR_ALL = '\u001b[2J';
-/** A line that is wider than it seems, such as one with Chinese in it, must not go on in the next one. */
+/** Turns off wrapping, so that a line with double-width characters does not spill into the next. */
 const NO_WRAP = '\u001b[?7l';
 const WRAP = '\u001b[?7h';
 const HIDE_CURSOR = '\u001b[?25l';
@@ -32,8 +32,9 @@ const STYLES = { plain: '', bold: '\u001b[1m', dim: '\u001b[2m', chosen: '\u001b
 const USUAL: Size = { columns: 80, rows: 24 };
 
 /**
- * A terminal that is drawn anew from its first line each time, so that nothing depends on what a change of its size did to the
- * lines. Each drawing leaves it in its usual state, with the cursor below: there is little to restore, whatever ends the process.
+ * Redraws the whole terminal from its first line, so that reflow after a resize does not matter. Each redraw
+ * leaves the cursor visible at the bottom and wrapping on, so there is little to restore however the process
+ * ends.
  */
 export class Terminal {
   readonly #output: Output;
@@ -47,14 +48,14 @@ export class Terminal {
   }
 
   get size(): Size {
-    // Some terminals do not know theirs.
+    // Some terminals do not report a size.
     return { columns: this.#output.columns || USUAL.columns, rows: this.#output.rows || USUAL.rows };
   }
 
   /** Takes the whole window, and every key if there is a keyboard. */
   open(onKeys: (text: string) => void, onResize: () => void): void {
     this.#isOpen = true;
-    // What was there moves up, where it can be looked at later.
+    // Scroll the existing output into the scrollback.
     this.#output.write('\n'.repeat(this.size.rows));
     this.#output.on('resize', () => {
       if (!this.#isOpen) return;
@@ -79,7 +80,7 @@ export class Terminal {
     this.#output.write(HIDE_CURSOR + NO_WRAP + HOME + text + WRAP + SHOW_CURSOR);
   }
 
-  /** Gives the terminal back, with what was drawn last above the next line. Safe to call twice. */
+  /** Restores the terminal and leaves the last frame above the prompt. Safe to call twice. */
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -91,7 +92,7 @@ export class Terminal {
   }
 }
 
-/** Logs may hold anything, and a terminal obeys. */
+/** Replaces control characters, so that log text cannot inject escape sequences. */
 function printable(text: string): string {
   return text.replace(/\p{Cc}/gu, ' ');
 }

@@ -2,20 +2,20 @@ import { z } from 'zod';
 
 import type { UpOptions } from './up-options.ts';
 
-/** How far the port for peers lies above that for clients. */
+/** A node's peer port minus its client port. */
 export const PEER_PORT_OFFSET = 100;
 export const MAX_NODES = 15;
 const HOST = '127.0.0.1';
 
-/** The nodes of a local cluster and where they are: what `cluster.json` in its directory remembers. */
+/** The nodes and ports of a local cluster, as stored in its `cluster.json`. */
 export interface Topology {
-  /** So many began the cluster: n1, n2 and so on. */
+  /** The number of initial members: n1, n2 and so on. */
   readonly nodes: number;
   /** The port of n1 for clients; n2 has the next one. */
   readonly basePort: number;
-  /** Who was added later. */
+  /** The nodes added later. */
   readonly joined: readonly string[];
-  /** Who of those that began the cluster was removed; one that came back has joined. */
+  /** The initial members that were removed. If one is added again, it is also listed in `joined`. */
   readonly removed: readonly string[];
 }
 
@@ -27,7 +27,7 @@ const schema = z.strictObject({
   removed: names,
 });
 
-/** Null if it is no site. */
+/** Null if the text is not a valid topology. */
 export function parseTopology(text: string): Topology | null {
   try {
     return schema.parse(JSON.parse(text));
@@ -36,13 +36,13 @@ export function parseTopology(text: string): Topology | null {
   }
 }
 
-/** As release 0.1.0 writes it, as long as the nodes are those of the beginning. */
+/** Keeps the format of release 0.1.0 as long as no node was added or removed. */
 export function formatTopology({ nodes, basePort, joined, removed }: Topology): string {
   const isChanged = joined.length > 0 || removed.length > 0;
   return `${JSON.stringify({ nodes, basePort, ...(isChanged ? { joined, removed } : {}) })}\n`;
 }
 
-/** Everybody who is there now, in order. */
+/** The names of the current nodes, in order. */
 export function namesAt({ nodes, joined, removed }: Topology): readonly string[] {
   const founders = namesOf(nodes).filter((name) => !removed.includes(name));
   return [...founders, ...joined].sort((a, b) => numberOf(a) - numberOf(b));
@@ -58,7 +58,7 @@ export function withoutNode(topology: Topology, name: string): Topology {
   return { ...topology, removed: [...topology.removed, name] };
 }
 
-/** A name that nobody has; null when there are as many nodes as there may be. */
+/** The first unused name; null if the cluster has `MAX_NODES` nodes. */
 export function freeName(topology: Topology): string | null {
   const taken = namesAt(topology);
   return namesOf(MAX_NODES).find((name) => !taken.includes(name)) ?? null;
@@ -74,8 +74,8 @@ function peerAddress({ basePort }: Topology, name: string): string {
 }
 
 /**
- * What a node is started with. Those who begin a cluster must all be told the same; once there is one, the data of a node say
- * more, and whoever has none is taken in by the others.
+ * The flags of a node. All initial members must get the same `--cluster`. Once the cluster exists, a node's
+ * stored membership overrides that flag, and a node without data joins through its peers.
  */
 export function flagsFor(topology: Topology, name: string): readonly string[] {
   const listed = [...new Set([...namesOf(topology.nodes), name])].map(
@@ -92,16 +92,17 @@ export function flagsFor(topology: Topology, name: string): readonly string[] {
   ];
 }
 
-/** What is to be done with what was found in a directory and what was asked for. */
+/** The topology to start, reconciled from `cluster.json` and the flags. */
 export type Plan =
   | {
       readonly ok: true;
       readonly topology: Topology;
-      /** So many are added to the cluster. */ readonly missing: number;
+      /** The number of nodes to add. */
+      readonly missing: number;
     }
   | { readonly ok: false; readonly why: string };
 
-/** Nodes that are missing can be added without harm. Nobody removes one who did not say which. */
+/** Adds missing nodes, but never removes any: `--nodes` does not say which to remove. */
 export function planFor(
   found: Topology | null,
   { nodes, basePort, given }: Pick<UpOptions, 'nodes' | 'basePort' | 'given'>,

@@ -40,7 +40,7 @@ type UpValues = z.output<typeof upSchema>;
 export interface UpOptions {
   readonly nodes: number;
   readonly basePort: number;
-  /** Whether somebody asked for the number of nodes, and for the port. What there is counts for more than a default. */
+  /** Whether `--nodes` and `--base-port` were given. If not, an existing cluster overrides the defaults. */
   readonly given: { readonly nodes: boolean; readonly basePort: boolean };
   readonly dataDirectory: string;
   readonly ephemeral: boolean;

@@ -47,7 +47,7 @@ function prepareDirectory({ ephemeral, dataDirectory }: UpOptions): string {
   return directory;
 }
 
-/** What there is counts for more than what was asked for. */
+/** Reconciles the options with the `cluster.json` in `directory`, if there is one. */
 function planIn(directory: string, options: UpOptions): Plan {
   const file = join(directory, 'cluster.json');
   const text = tryRead(file);
