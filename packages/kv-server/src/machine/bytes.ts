@@ -21,7 +21,7 @@ function asBuffer(bytes: Uint8Array): Buffer {
 
 export function lengthOf(pieces: readonly Uint8Array[]): number {
   let length = 0;
-  // `for of`, like taking an array apart, is so much bytecode that V8 stops inlining on the way of a put.
+  // `for of` and destructuring compile to so much bytecode that V8 stops inlining on the put path.
   for (let at = 0; at < pieces.length; at++) length += (pieces[at] as Uint8Array).length;
   return length;
 }

@@ -44,7 +44,7 @@ import { mayCopyValues } from './transactions/limits.ts';
 import { isEmpty } from './transactions/scan-cost.ts';
 import { Transactions } from './transactions/transactions.ts';
 
-/** How the state lies in memory and in snapshots. Nothing of it shows in the state itself. */
+/** Tuning of the layout in memory and in snapshots. It does not affect the replicated state. */
 export interface StateLayout {
   /** So many bytes may be taken by values that were replaced or deleted, whatever there is besides. Default 16 MiB. */
   readonly spareBytes?: number;
@@ -52,7 +52,7 @@ export interface StateLayout {
   readonly chunkBytes?: number;
 }
 
-/** What the commands of one entry are answered, in their order. */
+/** The replies to the commands of one entry, in order. */
 export type Replies = readonly Reply[];
 
 /**
@@ -76,7 +76,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #logTime = 0;
   #lastIndex = 0;
   #floor = 0;
-  /** What the id of a new session is more than the index of its entry. */
+  /** A new session's id minus the index of its entry. */
   #sessionBase = 0;
   /** Called after keys have changed. */
   onChange: () => void = () => undefined;
@@ -120,7 +120,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#settings;
   }
 
-  /** What the state can hold, see `NEWEST_LEVEL`. */
+  /** The feature level; see `NEWEST_LEVEL`. */
   get level(): number {
     return this.#level;
   }
@@ -130,7 +130,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#keepsOrder;
   }
 
-  /** When the log should tell the time again, in log time, so that leases end. */
+  /** The log time at which the leader should append a timestamp, so that leases expire. */
   get dueAt(): number {
     return this.#leases.dueAt;
   }
@@ -150,12 +150,12 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#leases.size;
   }
 
-  /** Who may do what. */
+  /** Users, roles and tokens. */
   get access(): Access {
     return this.#access;
   }
 
-  /** What a command would do to leases depends on the keys that they have. */
+  /** The leases with their keys, which authorization and cost estimates need. */
   get leasedKeys(): Leases {
     return this.#leases;
   }
@@ -165,12 +165,15 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#sessions.get(session)?.owner;
   }
 
-  /** The keys, for those who read ranges and changes. */
+  /** The store, for reading ranges and changes. */
   get store(): KeyValueStore {
     return this.#store;
   }
 
-  /** What a transaction that changes nothing answers now. Ranges end where it would take long; the answer says where to go on. */
+  /**
+   * Runs a read-only transaction on the current state. A long range is cut short, and the answer says where
+   * to continue.
+   */
   query(body: Uint8Array, now: number = this.#logTime): Reply {
     try {
       const { succeeded, outcomes } = this.#transactions.read(decodeTransaction(body), now);
@@ -180,7 +183,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     }
   }
 
-  /** What a read of `key` answers now, at the point of the log that was applied here. */
+  /** Reads `key` at this replica's applied index. */
   get(key: Uint8Array): Answer {
     const current = this.#store.get(key);
     return { succeeded: current !== null, revision: this.revision, current, session: 0 };
@@ -207,7 +210,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#lastIndex;
   }
 
-  /** @internal Where numbers went on when this cluster was made of the data of another one; 0 if it was not. */
+  /** @internal The floor of the latest succession (restore or recovery); 0 if there was none. */
   get floor(): number {
     return this.#floor;
   }
@@ -218,8 +221,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   /**
-   * Becomes the beginning of another cluster, whose revisions go on at `revision`: clients that saw later ones than these keys have
-   * shall not take them for their own. Sessions end, and what keys were before is forgotten.
+   * Turns the state into the start of a new cluster whose revisions continue at `revision`, so that clients
+   * do not confuse them with revisions of the old cluster. Ends all sessions and drops the history.
    */
   succeed(revision: number, keepsAccess: boolean): void {
     this.#store.skipTo(revision);
@@ -343,8 +346,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   /**
-   * Doors let nothing malformed pass, so it can only be of another release. The first one refused it and went on, and replicas of a
-   * cluster of its level do the same.
+   * The APIs reject malformed commands, so an unreadable entry comes from another release. The first release
+   * refused such an entry and continued, so replicas at feature level 1 must do the same.
    */
   #refuseUnreadable(index: number, error: unknown): Reply {
     if (!(error instanceof WireError)) throw error;
@@ -352,7 +355,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     throw new UnreadableEntryError(index, error.message);
   }
 
-  /** Lets end what is over by `time`, the newest in the log. */
+  /** Advances log time to `time`, and expires sessions, leases and history. */
   #advance(time: number): void {
     this.#logTime = Math.max(this.#logTime, time);
     const now = this.#logTime;
@@ -417,7 +420,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     const floor = floorAbove(this.highestNumber, wanted);
     this.#applyLevel(index, SUCCESSION_LEVEL);
     this.succeed(floor - 1, true);
-    // What an earlier succession left is committed, too.
+    // Revisions up to the floor of an earlier succession are committed, too.
     if (committed !== null) renumber(this.#store, Math.max(committed, this.#floor), revision);
     // A revision without changes, so that a watch can begin at the first revision that a read returns.
     this.#store.passRevision();
@@ -487,7 +490,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     }
   }
 
-  /** All begin together, even who did so before: then all are done at about the same time. */
+  /** Every replica builds the order anew, even if it has one, so that all finish at about the same time. */
   #keepOrder(): void {
     this.#keepsOrder = true;
     this.#store.keys.dropOrder();

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '@seaworthy/client/wire';
 
-/** What was asked cannot be done, and nothing of it was. Every replica comes to the same. */
+/** A command was refused and had no effect. Every replica reaches the same result. */
 export class Refused extends Error {
   override readonly name = 'Refused';
   readonly code: ErrorCode;
@@ -8,7 +8,7 @@ export class Refused extends Error {
   readonly since: number | undefined;
 
   constructor(code: ErrorCode, message: string, since?: number) {
-    // Nobody reads where it came from.
+    // The stack trace is never used, so do not capture one.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     super(message);

@@ -8,7 +8,7 @@ import {
 
 import { Refused } from './refused.ts';
 
-/** The refusal that an error is; any other error is thrown again. */
+/** Converts a `Refused` or a `WireError` to a reply; rethrows any other error. */
 export function refusalOf(error: unknown): Reply {
   if (error instanceof Refused) return refusal(error.code, error.message, error.since);
   if (error instanceof WireError) return refusal(error.code, error.message);

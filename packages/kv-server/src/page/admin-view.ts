@@ -51,11 +51,11 @@ async function change(what: string, path: string, options: RequestInit): Promise
 
 export function adminView(): VNode {
   const { frame } = shown.value;
-  if (frame === null) return h('p', { class: 'hint' }, 'Waiting for the first picture of the cluster…');
+  if (frame === null) return h('p', { class: 'hint' }, 'Connecting to the cluster…');
   return h(
     'div',
     { class: 'care' },
-    h('section', { class: 'card' }, h('h2', null, 'What to see to'), warnings(frame)),
+    h('section', { class: 'card' }, h('h2', null, 'Warnings'), warnings(frame)),
     h(
       'section',
       { class: 'card' },
@@ -64,7 +64,7 @@ export function adminView(): VNode {
       h('p', { role: 'status', class: 'notice' }, visible(notice.value)),
       addForm(),
     ),
-    h('section', { class: 'card' }, h('h2', null, 'Space and backups'), space(frame)),
+    h('section', { class: 'card' }, h('h2', null, 'Storage and backups'), space(frame)),
   );
 }
 
@@ -75,13 +75,15 @@ function warnings(frame: Frame): VNode {
     if (isSilent(sample, frame.at)) {
       const rest =
         spare < 0
-          ? 'Too few are left: start it again now.'
-          : `${spare} more may fail. Start it again, or replace it below.`;
-      return [{ node, text: `silent for ${ago(frame.at - (silentSince ?? frame.at))} (${why}). ${rest}` }];
+          ? 'The cluster has no quorum: restart this node now.'
+          : `${spare} more may fail. Restart this node, or replace it below.`;
+      return [
+        { node, text: `no response for ${ago(frame.at - (silentSince ?? frame.at))} (${why}). ${rest}` },
+      ];
     }
     return (look?.conditions ?? []).map(({ detail }) => ({ node, text: detail }));
   });
-  if (lines.length === 0) return h('p', null, 'Nothing: all nodes answer, and none has anything to report.');
+  if (lines.length === 0) return h('p', null, 'None: all nodes respond and report no problems.');
   return h(
     'ul',
     { class: 'troubles' },
@@ -93,19 +95,25 @@ function warnings(frame: Frame): VNode {
 
 function memberTable(frame: Frame): VNode {
   const isPast = moment.value !== null;
-  const act = (label: string, what: string, path: string, options: RequestInit, isDestructive = false): VNode =>
+  const act = (
+    label: string,
+    what: string,
+    path: string,
+    options: RequestInit,
+    isDestructive = false,
+  ): VNode =>
     h(
       'button',
       {
         class: isDestructive ? 'alarm' : '',
         disabled: isPast,
-        title: isPast ? 'You are looking at the past' : '',
+        title: isPast ? 'Not available while viewing the past' : '',
         onClick: () => {
           if (isDestructive && unconfirmed.value !== what) unconfirmed.value = what;
           else void change(what, path, options);
         },
       },
-      unconfirmed.value === what ? `${label}: sure?` : label,
+      unconfirmed.value === what ? `Confirm: ${label}` : label,
     );
   return h(
     'table',
@@ -116,7 +124,7 @@ function memberTable(frame: Frame): VNode {
       h(
         'tr',
         null,
-        ...['Node', 'Role', 'Address', 'Release', 'Disk', 'Actions'].map((name) => h('th', null, name)),
+        ...['Node', 'Role', 'Address', 'Version', 'Disk sync', 'Actions'].map((name) => h('th', null, name)),
       ),
     ),
     h(
@@ -138,13 +146,13 @@ function memberTable(frame: Frame): VNode {
             'td',
             { class: 'actions' },
             !leader && role === 'voter'
-              ? act('Let it lead', `Handing over to ${id}`, 'v1/leader', {
+              ? act('Make leader', `Transferring leadership to ${id}`, 'v1/leader', {
                   method: 'POST',
                   body: JSON.stringify({ to: id }),
                 })
               : null,
             role === 'learner'
-              ? act('Let it vote', `Promoting ${id}`, `${path}/promote`, { method: 'POST' })
+              ? act('Promote', `Promoting ${id}`, `${path}/promote`, { method: 'POST' })
               : null,
             members.value.length > 1
               ? act('Remove', `Removing ${id}`, path, { method: 'DELETE' }, true)
@@ -173,7 +181,7 @@ function addForm(): VNode {
     h(
       'p',
       null,
-      'On the new machine, with an empty directory, this adds the node by itself. It copies everything, and then votes:',
+      'Run this on the new machine, with an empty data directory. The node joins, catches up, and becomes a voter:',
     ),
     h(
       'pre',
@@ -183,7 +191,7 @@ function addForm(): VNode {
     h(
       'p',
       null,
-      'To replace one that is gone, remove it above when the new one votes; or name it here, and it is removed by itself.',
+      'To replace a lost node, remove it above once the new node votes, or select it below to have it removed automatically.',
     ),
     h(
       'form',
@@ -191,7 +199,7 @@ function addForm(): VNode {
       h(
         'label',
         null,
-        'Or add one that was started with --wait-to-be-added: ',
+        'Or add a node that was started with --wait-to-be-added: ',
         h('input', { name: 'address', required: true, placeholder: 'HOST:7500', class: 'search' }),
       ),
       h(
@@ -201,7 +209,7 @@ function addForm(): VNode {
         h(
           'select',
           { name: 'replaces' },
-          h('option', { value: '' }, 'nobody'),
+          h('option', { value: '' }, 'no node'),
           ...members.value.map(({ id }) => h('option', { key: id, value: id }, id)),
         ),
       ),
@@ -228,7 +236,7 @@ function space(frame: Frame): VNode {
       `${count(status.keys)} keys, ${size(liveBytes)}, ${limit}. Revision ${count(status.revision)}.`,
     ),
     quotaBytes === 0 ? null : h('progress', { max: quotaBytes, value: quotaUsedBytes }),
-    h('p', null, 'A backup of everything, while the cluster is in use:'),
+    h('p', null, 'To take a full backup while the cluster runs:'),
     h('pre', null, `seaworthy --endpoints ${location.host} backup my.backup`),
   );
 }

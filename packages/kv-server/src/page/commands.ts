@@ -23,23 +23,23 @@ export function commandsFor(views: readonly string[]): readonly Command[] {
       act: () => void (view.value = name),
     })),
     {
-      name: moment.value === null ? 'Pause' : 'Go on',
+      name: moment.value === null ? 'Pause' : 'Resume',
       key: ' ',
       act: () => (moment.value = moment.value === null ? shown.value.recording.to : null),
     },
     { name: 'Five seconds earlier', key: 'ArrowLeft', act: () => shift(-STEP_MS) },
     { name: 'Five seconds later', key: 'ArrowRight', act: () => shift(STEP_MS) },
-    { name: 'The event before', key: 'p', act: () => walk(-1) },
-    { name: 'The next event', key: 'n', act: () => walk(1) },
+    { name: 'Previous event', key: 'p', act: () => walk(-1) },
+    { name: 'Next event', key: 'n', act: () => walk(1) },
     { name: 'To the beginning', key: 'Home', act: () => (moment.value = shown.value.recording.from) },
     { name: 'Back to now', key: 'End', act: () => (moment.value = null) },
     ...SPEEDS.filter(([speed]) => speed !== '0').map(([speed, name]) => ({
-      name: `Play again, ${name}`,
+      name: `Replay, ${name}`,
       act: () => replay(Number(speed)),
     })),
     { name: 'Save recording', act: save },
     {
-      name: areKeysOn.value ? 'Switch single keys off' : 'Switch single keys on',
+      name: areKeysOn.value ? 'Turn off single-key shortcuts' : 'Turn on single-key shortcuts',
       act: () => (areKeysOn.value = !areKeysOn.value),
     },
   ];

@@ -70,7 +70,7 @@ export function dataView(): VNode {
     'div',
     { class: 'data' },
     h('section', { class: 'card', 'aria-label': 'Keys' }, breadcrumbs(), list(), newKey()),
-    h('section', { class: 'card', 'aria-label': 'The chosen key' }, valueView()),
+    h('section', { class: 'card', 'aria-label': 'Selected key' }, valueView()),
     promptView(),
   );
 }
@@ -86,7 +86,7 @@ function breadcrumbs(): VNode {
       h(
         'button',
         { class: 'link', onClick: () => void enter(`${parts.slice(0, position + 1).join('/')}/`) },
-        visible(part) || '(nothing)',
+        visible(part) || '(empty)',
       ),
     ]),
     changes.value === 0
@@ -128,7 +128,7 @@ function list(): VNode {
         h(
           'button',
           { class: `link ${isFolder ? 'folder' : ''}`, 'aria-current': isOpen, onClick: open },
-          clip(visible(name)) || '(nothing)',
+          clip(visible(name)) || '(empty)',
         ),
       );
     }),

@@ -54,10 +54,10 @@ export function headlineOf(frame: Frame): string {
   const reached = `${up.length === all ? `All ${plural(all, 'node')}` : `${up.length} of ${plural(all, 'node')}`} up${apart}`;
   if (leader === null)
     return spare < 0
-      ? `${reached}. Writes wait, and so do reads that must be current: start ${plural(-spare, 'more node')}.`
-      : `Nobody leads at the moment. ${reached}; an election takes less than a second or two.`;
+      ? `${reached}. No quorum, so writes and linearizable reads wait: start ${plural(-spare, 'more node')}.`
+      : `No leader. ${reached}; an election usually takes under two seconds.`;
   if (voters.length === 1)
-    return `${leader} leads term ${term}. One node votes: nothing may fail. Add two more.`;
+    return `${leader} leads term ${term}. A single voter tolerates no failure; add two more.`;
   const rest = spare === 0 ? 'no other may fail' : `${spare} more may fail`;
   return `${leader} leads term ${term}. ${reached}; ${rest}.`;
 }
@@ -67,7 +67,7 @@ export function inWords(frame: Frame): string {
   return `${plural(frame.nodes.size, 'node')}: ${[...frame.nodes]
     .map(
       ([node, sample]) =>
-        `${node} ${isSilent(sample, frame.at) ? 'silent' : (sample.look?.status.role ?? 'unknown')}`,
+        `${node} ${isSilent(sample, frame.at) ? 'unresponsive' : (sample.look?.status.role ?? 'unknown')}`,
     )
     .join(', ')}`;
 }

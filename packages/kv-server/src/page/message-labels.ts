@@ -6,14 +6,14 @@ import type { Sent } from './message-log.ts';
 export function labelOf({ type, granted, entries = 0 }: Sent): string {
   switch (type) {
     case 'pre-vote-request':
-      return 'would you?';
+      return 'pre-vote?';
     case 'vote-request':
       return 'vote?';
     case 'pre-vote-response':
     case 'vote-response':
       return granted === true ? 'yes' : 'no';
     case 'timeout-now':
-      return 'lead!';
+      return 'transfer';
     case 'append-request':
       return entries > 0 ? `+${entries}` : '';
     default:
@@ -24,38 +24,38 @@ export function labelOf({ type, granted, entries = 0 }: Sent): string {
 /** What a message says, as a sentence. */
 export function sentenceOf({ from, to, type, term, granted, entries = 0, of }: Sent): string {
   const others = of > 1 ? ` (one of ${of} like it)` : '';
-  const answers = granted === true ? 'says yes' : 'says no';
+  const verb = granted === true ? 'grants' : 'denies';
   switch (type) {
     case 'pre-vote-request':
-      return `${from} asks ${to}: would you vote for me in term ${term}?`;
+      return `${from} asks ${to} for a pre-vote in term ${term}.`;
     case 'vote-request':
       return `${from} asks ${to} for its vote in term ${term}.`;
     case 'pre-vote-response':
-      return `${to} hears from ${from}, which ${answers}; that binds nobody.`;
+      return `${from} ${verb} ${to} its pre-vote, which is not binding.`;
     case 'vote-response':
-      return `${to} hears from ${from}, which ${answers} in term ${term}.`;
+      return `${from} ${verb} ${to} its vote in term ${term}.`;
     case 'timeout-now':
-      return `${from} hands the lead to ${to}.`;
+      return `${from} transfers leadership to ${to}.`;
     case 'append-request':
-      return `${from} sends ${to} ${entries > 0 ? plural(entries, 'entry', 'entries') : 'a question about its log'}${others}.`;
+      return `${from} sends ${to} ${entries > 0 ? plural(entries, 'entry', 'entries') : 'a probe of its log'}${others}.`;
     case 'append-accepted':
-      return `${from} tells ${to} that it has them on its disk${others}.`;
+      return `${from} confirms to ${to} that the entries are on disk${others}.`;
     case 'append-rejected':
-      return `${from} tells ${to} that its log lacks what comes before${others}.`;
+      return `${from} rejects the entries of ${to}: its log does not match${others}.`;
     case 'heartbeat-request':
-      return `${from} tells ${to} that it still leads${others}.`;
+      return `${from} sends ${to} a heartbeat${others}.`;
     case 'heartbeat-response':
-      return `${from} tells ${to} that it heard it${others}.`;
+      return `${from} acknowledges the heartbeat of ${to}${others}.`;
     case 'read-request':
     case 'read-response':
       return `${from} and ${to} make sure that a read is current${others}.`;
     case 'propose-request':
-      return `${from} passes writes on to ${to}${others}.`;
+      return `${from} forwards writes to ${to}${others}.`;
     case 'propose-accepted':
     case 'propose-refused':
-      return `${from} answers ${to} about writes that were passed on${others}.`;
+      return `${from} answers ${to} about forwarded writes${others}.`;
     case 'entries-request':
     case 'entries-response':
-      return `${from} and ${to} mend a damaged log${others}.`;
+      return `${from} and ${to} repair a damaged log${others}.`;
   }
 }

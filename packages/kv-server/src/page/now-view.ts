@@ -14,19 +14,20 @@ import { moment, play, shown, speed } from './state.ts';
 
 /** Explanations of event types, for users new to Raft. */
 const MEANINGS: Readonly<Record<string, string>> = {
-  note: 'This was done to the cluster on purpose.',
-  role: 'One node leads and orders all writes. When the others do not hear from it for a while, they ask whether anybody does, and elect another one in a new term.',
+  deed: 'This was done to the cluster on purpose.',
+  role: 'One node leads and orders all writes. When its heartbeats stop, the followers hold a pre-vote and then elect another leader in a new term.',
   voted:
-    'A node has one vote in each term, and gives it only to somebody whose log is at least as new as its own. So whoever wins has everything that was ever promised.',
+    'A node has one vote in each term, and gives it only to a candidate whose log is at least as new as its own. So the winner has every committed entry.',
   truncated:
-    'These entries were never on a majority of the nodes, so nobody was told that they count. The new leader’s take their place.',
+    'These entries were never committed, so no client got an acknowledgement. The new leader’s entries replace them.',
   'snapshot-taken':
     'A snapshot holds the state that the log led to. The log up to there is no longer needed.',
-  'snapshot-installed': 'What this node lacked was no longer in the leader’s log, so it got the whole state.',
+  'snapshot-installed':
+    'The entries that this node lacked were no longer in the leader’s log, so it got the whole state.',
   configuration: 'The list of members is part of the log, so all nodes change it at the same point.',
   'transfer-started':
-    'A leader that is about to stop lets another one take over, so that nobody has to wait for an election.',
-  started: 'A node reads its log from the disk, and knows all that it ever promised.',
+    'A leader that is about to stop hands over to a follower, so that clients do not wait for an election timeout.',
+  started: 'A node reads its log, term and vote from disk, and resumes where it stopped.',
 };
 const SHOWN_EVENTS = 60;
 const MOST_SENT = 16;
@@ -45,7 +46,7 @@ const SHOWN_ENTRIES = 120;
 
 export function nowView(): VNode {
   const { frame, recording, at } = shown.value;
-  if (frame === null) return h('p', { class: 'hint' }, 'Waiting for the first picture of the cluster…');
+  if (frame === null) return h('p', { class: 'hint' }, 'Connecting to the cluster…');
   const sent = justSent();
   const formatted = recording.formatted.filter((each) => each.at <= at).slice(-SHOWN_EVENTS);
   return h(
@@ -54,13 +55,13 @@ export function nowView(): VNode {
     h('section', { class: 'card', 'aria-label': 'The nodes' }, ring(frame, sent), messageList(sent)),
     h(
       'section',
-      { class: 'card', 'aria-label': 'Their logs' },
+      { class: 'card', 'aria-label': 'Raft logs' },
       h('h2', null, 'Logs'),
       logs(frame),
       h(
         'p',
         { class: 'hint' },
-        'The newest entries, the last one on the right. A colour stands for a term, the black line for the last entry that counts for good, a dotted one for the last that was applied, where that is behind, and the red one for a snapshot.',
+        'The newest entries, the last one on the right. A colour stands for a term, the black line for the commit index, a dotted one for the applied index if it lags, and the red one for a snapshot.',
       ),
       numbers(frame, recording),
     ),
@@ -120,7 +121,7 @@ function logs(frame: Frame): VNode {
 
 function stateOf(sample: NodeSample, end: number, now: number): string {
   const { look, silentSince } = sample;
-  if (isSilent(sample, now)) return `silent for ${ago(now - (silentSince ?? now))}`;
+  if (isSilent(sample, now)) return `no response for ${ago(now - (silentSince ?? now))}`;
   if (look === null) return visible(sample.why);
   const behind = end - look.status.last;
   const open = look.status.last - look.status.commit;
@@ -206,7 +207,7 @@ function eventList(formatted: readonly FormattedEvent[]): VNode {
             ? h(
                 'button',
                 { class: 'link', onClick: () => play(beginOf(formatted, at) - RUN_UP_MS, SLOWLY) },
-                'again, slowly',
+                'replay slowly',
               )
             : null,
           MEANINGS[type] === undefined

@@ -90,7 +90,7 @@ export function numbers(frame: Frame, recording: Recording): VNode {
       h(
         'tr',
         null,
-        ...['Node', 'Role', 'Requests', 'Writes', 'Connections', 'Disk', 'Heard'].map((name) =>
+        ...['Node', 'Role', 'Requests', 'Writes', 'Connections', 'Disk sync', 'Last seen'].map((name) =>
           h('th', null, name),
         ),
       ),

@@ -84,27 +84,27 @@ describe.skipIf(!isThere)(
         .first()
         .waitFor();
       await press('Pause');
-      await page.getByText(/You are looking at what was/).waitFor();
+      await page.getByText(/You are viewing the cluster as it was/).waitFor();
       await press('Back to now');
       await page.keyboard.press('Space');
-      await page.getByText(/You are looking at what was/).waitFor();
+      await page.getByText(/You are viewing the cluster as it was/).waitFor();
       await page.keyboard.press('End');
-      expect(await page.getByText(/You are looking at what was/).count()).toBe(0);
+      expect(await page.getByText(/You are viewing the cluster as it was/).count()).toBe(0);
       expect(trouble).toEqual([]);
     });
 
-    it('does by name whatever can be done, and tells its keys', async () => {
+    it('runs commands from the palette, and lists the shortcuts', async () => {
       await page.keyboard.press('Control+k');
-      await page.keyboard.type('again slower 100');
+      await page.keyboard.type('replay slower 100');
       expect(await page.getByRole('dialog').getByRole('option').allTextContents()).toEqual([
-        'Play again, 100 × slower',
-        'Play again, 1000 × slower',
+        'Replay, 100 × slower',
+        'Replay, 1000 × slower',
       ]);
-      await page.getByLabel('Command by name').fill('care');
+      await page.getByLabel('Command by name').fill('admin');
       await page.keyboard.press('Enter');
-      await page.getByRole('heading', { name: 'What to see to' }).waitFor();
+      await page.getByRole('heading', { name: 'Warnings' }).waitFor();
       await page.keyboard.press('?');
-      await page.getByRole('row', { name: 'N The next event' }).waitFor();
+      await page.getByRole('row', { name: 'N Next event' }).waitFor();
       await page.keyboard.press('Escape');
       await page.keyboard.press('1');
       await page.getByRole('img', { name: /3 nodes: / }).waitFor();
@@ -127,14 +127,14 @@ describe.skipIf(!isThere)(
       await press('Compare with the newest');
       await page.locator('.removed').getByText(HOSTILE).waitFor();
       await press('Newer');
-      // Somebody else is faster.
+      // Another client writes first.
       await press('Edit');
       const key = `${url}/v1/kv/${encodeURIComponent(`app/${HOSTILE}`)}`;
       const headers = { 'content-type': 'application/json', 'seaworthy-pass-on': 'true' };
       await fetch(key, { method: 'PUT', headers, body: '{"value": "theirs"}' });
       await page.getByText('This key has changed.').waitFor();
       await press('Save');
-      await page.getByText(/Somebody else has changed it meanwhile/).waitFor();
+      await page.getByText(/Another client has changed this key/).waitFor();
       await press('Show the newest');
       expect(await page.getByLabel('New value').inputValue()).toBe('{"a": 1}');
       await press('Cancel');
@@ -154,29 +154,29 @@ describe.skipIf(!isThere)(
       expect((await fetch(key)).status).toBe(404);
     });
 
-    it('hands over, and tells when a node dies and comes back', async () => {
-      await press('Care');
-      await page.getByText('Nothing: all nodes answer').waitFor();
-      await page.getByRole('button', { name: 'Let it lead' }).first().click();
-      await page.getByText(/Handing over to n\d: done/).waitFor();
+    it('transfers leadership, and shows when a node dies and comes back', async () => {
+      await press('Admin');
+      await page.getByText('None: all nodes respond').waitFor();
+      await page.getByRole('button', { name: 'Make leader' }).first().click();
+      await page.getByText(/Transferring leadership to n\d: done/).waitFor();
       // It took a few milliseconds, and can be followed all the same.
       await press('Now');
-      await page.getByRole('button', { name: 'again, slowly' }).first().click();
+      await page.getByRole('button', { name: 'replay slowly' }).first().click();
       await page
         .getByLabel('Messages at this moment')
         .getByText(/asks n\d for its vote in term \d/)
         .first()
         .waitFor();
       await page.keyboard.press('End');
-      await press('Care');
+      await press('Admin');
       await cluster.servers.get('n3')?.stop();
       await page.getByText(/2 of 3 nodes up; no other may fail/).waitFor();
       await page
         .locator('.troubles')
-        .getByText(/silent for/)
+        .getByText(/no response for/)
         .waitFor();
       await press('Now');
-      await page.getByRole('img', { name: /n3 silent/ }).waitFor();
+      await page.getByRole('img', { name: /n3 unresponsive/ }).waitFor();
       await boot('n3');
       await page.getByText(/All 3 nodes up/).waitFor();
     });
@@ -221,7 +221,7 @@ describe.skipIf(!isThere)(
         ...TIMING,
       });
       await page.getByText(/2 of 3 nodes up; no other may fail/).waitFor();
-      await press('Care');
+      await press('Admin');
       await page.getByText('Add or replace a node').click();
       await page.getByPlaceholder('HOST:7500').fill(`127.0.0.1:${port}`);
       await page.getByLabel('in place of').selectOption('n3');
@@ -240,7 +240,7 @@ describe.skipIf(!isThere)(
       expect(trouble).toEqual([]);
     });
 
-    it('asks who you are where that matters', async () => {
+    it('asks for a login when access control is on', async () => {
       const post = (path: string, body: unknown): Promise<Response> =>
         fetch(`${url}${path}`, {
           method: 'POST',

@@ -38,7 +38,7 @@ export function palette(commands: () => readonly Command[]): VNode | null {
     {
       ref: show,
       class: 'palette',
-      'aria-label': isKeys ? 'Keys' : 'Commands',
+      'aria-label': isKeys ? 'Keyboard shortcuts' : 'Commands',
       onCancel: close,
       onClose: close,
       // Only a click outside the content targets the dialog itself.
@@ -58,7 +58,7 @@ function keys(commands: readonly Command[]): VNode {
   return h(
     'div',
     null,
-    h('h2', null, 'Keys'),
+    h('h2', null, 'Keyboard shortcuts'),
     h(
       'table',
       { class: 'members' },
@@ -133,7 +133,7 @@ function choice(all: readonly Command[]): VNode {
         ),
       ),
     ),
-    commands.length === 0 ? h('p', { class: 'hint' }, 'Nothing is called that.') : null,
+    commands.length === 0 ? h('p', { class: 'hint' }, 'No matching command.') : null,
   );
 }
 

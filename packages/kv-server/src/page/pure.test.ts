@@ -33,14 +33,14 @@ describe('a recording', () => {
     });
     expect(formatted).toEqual([
       'n1 leads term 1. All 3 nodes up; 1 more may fail.',
-      // A moment of silence is none.
+      // A node counts as down only after a while without a response.
       'n1 leads term 1. All 3 nodes up; 1 more may fail.',
       'n1 leads term 1. 2 of 3 nodes up; no other may fail.',
-      '1 of 3 nodes up. Writes wait, and so do reads that must be current: start 1 more node.',
+      '1 of 3 nodes up. No quorum, so writes and linearizable reads wait: start 1 more node.',
     ]);
   });
 
-  it('does not take somebody who was cut off for the leader', () => {
+  it('does not take a partitioned node for the leader', () => {
     const recording = new Recording();
     for (const line of [
       lineOf('n1', 1, 'n1', 1),
@@ -73,7 +73,7 @@ describe('a recording', () => {
     expect([...copy.lines()]).toEqual([...recording.lines()]);
     expect(copy.formatted.map(({ text }) => text)).toEqual(['stopped n1', 'starts an election in term 2']);
     expect(copy.messages.between(1_101, 1_102)).toEqual([{ ...vote, from: 'n2' }]);
-    // Nodes are looked at four times a second; roles are known to the millisecond.
+    // Nodes are sampled four times a second; roles are known to the millisecond.
     const roleAt = (moment: number): unknown => copy.stillAt(moment)?.nodes.get('n2')?.look?.status.role;
     expect([roleAt(1_099), roleAt(1_100)]).toEqual(['follower', 'candidate']);
   });

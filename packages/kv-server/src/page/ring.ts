@@ -111,7 +111,7 @@ function drawNode(name: string, sample: NodeSample, { x, y }: Point, now: number
     h(
       'text',
       { class: 'caption', y: NODE + (leads ? 20 : 12) },
-      silent ? `${name} silent` : `${role}, term ${term}`,
+      silent ? `${name} unresponsive` : `${role}, term ${term}`,
     ),
   );
 }

@@ -18,7 +18,7 @@ import { tape } from './timeline.ts';
 /** The views by name, in the order of their tabs. */
 export type Panes = Readonly<Record<string, () => VNode>>;
 
-let panes: Panes = { Now: nowView, Data: dataView, Care: adminView };
+let panes: Panes = { Now: nowView, Data: dataView, Admin: adminView };
 /** Renders extra content in the header. */
 let addition = (): VNode | null => null;
 /** A shorter loss of the feed is not reported: the server may only be slow. */
@@ -29,7 +29,7 @@ let extraCommands = (): readonly Command[] => [];
 function commands(): readonly Command[] {
   return [
     ...commandsFor(Object.keys(panes)),
-    { name: 'Show all keys', key: '?', act: () => open('keys') },
+    { name: 'Show keyboard shortcuts', key: '?', act: () => open('keys') },
     ...extraCommands(),
   ];
 }
@@ -51,7 +51,7 @@ function page(): VNode {
         : h(
             'p',
             { class: 'notice' },
-            `You are looking at what was ${ago(recording.to - moment.value)} ago. `,
+            `You are viewing the cluster as it was ${ago(recording.to - moment.value)} ago. `,
             h('button', { onClick: () => (moment.value = null) }, 'Back to now'),
           ),
       h(
@@ -90,8 +90,8 @@ function lost(lostMs: number): VNode {
   return h(
     'p',
     { class: 'notice alarm', role: 'alert' },
-    `This server has not answered for ${ago(lostMs)}. What you see is as old. It is tried again every second. `,
-    ...[...new Set(others)].map((url) => h('a', { href: url }, `Look from ${visible(url)}`)),
+    `This server has not answered for ${ago(lostMs)}. The page is out of date, and retries every second. `,
+    ...[...new Set(others)].map((url) => h('a', { href: url }, `Open ${visible(url)}`)),
   );
 }
 
@@ -105,7 +105,7 @@ function login(): VNode {
   return h(
     'form',
     { class: 'card login', onSubmit },
-    h('h2', null, 'Who are you?'),
+    h('h2', null, 'Login required'),
     h(
       'label',
       null,
@@ -126,7 +126,7 @@ function login(): VNode {
 let stop = (): void => undefined;
 function restart(): void {
   stop();
-  stop = view.value === 'Data' ? watchData() : view.value === 'Care' ? watchMembers() : () => undefined;
+  stop = view.value === 'Data' ? watchData() : view.value === 'Admin' ? watchMembers() : () => undefined;
 }
 
 function onKey(event: KeyboardEvent): void {

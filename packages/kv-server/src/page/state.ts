@@ -98,7 +98,7 @@ export function save(): void {
 export async function open(file: Blob): Promise<void> {
   const next = new Recording();
   for (const line of (await file.text()).split('\n')) if (line !== '') next.add(JSON.parse(line) as LiveLine);
-  if (next.frames.length === 0) throw new Error('there is nothing in this file that could be shown');
+  if (next.frames.length === 0) throw new Error('the file contains no recording');
   feed.abort();
   recording = next;
   isFile.value = true;

@@ -16,7 +16,7 @@ const MARKS = 6;
 const BACK_MS = 10_000;
 export const SPEEDS = [
   ['0', 'speed'],
-  ['1', 'as it was'],
+  ['1', 'real time'],
   ['0.1', '10 × slower'],
   ['0.01', '100 × slower'],
   ['0.001', '1000 × slower'],
@@ -43,13 +43,13 @@ export function tape(): VNode {
     h(
       'div',
       { class: 'group' },
-      h('button', { onClick: () => walk(-1), 'aria-label': 'The event before' }, '‹'),
+      h('button', { onClick: () => walk(-1), 'aria-label': 'Previous event' }, '‹'),
       h(
         'button',
         { onClick: () => (moment.value = isNow ? to : null), disabled: isFile.value, 'aria-pressed': !isNow },
         isNow ? 'Pause' : 'Now',
       ),
-      h('button', { onClick: () => walk(1), 'aria-label': 'The next event' }, '›'),
+      h('button', { onClick: () => walk(1), 'aria-label': 'Next event' }, '›'),
       h(
         'select',
         {
@@ -77,7 +77,7 @@ export function tape(): VNode {
               width: Math.max(1, position(end) - position(begin)),
               height: HEIGHT,
             },
-            h('title', null, leader === null ? 'nobody leads' : `${leader} leads term ${term}`),
+            h('title', null, leader === null ? 'no leader' : `${leader} leads term ${term}`),
           ),
         ),
         h('polyline', { class: 'line rate', points: course(recording, rateAt) }),
@@ -102,7 +102,7 @@ export function tape(): VNode {
         max: to,
         value: at,
         step: 1,
-        'aria-label': 'The moment that is shown',
+        'aria-label': 'Time shown',
         'aria-valuetext': isNow ? 'now' : `${timeOfDay(at)}, ${ago(to - at)} ago`,
         onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) =>
           (moment.value = Number(currentTarget.value)),

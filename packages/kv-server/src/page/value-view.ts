@@ -59,7 +59,7 @@ async function goBack(): Promise<void> {
   if (version.value === chosen.value.length - 1 && last !== undefined) {
     const before = await readBefore(last);
     if (before === null) {
-      trouble.value = 'What it was before is forgotten, or there was nothing.';
+      trouble.value = 'There is no earlier version, or it was compacted.';
       return;
     }
     chosen.value = [...chosen.value, before];
@@ -85,10 +85,10 @@ async function write(
   } catch (error) {
     const isTaken = error instanceof ApiError && error.code === 'precondition_failed';
     if (!isTaken) trouble.value = messageOf(error);
-    else if (item === null) trouble.value = 'There is such a key already.';
+    else if (item === null) trouble.value = 'This key already exists.';
     else {
       trouble.value =
-        'Somebody else has changed it meanwhile. Your text is kept here; look at theirs before you save again.';
+        'Another client has changed this key. Your text is kept; review the newest version before you save again.';
       isOutdated.value = true;
     }
     return false;

@@ -22,7 +22,12 @@ const STOP_MS = 8000;
 /** Slightly longer than the interval at which members retry an unreachable peer. */
 const PEER_DETECTION_MS = 1200;
 /** Exit codes for problems that an operator can fix, such as a port in use or an unwritable directory. */
-const OPERATOR_ERRORS: ReadonlySet<number> = new Set([EXIT.configuration, EXIT.data, EXIT.address, EXIT.directory]);
+const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
+  EXIT.configuration,
+  EXIT.data,
+  EXIT.address,
+  EXIT.directory,
+]);
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
 
 /** `seaworthy-server run`: one node, until it is told to stop. Resolves with an exit code, or ends the process. */

@@ -13,23 +13,23 @@ import {
 } from './changes.ts';
 import { Rights } from './rights.ts';
 
-/** The role that allows everything. It is there from the beginning, and cannot be changed. */
+/** The built-in role that allows everything. Its permissions cannot be changed. */
 export const ROOT = 'root';
 
 export interface User {
-  /** What `hashPassword` made of the password; null: none will do. */
+  /** The hash from `hashPassword`; null if the user cannot log in with a password. */
   readonly password: string | null;
   readonly roles: string[];
 }
 
-/** Stands for a user without its password. */
+/** A bearer token that authenticates a user. */
 export interface Token {
   readonly user: string;
   readonly hash: string;
-  /** In log time; null: it does not end. */
+  /** The expiry in log time; null if the token never expires. */
   readonly endsAt: number | null;
   readonly note: string;
-  /** It was given for a password and ends with it. Its client can get another one. */
+  /** The token was issued for a password and is revoked when that changes. Its client can log in again. */
   readonly isLogin?: true | undefined;
 }
 
@@ -50,24 +50,27 @@ const state = z.strictObject({
   ),
 });
 
-/** How it stands in a snapshot. */
+/** The access state as stored in a snapshot. */
 export type CapturedAccess = z.infer<typeof state>;
 
-/** Limits of what everybody keeps in memory and in the header of each snapshot. */
+/**
+ * The limit for each of users, roles and tokens, which every replica keeps in memory and in each snapshot's
+ * header.
+ */
 const MAX_NAMES = 10_000;
 
-/** Who may do what. Until it is turned on, everybody may do everything. */
+/** Role-based access control: users, roles and tokens. Until it is enabled, every request is allowed. */
 export class Access {
   #isOn = false;
-  /** Changes so far. */
+  /** The number of changes so far. */
   #revision = 0;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, PermissionText[]>();
   readonly #tokens = new Map<string, Token>();
-  /** What users and roles come to, kept until one of them changes. */
+  /** A cache of each user's effective rights, cleared when a user or role changes. */
   readonly #rights = new Map<string, Rights>();
 
-  /** Throws where it was not captured from one. */
+  /** Throws if `captured` is not a result of {@link capture}. */
   static restore(captured: unknown): Access {
     const access = new Access();
     const { isOn, revision, users, roles, tokens } = state.parse(captured);
@@ -79,7 +82,7 @@ export class Access {
     return access;
   }
 
-  /** Everything, in the order of the names. */
+  /** The whole state, sorted by name. */
   capture(): CapturedAccess {
     const sorted = <Value>(map: ReadonlyMap<string, Value>): [string, Value][] =>
       [...map].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -133,7 +136,10 @@ export class Access {
     this.#revision++;
   }
 
-  /** From level 5 on an expired login stays until its room is needed: etcd's clients go on renewing leases with it. */
+  /**
+   * From level 5 on, an expired login stays until its slot is needed: etcd's clients keep renewing leases
+   * with it.
+   */
   #dropExpired(now: number, level: number): void {
     this.#dropTokens(
       ({ endsAt, isLogin }) =>
@@ -145,14 +151,17 @@ export class Access {
     for (const [id, token] of this.#tokens) if (isOver(token)) this.#tokens.delete(id);
   }
 
-  /** Programs that log in for each call must not lock everybody out: the oldest login ends. */
+  /**
+   * Evicts the oldest login at the limit, so that a client that logs in for every call cannot lock out all
+   * users.
+   */
   #evictTokens(now: number, level: number): void {
     if (this.#tokens.size >= MAX_NAMES) this.#dropExpired(now, level);
     if (this.#tokens.size < MAX_NAMES) return;
     let oldest: { readonly id: string; readonly endsAt: number } | null = null;
     for (const [id, { isLogin, endsAt }] of this.#tokens) {
       if (isLogin !== true || endsAt === null) continue;
-      // By the id where they are as old: replicas hold them in different orders.
+      // Ties are broken by id, as the map's order differs between replicas.
       if (oldest === null || endsAt < oldest.endsAt || (endsAt === oldest.endsAt && id < oldest.id))
         oldest = { id, endsAt };
     }
@@ -194,7 +203,7 @@ export class Access {
       case 'set-role':
         return this.#setRole(change);
       case 'delete-role': {
-        // What clients of etcd declared to exist is taken back from all who have it.
+        // etcd's clients create the role root explicitly. Deleting it would revoke it from every user.
         if (change.name === ROOT && this.#isOn) this.#keepRoot(new Map());
         if (!this.#roles.delete(change.name))
           throw new Refused('role_not_found', `there is no role ${change.name} that could be deleted`);
@@ -256,7 +265,7 @@ export class Access {
     this.#roles.set(name, permissions);
   }
 
-  /** Without anybody who may change it, access could never be changed again. */
+  /** Requires a user with the role root; without one, access could never be changed again. */
   #keepRoot(users: ReadonlyMap<string, User>): void {
     for (const { roles } of users.values()) if (roles.includes(ROOT)) return;
     throw new Refused('root_required', `while access control is on, a user must have the role ${ROOT}`);

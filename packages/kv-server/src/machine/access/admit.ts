@@ -8,11 +8,12 @@ import { LOCKED_OUT, locksOut } from './last-root.ts';
 import { SENDER_LEVEL, type Sender } from './sender.ts';
 
 /*
- * What access control says to an entry that is being applied. Without a sender, an entry is the server's own, or the server has judged
- * it below `SENDER_LEVEL`. Sessions do not remember these refusals: the sequence number may belong to another user.
+ * Authorization of entries as they are applied. An entry without a sender is the server's own, or was
+ * authorized before it was proposed (below `SENDER_LEVEL`). Sessions do not remember these refusals: the
+ * sequence number may belong to another user.
  */
 
-/** The server did not know yet that access control is on. Asked again, it will look who asks. */
+/** The proposing server did not know yet that access control is on. It will authenticate a retry. */
 const UNCHECKED: Reply = refusal('busy', 'access control was turned on a moment ago; try again');
 
 /** The reply to a command of the entry at `index` that may not be carried out while access control is on; null if it may. */

@@ -3,9 +3,9 @@ import { z } from 'zod';
 
 import type { Permission } from './rights.ts';
 
-/** Of one user. */
+/** The most roles that one user can have. */
 export const MAX_ROLES = 1_000;
-/** Of one role. */
+/** The most permissions that one role can have. */
 export const MAX_PERMISSIONS = 10_000;
 
 const name = z.string().min(1).max(128);
@@ -19,14 +19,14 @@ export const permission = z.strictObject({
   write: z.boolean(),
 });
 
-/** `when`: what must be so; without it, either will do. */
+/** A precondition: the name must not exist (`new`) or must exist (`there`). Absent: create or update. */
 const when = z.enum(['new', 'there']).optional();
 
-/** A change of who may do what, as it stands in the log. It holds no password, but what `hashPassword` made of it. */
+/** A change of users, roles or tokens, as stored in the log. It holds only the hash of a password. */
 const change = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('enable') }),
   z.strictObject({ do: z.literal('disable') }),
-  /** What is left out stays; `password` null: none will do. */
+  /** Absent fields stay unchanged; a null `password` disables password login. */
   z.strictObject({
     do: z.literal('set-user'),
     name,
@@ -44,7 +44,7 @@ const change = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('delete-role'), name }),
   /** From level 4 on. These two change one item of a list, so that changes at the same time do not undo each other. */
   z.strictObject({ do: z.literal('set-user-role'), name, role: name, has: z.boolean() }),
-  /** Takes the place of the one for the same keys; one that allows nothing removes it. */
+  /** Replaces the permission for the same range; a permission that allows nothing removes it. */
   z.strictObject({ do: z.literal('set-permission'), name, permission }),
   /** `hash`: SHA-256 of its secret. `ttlMs`: in log time; null: it does not end. */
   z.strictObject({
@@ -54,11 +54,11 @@ const change = z.discriminatedUnion('do', [
     hash: z.string(),
     ttlMs: z.number().positive().nullable(),
     note: z.string().max(1_000),
-    /** From level 4 on, for a login: what is stored for the password that the user has shown. */
+    /** From level 4 on, for a login: the stored hash of the password that the user presented. */
     password: z.string().optional(),
   }),
   z.strictObject({ do: z.literal('delete-token'), id: name }),
-  /** For a user, as nobody else is to hear what was answered in it. */
+  /** Opens a session that belongs to a user, so that other users cannot read its remembered answers. */
   z.strictObject({ do: z.literal('open-session'), user: name }),
 ]);
 
@@ -98,7 +98,7 @@ export function isAccessCommand(entry: Uint8Array, start = 0): boolean {
   return entry[start] === ACCESS_OPERATION;
 }
 
-/** Why a change must not go into the log, where it would stop every replica; null if it may. */
+/** Why a change must not enter the log, where it would stop every replica; null if it is valid. */
 export function whyInvalid(wanted: AccessChange): string | null {
   const { error } = change.safeParse(wanted);
   return error === undefined ? null : inWords(error);
@@ -112,8 +112,8 @@ function inWords({ issues }: z.ZodError): string {
 }
 
 /**
- * Null where this release does not understand it. One that is only beyond a limit is understood and `refused`, as logs may hold such.
- * So replicas of all releases must draw these limits alike.
+ * Null if this release cannot parse the change. A change that only exceeds a limit is `refused`, as existing
+ * logs may contain such changes; all releases must therefore apply the same limits.
  */
 export function decodeAccess(command: Uint8Array): LoggedChange | { readonly refused: string } | null {
   const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);

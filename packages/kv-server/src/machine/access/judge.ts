@@ -8,8 +8,9 @@ import type { Rights } from './rights.ts';
 import type { Sender } from './sender.ts';
 
 /*
- * Whether a sender may do something. The server that takes a request asks, so that what is refused does not enter the log. Every
- * replica asks again when it applies the entry, and that answer counts: the state may have changed in between.
+ * Authorization. The server that receives a request checks it first, to keep denied requests out of the log.
+ * Every replica checks again when it applies the entry, and that result counts: rights may have changed in
+ * between.
  */
 
 /** The part of the replicated state that rights depend on. */
@@ -31,7 +32,7 @@ export function whyDenied(state: JudgedState, sender: Sender, command: CommandRe
   if ('code' in rights) return rights;
   const { session } = command;
   const owner = session === 0 ? undefined : state.ownerOf(session);
-  // The sender would take a sequence number of the owner, or hear the owner's answer.
+  // The sender could use up the owner's sequence numbers, or read the owner's answers.
   if (owner !== undefined && owner !== sender.user) return noSession(session, sender);
   const missing = missingFor(rights, command, state.leasedKeys);
   return missing === null
@@ -95,7 +96,7 @@ function rightsOf({ access, logTime }: JudgedState, { user, by, credential }: Se
   return access.rightsOf(user) ?? denial('unauthenticated', `there is no user ${user}`);
 }
 
-/** Names only what the sender has named itself. */
+/** Describes a missing right without revealing keys that the sender did not name. */
 function described(need: Need): string {
   if ('lease' in need) return `${need.right} all keys of lease ${need.lease}`;
   const { right, range } = need;

@@ -19,7 +19,7 @@ export function missingFor(rights: Rights, command: CommandReader, leases: Lease
   if (rights.isRoot) return null;
   // The most frequent command does without the generators.
   if (command.op === 'put' && rights.hasKey('write', command.key)) return null;
-  // The keys of a lease are looked at once, however often a transaction names it.
+  // A lease's keys are checked once, however often a transaction names the lease.
   const seen = new Set<string>();
   for (const need of needsOf(command)) {
     if ('range' in need) {
@@ -32,7 +32,9 @@ export function missingFor(rights: Rights, command: CommandReader, leases: Lease
   return null;
 }
 
-/** All that a command needs, whatever it would come to. What only needs a user who is known yields nothing. */
+/**
+ * The rights that a command needs, in all its branches. Yields nothing if any authenticated user may run it.
+ */
 function* needsOf(command: CommandReader): Generator<Need, void, undefined> {
   const { op } = command;
   switch (op) {
@@ -46,7 +48,7 @@ function* needsOf(command: CommandReader): Generator<Need, void, undefined> {
     case 'delete':
       return yield* needs(single(command.key), 'write');
     case 'cas':
-      // It tells the value where that is another one.
+      // A failed compare-and-set returns the current value.
       return yield* needs(single(command.key), 'read', 'write');
     case 'watch':
       return yield* needs(decodeWatch(command.body).range, 'read');
@@ -69,7 +71,7 @@ function* needsOfAction(action: Action): Generator<Need, void, undefined> {
       return yield* needs(action.range, 'read');
     case 'put':
       yield* writing(single(action.key), action.previous);
-      // Its keys end together, so who adds to them has a say in all.
+      // A lease's keys expire together, so attaching a key requires write access to all of them.
       if (action.lease !== 0) yield { right: 'write', lease: action.lease };
       return;
     case 'append':

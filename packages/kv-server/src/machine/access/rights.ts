@@ -11,7 +11,7 @@ export interface Permission {
   readonly write: boolean;
 }
 
-/** From a key up to another one, which is not among them; null: without end. Both have one character per byte. */
+/** A half-open key range; `to` is null if unbounded. Both strings have one character per byte. */
 interface Interval {
   readonly from: string;
   readonly to: string | null;
@@ -20,7 +20,7 @@ interface Interval {
 /** As bytes, or with one character per byte. */
 type Key = Uint8Array | string;
 
-/** What a user may do. Every replica asks for each write, so a check is a binary search. */
+/** A user's effective rights. Every replica checks every write, so a check is a binary search. */
 export class Rights {
   /** Whether everything is allowed. */
   readonly isRoot: boolean;
@@ -85,7 +85,9 @@ function lastFrom(intervals: readonly Interval[], key: Key): Interval | undefine
   return low === 0 ? undefined : intervals[low - 1];
 }
 
-/** Neighbours become one, as a range may need several permissions. A range that ends before it begins allows nothing. */
+/**
+ * Merges adjacent and overlapping intervals, as a range may span several permissions. Drops empty intervals.
+ */
 function merge(intervals: readonly Interval[]): readonly Interval[] {
   const merged: Interval[] = [];
   const filled = intervals.filter(({ from, to }) => to === null || from < to);

@@ -12,8 +12,9 @@ export interface Sender {
 }
 
 /**
- * The first byte of a record in a batch that changes nothing and gets no reply. It names the sender of the commands behind it, up to
- * the next such record: as JSON, or by nothing where they are the server's own. Servers alone write it.
+ * The first byte of a batch record that changes nothing and gets no reply. It names, as JSON, the sender of
+ * the commands up to the next such record; an empty body marks them as the server's own. Only servers write
+ * it.
  */
 const SENDER_OPERATION = 0xf6;
 const KINDS: ReadonlySet<unknown> = new Set<Sender['by']>(['password', 'token', 'certificate']);

@@ -1,9 +1,9 @@
 /**
- * What the replicated state can hold. A cluster is at the level that all of its members know: only then are the operations, settings
- * and parts of snapshots used that came with it.
- *
- * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single grants, logins, bounded lists of leases.
- * 5: succession, watches from the compacted revision, expired logins that still renew leases, overhead in the quota, a limit for answers.
+ * The newest feature level, comparable to etcd's cluster version. A cluster runs at the highest level that
+ * all members support, and uses a level's operations, settings and snapshot sections only from then on. Level
+ * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
+ * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
+ * that still renew leases, overhead in the quota, a limit for answers.
  */
 export const NEWEST_LEVEL = 5;
 
@@ -25,7 +25,7 @@ export function levelIn(entry: Uint8Array): number | null {
   return entry[0] === LEVEL_OPERATION && entry.length === 2 ? (entry[1] as number) : null;
 }
 
-/** An entry that this release does not understand. To pass over it would make this replica differ from the others. */
+/** An entry that this release does not understand. Skipping it would make this replica diverge. */
 export class UnreadableEntryError extends Error {
   override readonly name = 'UnreadableEntryError';
   readonly code = 'unreadable_entry';

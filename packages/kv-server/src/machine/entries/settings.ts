@@ -3,25 +3,28 @@ import { z } from 'zod';
 const whole = (minimum: number) => z.int().min(minimum);
 
 /**
- * What every replica must agree on to reach the same state. The settings are part of that state: a leader whose own
- * differ proposes them as a command, and they hold from that point of the log on.
+ * The settings that affect `apply`. They are replicated state: a leader configured differently proposes its
+ * own, which hold from that log position on.
  */
 const settingsSchema = z.strictObject({
   /** Bytes that a value may have, also after an append. */
   valueBytes: whole(1),
   /** A session that is not used for this long, in milliseconds of log time, ends. */
   sessionTtlMs: whole(1),
-  /** Beyond so many sessions, the one that was not used for longest ends. */
+  /** Beyond this many sessions, the least recently used one expires. */
   maxSessions: whole(1),
-  /** Answers that a session keeps for a client that did not say it has them. */
+  /** The most answers that a session keeps until its client acknowledges them. */
   maxSessionAnswers: whole(1),
   /** Bytes of values among these answers. */
   maxSessionAnswerBytes: whole(1),
-  /** What a key was before can be read for so long, in milliseconds of log time. From feature level 2 on, like what follows. */
+  /**
+   * How long old revisions stay readable, in milliseconds of log time. This field and the next two need
+   * feature level 2.
+   */
   historyMs: whole(0).optional(),
-  /** Less long if it would have more bytes. */
+  /** The size limit of the history; beyond it, the oldest revisions are compacted early. */
   historyBytes: whole(0).optional(),
-  /** Bytes of all keys and values; 0: as many as there are. */
+  /** The limit for the bytes of all keys and values; 0 means no limit. */
   quotaBytes: whole(0).optional(),
   /** Whether the quota also counts the overhead of keys and leases. From feature level 5 on, like what follows. */
   quotaCountsOverhead: z.boolean().optional(),
@@ -29,10 +32,10 @@ const settingsSchema = z.strictObject({
   maxAnswerMemoryBytes: whole(1).optional(),
 });
 
-/** Those of feature levels 2 and 5 may be left out. */
+/** The fields of feature levels 2 and 5 are optional. */
 export type Settings = Readonly<z.infer<typeof settingsSchema>>;
 
-/** What holds as long as the log says nothing else; replicas of all releases must agree on it. */
+/** The defaults for absent fields; all releases must agree on them. */
 export const INITIAL_HISTORY = { historyMs: 300_000, historyBytes: 16_777_216, quotaBytes: 0 } as const;
 
 /** The settings that replicas of a feature level know. */
@@ -45,8 +48,8 @@ export function settingsAt(level: number, settings: Settings): Settings {
 }
 
 /**
- * What holds before the first settings command of a log. Replicas of different releases replay the same logs, so
- * these numbers never change.
+ * The settings before a log's first settings command. Different releases replay the same logs, so these
+ * numbers never change.
  */
 export const INITIAL_SETTINGS: Settings = {
   valueBytes: 1_048_576,

@@ -1,10 +1,11 @@
 /**
- * Succession: the first entry of a cluster that `restore` or `recover` made of the data of another one. The old cluster may have given
- * out numbers that these data do not know of, and so may an earlier successor. Revisions, lease ids and session ids therefore go on
- * above a floor: the time of day in microseconds. No cluster uses a million numbers a second, so none of them has reached it.
+ * Succession: the first entry of a cluster that `restore` or `recover` created from another cluster's data.
+ * The old cluster, or an earlier successor, may have issued numbers that this data does not contain, and
+ * reusing them would break fencing. Revisions, lease ids and session ids therefore continue above a floor:
+ * the wall-clock time in microseconds. No cluster uses a million numbers a second, so none has reached it.
  */
 
-/** How far above the highest known number a successor goes on where the clock is behind that number. */
+/** The gap above the highest known number that a successor leaves if the clock is behind that number. */
 export const BLIND_MARGIN = 1_000_000_000;
 
 /** The warning of `restore` and `recover` where numbers go on above the clock. */
@@ -31,7 +32,7 @@ export function floorAt(wallMs: number): number {
   return Math.max(0, Math.floor(wallMs)) * 1_000;
 }
 
-/** Where numbers go on in data whose highest number is `highest`. */
+/** The floor to use for data whose highest number is `highest`. */
 export function floorAbove(highest: number, wanted: number): number {
   return wanted > highest ? wanted : highest + BLIND_MARGIN;
 }

@@ -3,11 +3,12 @@ import { decodeTrace, TRACE_BYTES, type TraceContext } from '@seaworthy/client/w
 import { isBatch } from './batch.ts';
 
 /**
- * The first byte of a command that changes nothing and gets no reply. It comes first in a batch, and says where its commands
- * belong in traces, so that every node can record what it does for them. From feature level 3 on.
+ * The first byte of a command that changes nothing and gets no reply. It comes first in a batch and carries
+ * the trace contexts of the batch's commands, so that every node can record spans for them. From feature
+ * level 3 on.
  */
 const TRACES_OPERATION = 0xf4;
-/** Of the first command of a batch. */
+/** The offset of a batch's first command. */
 const FIRST_COMMAND = 5;
 
 export function encodeTraces(contexts: readonly Uint8Array[]): Uint8Array {
@@ -19,7 +20,7 @@ export function isTraces(entry: Uint8Array, start: number): boolean {
   return entry[start] === TRACES_OPERATION;
 }
 
-/** Where the commands of an entry belong, as far as anybody records them. */
+/** The trace contexts of an entry's traced commands. */
 export function tracesIn(entry: Uint8Array): readonly TraceContext[] {
   if (!isBatch(entry) || !isTraces(entry, FIRST_COMMAND)) return [];
   const length = new DataView(entry.buffer, entry.byteOffset).getUint32(1, true);

@@ -1,13 +1,16 @@
 import type { CapturedChanges, RecordLocation } from './record-pages.ts';
 
-/** Entries are kept in pieces of so many, so that the oldest can be given back and none takes long to grow. */
+/** Entries per piece. Pieces let the oldest entries be freed, and avoid copying on growth. */
 const PIECE_SHIFT = 10;
 const PIECE = 2 ** PIECE_SHIFT;
 const WORDS = 3;
 const LOCATION = 0;
 const PREVIOUS = 1;
 const BYTES = 2;
-/** What an entry counts besides the bytes before it. Replicas of all releases must count alike, so this never changes. */
+/**
+ * An entry's cost besides the bytes of the previous version. All releases must count alike, so this never
+ * changes.
+ */
 const ENTRY_COST = 24;
 
 interface Piece {
@@ -16,9 +19,9 @@ interface Piece {
 }
 
 /**
- * The changes of keys in their order: for each its revision, where its record is, the location plus one of the record before it (0:
- * there was none), how many bytes that has of key and value (0 where the key did not exist), and whether the key was deleted.
- * Positions grow for ever.
+ * The change log behind history and watches. Each entry holds its revision, its record's location, the
+ * previous record's location plus one (0: none), the key and value bytes of the previous record (0 if the key
+ * did not exist), and whether it is a deletion. Positions only grow.
  */
 export class Journal {
   #pieces: Piece[] = [];
@@ -29,7 +32,7 @@ export class Journal {
   #end = 0;
   #cost = 0;
 
-  /** What all entries from {@link horizon} on count together, in bytes. */
+  /** The total cost of the entries from {@link horizon} on, in bytes. */
   get cost(): number {
     return this.#cost;
   }
@@ -39,7 +42,7 @@ export class Journal {
     return this.#start;
   }
 
-  /** The position of the oldest entry that anybody may ask for. */
+  /** The position of the oldest entry that is not compacted. */
   get horizon(): number {
     return this.#horizon;
   }
@@ -103,7 +106,7 @@ export class Journal {
     this.#pieceAt(position).words[this.#slotOf(position) * WORDS + PREVIOUS] = previous;
   }
 
-  /** Nobody may ask for the oldest entry any more. Returns its revision. */
+  /** Moves the horizon past its oldest entry, and returns that entry's revision. */
   pass(): number {
     const position = this.#horizon++;
     this.#cost -= ENTRY_COST + this.bytesAt(position);
@@ -149,7 +152,7 @@ export class Journal {
     return this.#pieces[(position - this.#base) >>> PIECE_SHIFT] as Piece;
   }
 
-  /** The place of an entry in its piece. */
+  /** The index of an entry in its piece. */
   #slotOf(position: number): number {
     return (position - this.#base) & (PIECE - 1);
   }

@@ -5,14 +5,14 @@ import type { RecordLocation, RecordPages } from './record-pages.ts';
 
 const LISTED_AT_ONCE = 16_384;
 
-/** Where the newest record of each key is: to be found by the key at once, and, for those who ask, in the order of the keys. */
+/** Locates each key's newest record: by hash for single keys, and through a lazily built order for ranges. */
 export class KeyDirectory {
   readonly #records: RecordPages;
   readonly #index: KeyIndex;
   #order: KeyOrder | null = null;
-  /** Keys that came while the others are put in order; null at any other time. */
+  /** Keys added while the order is being built; null at any other time. */
   #late: KeyNumber[] | null = null;
-  /** What is left to do until the keys are in order, where that has begun. */
+  /** The incremental sort in progress, if any. */
   #work: Generator<void, KeyOrder, undefined> | null = null;
 
   constructor(secret: HashSecret, records: RecordPages) {
@@ -33,7 +33,7 @@ export class KeyDirectory {
     return this.#index.hashOf(key, length);
   }
 
-  /** The number of a key, by which it is known for as long as it is there. */
+  /** The number of a key, which is stable until the key is removed. */
   find(hash: number, key: Uint8Array, length: number = key.length): KeyNumber | undefined {
     return this.#index.find(hash, key, length);
   }
@@ -60,7 +60,7 @@ export class KeyDirectory {
     return number;
   }
 
-  /** Whether keys are being put in order. Until that is done, only those may go that came last. */
+  /** Whether the order is being built. Until it is done, only the most recently added key may be removed. */
   get isOrdering(): boolean {
     return this.#late !== null;
   }
@@ -92,7 +92,7 @@ export class KeyDirectory {
     return true;
   }
 
-  /** The order is to be made again. */
+  /** Discards the order, so that it is built again. */
   dropOrder(): void {
     this.#order = null;
   }

@@ -1,4 +1,4 @@
-/** 64 bits that nobody outside of this process knows. */
+/** A 64-bit hash key that never leaves this process. */
 export type HashSecret = readonly [low: number, high: number];
 
 /** There is one round for each word, and these at the end. */
@@ -6,8 +6,9 @@ const FINAL_ROUNDS = 3;
 const BITS_PER_BYTE = 8;
 
 /**
- * HalfSipHash-1-3 of the first `length` bytes, in 32 bits (Aumasson and Bernstein, "SipHash: a fast short-input PRF", 2012,
- * and its reference implementation). Who does not know `secret` cannot choose keys that collide.
+ * HalfSipHash-1-3 of the first `length` bytes, in 32 bits (Aumasson and Bernstein, "SipHash: a fast
+ * short-input PRF", 2012, and its reference implementation). Prevents hash flooding: without `secret`, a
+ * client cannot choose keys that collide.
  */
 export function keyHash(bytes: Uint8Array, length: number, secret: HashSecret): number {
   const { 0: low, 1: high } = secret;

@@ -1,6 +1,6 @@
 import { keyHash, type HashSecret } from './key-hash.ts';
 
-/** Each grows by itself, so that no growth takes long. */
+/** The index is sharded into tables that grow separately, so that no rehash takes long. */
 const TABLES = 256;
 const TABLE_SHIFT = 24;
 const MIN_SLOTS = 4;
@@ -20,12 +20,12 @@ interface Table {
 /** Whether the key of the record at `location` is the first `length` bytes of `key`. */
 export type IsKeyAt = (location: number, key: Uint8Array, length: number) => boolean;
 
-/** What a key is called for as long as it is there, wherever its record moves. */
+/** The id of a key, stable while the key is indexed, even if its record moves. */
 export type KeyNumber = number;
 
 /**
- * Where the record of each key is: hash tables with linear probing. A `Map` would need a string for each key, all of which
- * the garbage collector looks at while everything waits; these are a few arrays of numbers.
+ * Maps keys to record locations, in hash tables with linear probing. A `Map` would need a string per key, all
+ * of which the garbage collector traces during its pauses; these tables are a few typed arrays.
  */
 export class KeyIndex {
   readonly #secret: HashSecret;
@@ -56,7 +56,7 @@ export class KeyIndex {
     return this.#tables.reduce((sum, { slots }) => sum + slots.byteLength, locations);
   }
 
-  /** The numbers of the keys that are there when the first is asked for. None of them may go before the last. */
+  /** The numbers of the keys present when iteration starts. No key may be removed until it ends. */
   *all(): Generator<KeyNumber, void, undefined> {
     // A `Set` holds no more than 2^24 items.
     const isUnused = new Uint8Array(this.#numbers);
@@ -64,7 +64,7 @@ export class KeyIndex {
     for (let number = 0; number < isUnused.length; number++) if (isUnused[number] === 0) yield number;
   }
 
-  /** What all else wants to be told about a key: the first `length` bytes of `key`. */
+  /** The hash of the first `length` bytes of `key`, which the other methods take. */
   hashOf(key: Uint8Array, length: number = key.length): number {
     return keyHash(key, length, this.#secret);
   }
@@ -146,7 +146,10 @@ function grow(table: Table): void {
   table.slots = slots;
 }
 
-/** Empties a slot, and moves up what would not be found any more behind it (Knuth, vol. 3, 6.4, algorithm R). */
+/**
+ * Backward-shift deletion: empties a slot and moves up the entries that probing would otherwise miss (Knuth,
+ * vol. 3, 6.4, algorithm R).
+ */
 function closeGap(slots: Uint32Array, gap: number): void {
   const mask = slots.length - 1;
   for (let slot = nextSlot(slots, gap); slots[slot + 1] !== 0; slot = nextSlot(slots, slot)) {

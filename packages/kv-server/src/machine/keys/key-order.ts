@@ -3,9 +3,9 @@ import { sortInPieces } from './sort-in-pieces.ts';
 
 /** A block is cut in two when it has more. */
 const MAX_BLOCK = 512;
-/** Of a new order, so that there is room in each. */
+/** The initial fill of a block, which leaves space for insertions. */
 const FIRST_BLOCK = 384;
-/** Keys that are taken in, in one piece of the work. */
+/** Late keys inserted between two yields. */
 const PIECE = 256;
 
 interface Block {
@@ -38,11 +38,10 @@ export interface KeyComparer {
 }
 
 /**
- * The numbers of all keys, in the order of the keys: a list of blocks. It is made when somebody asks for a range for the first time,
- * so that whoever reads and writes single keys pays nothing for it.
- *
- * Deleted keys stay in the order while history needs them. A range passes over whole blocks of them, so that a queue costs no more
- * to read for the many keys that have gone through it.
+ * The sorted index: all key numbers in key order, as a list of blocks. It is built on the first range
+ * request, so that workloads of single keys do not pay for it. Deleted keys stay as tombstones while history
+ * needs them. A scan skips whole blocks of tombstones, so that a queue does not get slower to read with the
+ * keys that have passed through it.
  */
 export class KeyOrder {
   readonly #comparer: KeyComparer;
@@ -53,8 +52,8 @@ export class KeyOrder {
   }
 
   /**
-   * Puts all keys in order, and yields wherever a piece of the work is done. Keys may come meanwhile, and must be in `late`; none
-   * may go.
+   * Sorts all keys incrementally, yielding after each piece. Keys added meanwhile must be in `late`; none may
+   * be removed.
    */
   static *of(
     numbers: Float64Array,
@@ -84,7 +83,7 @@ export class KeyOrder {
     const { compare } = this.#comparer;
     const at = this.#search((other) => compare(other, number) < 0);
     if (at.block === this.#blocks.length) {
-      // Behind all others, which the last block has room for more often than not.
+      // The key sorts last; the last block usually has space for it.
       if (at.block === 0) this.#blocks.push(newBlock());
       else at.block--;
       at.slot = (this.#blocks[at.block] as Block).length;
@@ -193,7 +192,7 @@ export class KeyOrder {
     return block.lastDeletedAt > revision ? block.deletedAt : null;
   }
 
-  /** The place of the first key that does not come before what is looked for; behind all blocks if there is none. */
+  /** The position of the first key for which `isBefore` is false; past the last block if there is none. */
   #search(isBefore: (number: KeyNumber) => boolean): { block: number; slot: number } {
     let low = 0;
     let high = this.#blocks.length;

@@ -23,11 +23,10 @@ import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from
 const NOTHING = new Uint8Array(0);
 
 /**
- * Keys, values and revisions as etcd has them: every change raises the store's revision by one, and so does a transaction of many;
- * a key remembers the revision at which it came to be, that of its last change, and how many changes there were in between. What a
- * key was before can be read until it is forgotten.
- *
- * A value that was handed out is a view of memory that is never altered.
+ * A multi-version (MVCC) store with etcd's data model. Every change, or transaction of many, raises the
+ * store's revision by one. A key has the revision of its creation, that of its last change, and a version
+ * that counts its changes. Old versions can be read until they are compacted. A returned value is a view of
+ * memory that is never modified.
  */
 export class KeyValueStore {
   #revision: number;
@@ -42,25 +41,30 @@ export class KeyValueStore {
   #liveBytes = 0;
   /** Bytes of the keys and values that the revision under way has written. */
   #writtenBytes = 0;
-  /** What takes back the changes of the transaction that is under way, in their order. */
+  /** The undo log of the open transaction; null outside one. */
   #undo: (() => void)[] | null = null;
   readonly #records: RecordPages;
   /** The keys that exist, and those that were deleted as long as that is remembered. */
   readonly keys: KeyDirectory;
   readonly #journal = new Journal();
   readonly #leases: LeasedKeys;
-  /** More bytes of keys and values are refused; 0: none are. */
+  /** The limit for the bytes of keys and values; 0 means no limit. */
   quotaBytes = 0;
   /** Whether the quota also counts the overhead of keys and leases. */
   quotaCountsOverhead = false;
-  /** What a reader on this replica still needs stays in memory from this revision on, though nobody else can ask for it. */
+  /**
+   * Keeps history from this revision on in memory for a reader on this replica, even after it is compacted.
+   */
   heldFrom = Infinity;
   /** Called, between transactions, while the changes up to a revision can be read for the last time. */
   onForget: (revision: number) => void = () => undefined;
-  /** What the newest change that needs room asked for in vain; 0 if it found some. Only for showing it, and no part of the state. */
+  /**
+   * The bytes that the last growing change needed, if the quota refused it; else 0. For status only, not
+   * replicated state.
+   */
   #lackingBytes = 0;
 
-  /** `secret` is the process's own, and nothing that can be seen depends on it. */
+  /** `secret` is local to the process; no observable result depends on it. */
   constructor(
     secret: HashSecret,
     revision = 0,
@@ -130,7 +134,7 @@ export class KeyValueStore {
     return this.quotaBytes > 0 && this.quotaUsedBytes + Math.max(1, this.#lackingBytes) > this.quotaBytes;
   }
 
-  /** What is kept of the past, in bytes. All replicas count alike. */
+  /** The size of the history in bytes. All replicas count alike. */
   get historyBytes(): number {
     return this.#journal.cost;
   }
@@ -160,7 +164,7 @@ export class KeyValueStore {
     };
   }
 
-  /** What was at `since` and later can be read from now on. */
+  /** Starts keeping history, from revision `since` on. */
   keepHistory(since: number = this.#revision): void {
     this.#keepsHistory = true;
     this.#since = since;
@@ -181,7 +185,7 @@ export class KeyValueStore {
     return true;
   }
 
-  /** Makes a change again as it was captured, after all before it. Says whether it can have been so. */
+  /** Replays a captured change, in order. Returns false if it cannot follow from the previous state. */
   replay(record: KeyRecord): boolean {
     const key = keyOf(record);
     const hash = this.keys.hashOf(key);
@@ -246,13 +250,13 @@ export class KeyValueStore {
     return { changed: false, reason: 'mismatch', current: kept };
   }
 
-  /** What is changed from here on has one revision, and counts only after {@link commit}. */
+  /** Begins a transaction. Its changes share one revision and take effect at {@link commit}. */
   begin(): void {
     this.#undo = [];
     this.#writtenBytes = 0;
   }
 
-  /** Adds what takes back something else that the transaction did. */
+  /** Registers the undo of a change that the transaction made outside the store. */
   onUndo(undo: () => void): void {
     this.#undo?.push(undo);
   }
@@ -271,7 +275,7 @@ export class KeyValueStore {
     for (const each of undo.reverse()) each();
   }
 
-  /** Nobody can read any more what was before `revision`. */
+  /** Makes the revisions before `revision` unreadable. */
   forgetBefore(revision: number): void {
     this.onForget(revision);
     const journal = this.#journal;
@@ -330,12 +334,12 @@ export class KeyValueStore {
     return { key: page.keyAt(offset), value, createRevision, modRevision, version, lease };
   }
 
-  /** The same, written down with others. */
+  /** Like {@link itemAt}, but appends the item to an encoded list. */
   addTo(items: ItemList, location: RecordLocation, withValue: boolean): void {
     this.#records.pageAt(location).addTo(items, offsetOf(location), withValue);
   }
 
-  /** Below 0 if that of the key at `location` is less than the operand. */
+  /** Compares one field of the key at `location` with the operand; negative if the field is less. */
   compareAt(location: RecordLocation, { aspect, operand }: Comparison): number {
     const page = this.#records.pageAt(location);
     const offset = offsetOf(location);
@@ -424,7 +428,7 @@ export class KeyValueStore {
     if (this.#undo !== null) this.#noteUndo(hash, number, 0);
   }
 
-  /** Puts a record in the place of the one that a key has. */
+  /** Replaces a key's current record. */
   #replace(
     hash: number,
     number: KeyNumber,
@@ -443,7 +447,7 @@ export class KeyValueStore {
     page.end(offset, modRevision);
     const location = records.add(history, keyLength, pieces, this.#keepsHistory ? before + 1 : 0);
     this.keys.move(number, location, version === 0 || !wasThere);
-    // Much the same as to count both, which would cost a put some per cent more.
+    // Equivalent to calling `#count` for both records, which would slow a put by a few percent.
     this.#size += (version > 0 ? 1 : 0) - (wasThere ? 1 : 0);
     this.#liveBytes += (version > 0 ? lengthOf(pieces) : 0) - bytesBefore;
     if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.keyAt(offset));
@@ -471,7 +475,7 @@ export class KeyValueStore {
     });
   }
 
-  /** Counts a record from now on, or, with `times` -1, no more. One that says that there is no key counts nothing. */
+  /** Adds a record to the totals, or with `times` -1 removes it. A tombstone counts nothing. */
   #count(location: RecordLocation, times: 1 | -1): void {
     const page = this.#records.pageAt(location);
     const offset = offsetOf(location);
@@ -494,7 +498,7 @@ export class KeyValueStore {
     this.#records.release(location);
   }
 
-  /** Gives back what nobody can ask for any more, a little at a time. */
+  /** Incrementally frees the memory of compacted history. */
   #tidy(changes: number): void {
     if (this.#journal.start < this.#journal.horizon) this.#forgetSome(changes);
     const forgotten = this.#keepsHistory ? this.#forgotten : this.#revision;

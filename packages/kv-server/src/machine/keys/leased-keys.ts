@@ -1,4 +1,4 @@
-/** Hears which keys end with which lease. */
+/** Tracks which keys are attached to which lease. */
 export interface LeasedKeys {
   /** The memory that the leases and their copies of keys take, as all replicas count it. */
   readonly overheadBytes: number;

@@ -70,7 +70,7 @@ function followMove(
     keys.move(keys.find(keys.hashOf(key), key) as KeyNumber, to);
     return;
   }
-  // The change that ended it knows it as what was before.
+  // The change that ended the record refers to it as its previous version.
   let at = journal.find(ended);
   while (journal.previousAt(at) !== from + 1) at++;
   journal.setPrevious(at, to + 1);

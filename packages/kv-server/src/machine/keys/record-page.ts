@@ -1,6 +1,6 @@
 import type { ItemList } from '@seaworthy/client/wire';
 
-/** When a key came to be and was changed; see `KeyState`. */
+/** A key's revisions, version and lease; see `KeyState`. */
 export interface KeyHistory {
   readonly createRevision: number;
   readonly modRevision: number;
@@ -50,7 +50,7 @@ const VERSION = 4;
 const PREVIOUS = 5;
 const KEY_LENGTH = 12;
 const VALUE_LENGTH = 13;
-/** In the place of the revision that ended a record: it never counted. */
+/** The end revision of a record that was rolled back. */
 const NEVER = -1;
 
 /** The bytes that a record takes. */
@@ -59,11 +59,12 @@ export function recordBytes(keyLength: number, valueLength: number): number {
 }
 
 /**
- * Memory that records are appended to. Nothing in it is altered afterwards but what ended a record and what it took the place of:
- * whoever holds a view of a value, or a page as it was, goes on seeing the same. Only memory that nobody has seen is used again.
+ * An append-only page of records. Only a record's end revision and its link to the previous record change
+ * later, so a view of a value or a captured page stays valid. A page's memory is reused only if no view of it
+ * was handed out.
  */
 export class RecordPage {
-  /** To ask the bytes for it would cost as much as a view. */
+  /** Cached, as reading `#bytes.buffer` would cost as much as creating a view. */
   readonly #memory: ArrayBuffer;
   readonly #bytes: Uint8Array;
   readonly #numbers: Float64Array;
@@ -91,7 +92,7 @@ export class RecordPage {
     return this.#filled;
   }
 
-  /** Bytes of the records that somebody may still read. */
+  /** Bytes of the records that are still reachable. */
   get needed(): number {
     return this.#needed;
   }
@@ -106,18 +107,18 @@ export class RecordPage {
     return this.#oldest;
   }
 
-  /** Somebody keeps the page, and may read it after it was dropped. */
+  /** Marks the page as referenced from outside, so that its memory is not reused after it is dropped. */
   lend(): this {
     this.#isLent = true;
     return this;
   }
 
-  /** Its memory, for another page; null if somebody may still look at it. */
+  /** The page's memory for reuse; null if a view or a capture may still refer to it. */
   giveUp(): ArrayBuffer | null {
     return this.#isLent ? null : this.#memory;
   }
 
-  /** Appends a record, for which there must be room. `pieces` are the key and the value, cut anywhere. Returns its place. */
+  /** Appends a record, which must fit. `pieces` concatenate to the key and the value. Returns its offset. */
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): number {
     const offset = this.#filled;
     let end = offset + HEADER_BYTES;
@@ -145,7 +146,7 @@ export class RecordPage {
     return offset;
   }
 
-  /** Appends a copy of a record of another page, for which there must be room. Returns its place. */
+  /** Appends a copy of a record of another page, which must fit. Returns its offset. */
   copy(from: RecordPage, offset: number): number {
     const copied = this.#filled;
     const bytes = from.bytesAt(offset);
@@ -166,7 +167,7 @@ export class RecordPage {
     this.end(offset, NEVER);
   }
 
-  /** Says that nobody reads so many bytes of records any more. */
+  /** Marks `bytes` of records as garbage. */
   release(bytes: number): void {
     this.#needed -= bytes;
   }
@@ -191,7 +192,7 @@ export class RecordPage {
     return this.#numbers[(offset >> 3) + LEASE] as number;
   }
 
-  /** The location, plus one, of what the record at `offset` took the place of; 0 for none. */
+  /** The location, plus one, of the previous version of the record at `offset`; 0 for none. */
   previousAt(offset: number): number {
     return this.#numbers[(offset >> 3) + PREVIOUS] as number;
   }
@@ -266,7 +267,10 @@ export class RecordPage {
     return this.#view(offset + HEADER_BYTES, this.contentBytesAt(offset));
   }
 
-  /** The place of the first record from `offset` on that is, or was after `since`, current; `end` if there is none before that. */
+  /**
+   * The offset of the first record from `offset` on that is current, or was after `since`; `end` if there is
+   * none.
+   */
   nextAfter(since: number, offset: number, end: number): number {
     let next = offset;
     while (next < end) {

@@ -1,7 +1,7 @@
 import { lengthOf } from '../bytes.ts';
 import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-page.ts';
 
-/** Where a record is: the number of its page, and its place there, in one number. It may have more than 32 bits. */
+/** A record's page number and offset, packed into one number. It may have more than 32 bits. */
 export type RecordLocation = number;
 
 /** Where changes are, in their order. */
@@ -13,7 +13,7 @@ type OnMoved = (from: RecordLocation, to: RecordLocation) => void;
 const MIN_PAGE_BYTES = 16_384;
 /** Memory in larger pieces comes from the kernel, page by page, whenever one is needed, which would make each put dearer. */
 const MAX_PAGE_BYTES = 65_536;
-/** So many bits of a location are the place on its page. */
+/** The bits of a location that hold the offset. */
 const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
 const OFFSET_MASK = 2 ** OFFSET_BITS - 1;
 /** A record that would take more than this part of a page gets one to itself, lest the end of another be wasted. */
@@ -27,17 +27,19 @@ const SEARCHED = 2_048;
 const MAX_IDLE_PAGES = 16;
 
 /**
- * The records of a store in few large pieces of memory. An object for each of a million records would cost more than what
- * it holds, and hold up everything whenever the garbage collector looks at it.
- *
- * Records are only appended. One that is needed no more stays where it is until the rest of its page was moved away. So a
- * capture, which is no more than a list of pages and how far they were filled, still finds all that was needed.
+ * A log-structured arena for a store's records. An object for each of a million records would cost more than
+ * its contents, and lengthen garbage collection pauses. Records are only appended. A dead record stays in
+ * place until the live ones of its page are copied away. So a capture is only a list of pages and their fill
+ * levels, and still finds every record that was live.
  */
 export class RecordPages {
   /** By their numbers. */
   readonly #pages: (RecordPage | null)[] = [];
   readonly #unusedNumbers: number[] = [];
-  /** Pages live long enough to grow old, and V8 marks its whole heap whenever some dozens of megabytes of them are garbage. */
+  /**
+   * A pool of free pages. Pages reach the old generation, and V8 marks its whole heap whenever a few dozen
+   * megabytes of them are garbage.
+   */
   readonly #idle: ArrayBuffer[] = [];
   /** The number of the page that is being filled. */
   #open: number | null = null;
@@ -47,7 +49,7 @@ export class RecordPages {
   #needed = 0;
   readonly #spareBytes: number;
 
-  /** Up to `spareBytes` may be taken by what is needed no more, however little else there is. */
+  /** `spareBytes` of garbage are tolerated however small the store is. */
   constructor(spareBytes: number = SPARE_BYTES) {
     this.#spareBytes = spareBytes;
   }
@@ -68,7 +70,7 @@ export class RecordPages {
     return locationOf(number, this.pageOf(number).add(history, keyLength, pieces, previous));
   }
 
-  /** Says that nobody needs a record any more, which has so many `bytes`. It must have ended. */
+  /** Marks a record of `bytes` as garbage. The record must have ended. */
   release(location: RecordLocation, bytes: number = this.pageAt(location).bytesAt(offsetOf(location))): void {
     const number = numberOf(location);
     const page = this.pageOf(number);
@@ -77,7 +79,7 @@ export class RecordPages {
     if (page.needed === 0 && number !== this.#open) this.#drop(number);
   }
 
-  /** The page that a record is on. Its place there is {@link offsetOf} its location. */
+  /** The page of a record. The record's offset in it is {@link offsetOf} its location. */
   pageAt(location: RecordLocation): RecordPage {
     return this.pageOf(numberOf(location));
   }
@@ -124,14 +126,14 @@ export class RecordPages {
     return new CapturedRecords(pages, since, changes);
   }
 
-  /** Whether too much of the memory is taken by what is needed no more. */
+  /** Whether garbage takes enough memory to make compaction worthwhile. */
   get isWasteful(): boolean {
     return this.#held > this.#needed * MAX_HELD_SHARE + this.#spareBytes;
   }
 
   /**
-   * Moves the records of the page of which least is needed to the end of others, and calls `onMoved` for each; they can be found where they were until all are moved. Records that were made after `since` stay where they
-   * are.
+   * Copies the live records of the emptiest page to the open one and calls `onMoved` for each. The old
+   * locations stay valid until all are moved. Pages with records newer than `since` are left alone.
    */
   compact(since: number, onMoved: OnMoved): void {
     const number = this.#emptiest(since);
@@ -185,8 +187,8 @@ export class RecordPages {
   }
 
   /**
-   * The page, but for the one that is being filled and those with anything younger than `since`, of which least is needed: among so many
-   * that the search does not take long.
+   * The page with the smallest live share, except the open page and pages with records newer than `since`.
+   * Searches at most `SEARCHED` pages.
    */
   #emptiest(since: number): number | null {
     let emptiest: number | null = null;
@@ -240,13 +242,13 @@ export class CapturedRecords {
     return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
   }
 
-  /** The page that one of them is on. Its place there is {@link offsetOf} its location. */
+  /** The page of a captured record. The record's offset in it is {@link offsetOf} its location. */
   pageAt(location: RecordLocation): RecordPage {
     return (this.#pages[numberOf(location)] as { readonly page: RecordPage }).page;
   }
 }
 
-/** The places of those records below `filled` that are, or were after `since`, current. */
+/** The offsets of the records below `filled` that are current, or were after `since`. */
 function* offsetsAfter(page: RecordPage, since: number, filled: number): Generator<number, void, undefined> {
   let offset = page.nextAfter(since, 0, filled);
   while (offset < filled) {
@@ -263,7 +265,7 @@ function numberOf(location: RecordLocation): number {
   return Math.floor(location / (OFFSET_MASK + 1));
 }
 
-/** The place of a record on its page. */
+/** The offset of a record in its page. */
 export function offsetOf(location: RecordLocation): number {
   return (location & OFFSET_MASK) * ALIGNMENT;
 }

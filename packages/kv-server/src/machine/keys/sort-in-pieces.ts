@@ -1,7 +1,7 @@
-/** So many are sorted before others have their turn, in a millisecond or two. */
+/** Items sorted between two yields: a millisecond or two of work. */
 const PIECE = 2_048;
 
-/** Sorts `items`, and yields wherever a piece of the work is done. Returns them in order. */
+/** An incremental merge sort that yields after each piece, so that it does not block the event loop. */
 export function* sortInPieces(
   items: Float64Array,
   compare: (a: number, b: number) => number,

@@ -4,9 +4,9 @@ interface Entry<Item> {
   index: number;
 }
 
-/** When each of many things is due, so that those that are can be found without a look at all others. */
+/** A priority queue by deadline, with update and removal. */
 export class Deadlines<Item> {
-  /** A binary heap: no entry is earlier than the one at half its place. */
+  /** A binary min-heap. */
   readonly #heap: Entry<Item>[] = [];
   readonly #entries = new Map<Item, Entry<Item>>();
 
@@ -14,7 +14,7 @@ export class Deadlines<Item> {
     return this.#heap[0]?.at ?? Infinity;
   }
 
-  /** One of those that are due earliest. */
+  /** An item with the earliest deadline. */
   get first(): Item | undefined {
     return this.#heap[0]?.item;
   }

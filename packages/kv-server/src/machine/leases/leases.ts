@@ -4,25 +4,26 @@ import type { LeasedKeys } from '../keys/leased-keys.ts';
 import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
 import { Deadlines } from './deadlines.ts';
 
-/** Leases that end with one entry of the log. Replicas of all releases must agree on it, so it never changes. */
+/** The most leases that one log entry expires. All releases must agree on it, so it never changes. */
 export const MAX_OVER = 1_000;
 /** From feature level 5 on, no further lease ends with that entry once so many keys have. */
 export const MAX_OVER_KEYS = 10_000;
 
-/** Ended leases whose aliases are still known: what the history of keys tells names them. */
+/** How many aliases of ended leases are kept, as old versions of keys still refer to those leases. */
 const MAX_ENDED_ALIASES = 10_000;
 
-/** Keys that end together, unless somebody says in time that they are still wanted. */
+/** A set of keys that are deleted together unless a client renews the lease in time. */
 export interface Lease {
   readonly id: number;
   readonly ttlMs: number;
-  /** What others know it by; null where it has only its id. */
+  /** The id that external clients use for the lease; null if it has only its own id. */
   readonly alias: Uint8Array | null;
-  /** The log time at which it ends; null where it was renewed at a time that nobody knows, until the next one is known. */
+  /** The expiry in log time. Null after a renewal without a timestamp, until the next timestamped entry. */
   endsAt: number | null;
   /**
-   * It was granted by the cluster from whose data this one was made. Its owner may have done things under it that these data lack, so
-   * it cannot be renewed or get more keys. It lasts its time once more, as an owner that has not noticed yet still counts on it.
+   * The lease was granted by the cluster that this one was restored or recovered from. Its holder may have
+   * made writes that this data lacks, so it cannot be renewed or get more keys. It lasts one more TTL, as a
+   * holder that has not noticed yet still relies on it.
    */
   isInherited: boolean;
   /** One character per byte. */
@@ -37,9 +38,9 @@ export class Leases implements LeasedKeys {
   readonly #ends = new Deadlines<Lease>();
   /** Leases that are over and wait to be ended, the lowest id first. Sorting them for each entry would take quadratic time. */
   readonly #overdue = new Deadlines<Lease>();
-  /** Renewed at a time that nobody knows. */
+  /** Leases renewed by an entry without a timestamp. */
   readonly #untimed = new Set<Lease>();
-  /** Only for showing them, and no part of the state: other replicas may know more of them, or fewer. */
+  /** For display only, not replicated state: other replicas may know more or fewer. */
   readonly #endedAliases = new Map<number, Uint8Array>();
   #keysOverhead = 0;
 
@@ -55,7 +56,7 @@ export class Leases implements LeasedKeys {
     return this.#chosen;
   }
 
-  /** When something is to be seen to next, in log time: at once where a time is not known. */
+  /** The log time at which {@link advance} next has work; 0 if a lease is overdue or lacks a timestamp. */
   get dueAt(): number {
     return this.#untimed.size > 0 || this.#overdue.first !== undefined ? 0 : this.#ends.earliest;
   }
@@ -75,7 +76,7 @@ export class Leases implements LeasedKeys {
     return this.#chosen + 1;
   }
 
-  /** What others know a lease by, also for a while after its end; null where it has only its id. */
+  /** A lease's alias, also for a while after it has ended; null if it has none. */
   aliasOf(id: number): Uint8Array | null {
     return this.#byId.get(id)?.alias ?? this.#endedAliases.get(id) ?? null;
   }
@@ -115,7 +116,7 @@ export class Leases implements LeasedKeys {
     }
   }
 
-  /** Ends a lease. Its keys are for others to delete. */
+  /** Removes a lease. The caller deletes its keys. */
   remove(lease: Lease): void {
     this.#byId.delete(lease.id);
     this.#ends.delete(lease);
@@ -136,7 +137,10 @@ export class Leases implements LeasedKeys {
     this.renew(lease, lease.endsAt);
   }
 
-  /** It is `now`. Returns leases that are over, which the caller must remove: those with the lowest ids, where there are many. */
+  /**
+   * Advances to `now` and returns a bounded number of expired leases, lowest id first. The caller must remove
+   * them.
+   */
   advance(now: number, level: number): readonly Lease[] {
     for (const lease of this.#untimed) this.renew(lease, now + lease.ttlMs);
     for (const lease of this.#ends.dueBy(now)) {
@@ -154,7 +158,7 @@ export class Leases implements LeasedKeys {
     return over;
   }
 
-  /** Where a snapshot is read, what happened comes again: the lease may have ended since, and the key with it. */
+  /** The lease may be absent: restoring a snapshot replays old changes, whose leases may have ended since. */
   attach(id: number, key: Uint8Array): void {
     this.#keysOverhead += leasedKeyOverhead(key.length);
     this.#byId.get(id)?.keys.add(keyToString(key));

@@ -7,18 +7,18 @@ import type { Reply } from '@seaworthy/client/wire';
 export type Remembered = number | Reply;
 
 const MIN_SLOTS = 4;
-/** Places are added for numbers that are so close that about one of so many places is taken. */
+/** The ring grows only while at least about one in this many slots would be used. */
 const SPARSEST = 4;
 
 /**
- * A session's answers by their sequence numbers, in the order in which they were given. Those numbers follow one another, more often
- * than not, so each answer has its place in a ring: to find, add and remove it in a `Map` would be a third of what a put costs.
+ * A session's answers by sequence number, in the order in which they were given. The numbers are mostly
+ * consecutive, so the answers live in a ring buffer: a `Map` would account for a third of the cost of a put.
  */
 export class Answers {
   #floor: number;
-  /** Of the numbers from the floor on, as many as there are places. Their count is a power of two. */
+  /** The ring, for the sequence numbers from the floor on. Its length is a power of two. */
   #slots: (Remembered | undefined)[] = emptySlots(MIN_SLOTS);
-  /** Those with numbers that were too far from the others. */
+  /** Answers whose sequence numbers lie beyond the ring. */
   #far: Map<number, Remembered> | null = null;
   /** The numbers in the order of their answers; those below the floor do not count any more. */
   #order: number[] = [];
@@ -30,7 +30,7 @@ export class Answers {
     this.#floor = floor;
   }
 
-  /** There is none for a lower number. */
+  /** The lowest sequence number that can have an answer. */
   get floor(): number {
     return this.#floor;
   }
@@ -52,7 +52,7 @@ export class Answers {
     return this.#far?.get(sequence);
   }
 
-  /** Adds one for a number that has none. */
+  /** Adds the answer for a sequence number that has none yet. */
   add(sequence: number, answer: Remembered): void {
     if (sequence < this.#floor || this.get(sequence) !== undefined)
       throw new RangeError(`sequence number ${sequence} was answered before`);

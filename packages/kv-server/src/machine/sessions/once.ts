@@ -6,8 +6,8 @@ import type { Session } from './session.ts';
 import type { Sessions } from './sessions.ts';
 
 /**
- * What is answered to a session's change without making it: as it was answered the first time (thesis §6.3), or why it is refused.
- * Or else the session, which is to remember the answer.
+ * Deduplicates a session's write (thesis §6.3). Returns the remembered reply for a retry, or a refusal. For a
+ * new write it returns the session, which must then remember the answer.
  */
 export function answerOrSession(
   sessions: Sessions,

@@ -2,10 +2,10 @@ import type { Reply } from '@seaworthy/client/wire';
 
 import { Answers } from './answers.ts';
 
-/** One client's record of what was already done for it (thesis §6.3). */
+/** A client session: the answers that make retried writes exactly-once (thesis §6.3). */
 export class Session {
   readonly id: number;
-  /** The user for whom it was opened; null where nobody was asked. */
+  /** The user who owns the session; null if it was opened without authentication. */
   readonly owner: string | null;
   /** Log time of its last use, in milliseconds. */
   lastUsed: number;
@@ -35,7 +35,7 @@ export class Session {
     return this.#answers.bytes;
   }
 
-  /** What was answered to `sequence`, as far as it is remembered. */
+  /** The remembered reply for `sequence`, if any. */
   answerTo(sequence: number): Reply | undefined {
     const remembered = this.#answers.get(sequence);
     return typeof remembered === 'number' ? changed(remembered) : remembered;
@@ -55,7 +55,7 @@ export class Session {
     if (floor > this.floor) this.#own().raiseFloor(floor);
   }
 
-  /** The session as it is now, untouched by what happens to this one later. Costs nothing before that. */
+  /** A copy-on-write snapshot of the session. */
   copy(): Session {
     const copy = new Session(this.id, this.lastUsed, this.floor, this.owner);
     copy.#answers = this.#answers;

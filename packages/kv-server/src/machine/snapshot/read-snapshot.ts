@@ -110,7 +110,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
   const ofLevel5 = (name: string): number => (level >= SUCCESSION_LEVEL ? whole(name, fields[name]) : 0);
   leases.take(more('chosenLease', 0));
   const keepsOrder = fields['keepsOrder'] === true;
-  // There are no keys yet, so this is done at once, and every key finds its place as it comes.
+  // The store is still empty, so this finishes at once; each key is then inserted in order as it is read.
   if (keepsOrder) store.keys.prepareOrder();
   return {
     store,
@@ -216,7 +216,7 @@ function readChange(state: Restoring, body: Buffer): void {
     throw new SnapshotError(`a change at revision ${record.modRevision} does not follow from those before`);
 }
 
-/** All keys as they were are there; what comes now is what happened to them. */
+/** Switches from loading the base keys to replaying their changes. */
 function beginHistory({ level, since, compacted, store }: Restoring): void {
   if (level === 1 || store.keepsHistory) return;
   if (compacted > since + 1) throw new SnapshotError(`history begins at ${since}, and not at ${compacted}`);

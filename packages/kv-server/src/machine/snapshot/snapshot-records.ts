@@ -44,7 +44,7 @@ const MAX_RECORD_BYTES = 1_073_741_824;
 /** A number is a float64, little-endian. */
 export const NUMBER_BYTES = 8;
 
-/** Room for the record that fills a chunk; a longer one has the whole chunk copied. */
+/** Spare capacity for the record that fills a chunk; a longer record forces a copy of the chunk. */
 const LAST_RECORD_BYTES = 1_024;
 
 /** Puts records behind one another, in chunks. */
@@ -97,7 +97,7 @@ export class RecordWriter {
     this.#at = at + numberBytes + bytes;
   }
 
-  /** What was added since the last time. */
+  /** Returns the bytes added since the last call. */
   take(): Uint8Array {
     const taken = this.#chunk.subarray(0, this.#at);
     this.#checksum = crc32(taken, this.#checksum);
@@ -106,7 +106,7 @@ export class RecordWriter {
     return taken;
   }
 
-  /** Makes room for a record, writes its header, and returns where its body begins. */
+  /** Reserves space for a record, writes its header, and returns the offset of its body. */
   #begin(type: number, bodyBytes: number): number {
     this.#reserve(RECORD_HEADER_BYTES + bodyBytes);
     this.#view.setUint32(this.#at, bodyBytes, true);
@@ -139,7 +139,7 @@ export interface SnapshotRecord {
 export class RecordReader {
   #parts: Uint8Array[] = [];
   #bytes = 0;
-  /** Bytes that must be there before looking makes sense; keeps a large record in small chunks linear. */
+  /** The bytes needed before parsing can advance; keeps reading a large record from small chunks linear. */
   #needed = RECORD_HEADER_BYTES;
   #checksum = 0;
 

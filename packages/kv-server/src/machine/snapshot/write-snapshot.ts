@@ -21,7 +21,7 @@ export interface Captured {
   /** The one used least recently first. */
   readonly sessions: readonly Session[];
   readonly level: number;
-  /** Null where nothing was ever said about it. */
+  /** Null if access control was never configured. */
   readonly access: CapturedAccess | null;
   /** Whether all replicas keep their keys in order. */
   readonly keepsOrder: boolean;
@@ -29,9 +29,9 @@ export interface Captured {
   readonly since: number;
   /** The oldest revision that can be read. */
   readonly compacted: number;
-  /** Where numbers went on at the latest succession; 0 if there was none. */
+  /** The floor of the latest succession; 0 if there was none. */
   readonly floor: number;
-  /** What the id of a new session is more than the index of its entry. */
+  /** A new session's id minus the index of its entry. */
   readonly sessionBase: number;
   readonly marks: readonly HistoryCheckpoint[];
   readonly chosenLease: number;

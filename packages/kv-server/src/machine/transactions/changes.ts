@@ -11,7 +11,7 @@ export interface ChangePage {
 
 /** A page ends with the revision that makes it longer than this. */
 const PAGE_BYTES = 524_288;
-/** Changes that are looked at before others have their turn. */
+/** The changes scanned for one page, so that a read does not block the event loop. */
 const MAX_SCANNED = 20_000;
 /** Clients take no longer messages. One deletion may have the whole store as its previous values. */
 export const MAX_REVISION_BYTES = 48 * 1_048_576;

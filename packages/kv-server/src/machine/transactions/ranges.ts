@@ -10,7 +10,7 @@ import type { KeyNumber } from '../keys/key-index.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import type { RecordLocation } from '../keys/record-pages.ts';
 
-/** What may still be looked at, and told, before others have their turn. */
+/** The keys that a request may still scan, and the bytes that it may still return. */
 export interface Budget {
   keys: number;
   bytes: number;
@@ -23,7 +23,7 @@ export interface Budget {
 /** Later than every revision. */
 const NOW = Number.MAX_VALUE;
 
-/** What a key takes in an answer besides key and value. */
+/** An item's size in an answer besides its key and value. */
 const ITEM_BYTES = 32;
 
 export function itemBytes({ key, value }: KeyItem): number {

@@ -19,22 +19,22 @@ import {
 } from './limits.ts';
 import { itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
 
-/** Keys that one query looks at, and bytes that it answers with, or little more: a few milliseconds of work. */
+/** The keys that one query scans and the bytes that it returns, approximately: a few milliseconds of work. */
 const QUERY_KEYS = 10_000;
 const QUERY_BYTES = 1_048_576;
 
 /*
- * Replicas of all releases must draw these lines alike, so they never change.
+ * All releases must apply the following limits alike, so they never change.
  */
 /** Keys that a transaction may look at, and those that it may delete. */
 export const MAX_KEYS = 10_000;
 /** Ranges end after about so many bytes of an answer. */
 const ANSWER_BYTES = 1_048_576;
-/** What goes beyond that by so much, value by value, is refused. */
+/** An answer that exceeds `ANSWER_BYTES` by more than this is refused. */
 const MAX_EXCESS_BYTES = 4_194_304;
 export const MAX_KEYS_OF_LEASE = 10_000;
 
-/** What all replicas have agreed on. */
+/** The replicated settings and feature level. */
 interface Rules {
   readonly settings: { readonly valueBytes: number };
   readonly level: number;
@@ -45,7 +45,7 @@ export interface TransactionResult {
   readonly outcomes: readonly WrittenOutcome[];
 }
 
-/** Whether comparisons held, and so for those within that are decided with them. */
+/** Whether the comparisons held, also for the nested transactions that are decided up front. */
 interface Decision {
   readonly succeeded: boolean;
   readonly inner: ReadonlyMap<Action, Decision>;
@@ -61,7 +61,7 @@ export class Transactions {
   #copiedBytes = 0;
   #valueBytes = 0;
   #level = 0;
-  /** What is to be forgotten once all else is done. */
+  /** The revision to compact to after the commit; 0 for none. */
   #compactTo = 0;
   /** Log time; null where it is not known. */
   #now: number | null = null;
@@ -71,7 +71,7 @@ export class Transactions {
     this.#leases = leases;
   }
 
-  /** Throws {@link Refused} where something cannot be done; nothing was, then. */
+  /** Runs a transaction. If an action fails, rolls everything back and throws {@link Refused}. */
   run(transaction: Transaction, now: number | null, { settings, level }: Rules): TransactionResult {
     this.#now = now;
     this.#valueBytes = settings.valueBytes;
@@ -95,7 +95,7 @@ export class Transactions {
     }
   }
 
-  /** Carries out one that changes nothing, as far as the budget allows. */
+  /** Runs a read-only transaction, as far as the budget allows. */
   read(transaction: Transaction, now: number): TransactionResult {
     this.#now = now;
     this.#level = Infinity;
@@ -103,7 +103,7 @@ export class Transactions {
     return this.#choose(transaction);
   }
 
-  /** `decision`: where it was made before. */
+  /** `decision` is given for a nested transaction that was decided up front. */
   #choose(transaction: Transaction, decision: Decision = this.#decide(transaction)): TransactionResult {
     const { succeeded, inner } = decision;
     const actions = succeeded ? transaction.then : transaction.else;
