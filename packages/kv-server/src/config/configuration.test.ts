@@ -56,7 +56,7 @@ describe('readConfiguration', () => {
       sync: 'group',
       segmentBytes: 16_777_216,
       preallocateBytes: 16_777_216,
-      // The data tell whether there are others to get anything from.
+      // The stored membership decides whether there are peers to repair from.
       repair: null,
       scrubEveryMs: 21_600_000,
       discover: null,
@@ -66,7 +66,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('takes flags over environment over file over defaults, and says who said what', () => {
+  it('takes flags over environment over file over defaults, and reports the source of each value', () => {
     const given = {
       argv: ['--config', 'c.json', '--heartbeat-ms', '11'],
       env: {
@@ -152,7 +152,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('tells others a host name where it listens everywhere', () => {
+  it('advertises a host name for a wildcard address', () => {
     const argv = ['--listen-peers=0.0.0.0:7500', '--listen-clients=0.0.0.0:7400', '--insecure'];
     expect(good({ argv: [...argv, '--join=a:7500'] })).toMatchObject({
       advertisePeers: { host: 'host-1', port: 7500 },
@@ -161,7 +161,7 @@ describe('readConfiguration', () => {
     expect(good({ argv: [...argv, '--advertise-peers=b:1'] }).advertisePeers).toEqual({ host: 'b', port: 1 });
   });
 
-  it('lets all replicas keep what they keep by default, unless somebody says otherwise', () => {
+  it('leaves the history settings at their defaults unless they are set', () => {
     expect(Object.keys(good().settings)).not.toContain('historyMs');
     const argv = ['--history-ms=60000', '--history-bytes', '0', '--max-store-bytes=1000000'];
     expect(good({ argv }).settings).toMatchObject({
@@ -278,7 +278,7 @@ describe('readConfiguration', () => {
       /^scrub-every-ms: expected a whole number from 0 to 2147483647/,
     ],
     [
-      'repair where there is nobody to get anything from',
+      'repair without other nodes',
       { argv: ['--repair', 'true'] },
       /^repair: repairing data requires other nodes in the cluster \(flag --repair\)/,
     ],

@@ -349,7 +349,7 @@ function requireSecurity(reading: Reading): void {
     if (address !== undefined && !isLoopback(address.host))
       reading.complain(
         name,
-        `${formatAddress(address)} is reachable from other machines, and everybody who reaches it can ` +
+        `${formatAddress(address)} is reachable from other machines, and any client that reaches it can ` +
           `${name === 'listen-health' ? 'read the metrics' : 'read and change all data'}. ` +
           'Set --tls-dir and --secret-file, or --insecure if the network is trusted',
       );

@@ -34,7 +34,7 @@ async function ask(server: KvServer, method: string, path: string, body?: unknow
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
 
-/** Asks until somebody leads; a write whose outcome is unknown is not asked again. */
+/** Retries a request until there is a leader. A write whose outcome is unknown is not retried. */
 async function persist(
   server: KvServer,
   method: string,
@@ -42,13 +42,13 @@ async function persist(
   body?: unknown,
 ): Promise<JsonResponse> {
   return await until(`an answer to ${method} ${path}`, async () => {
-    const told = await ask(server, method, path, body);
-    return told.status === 503 ? undefined : told;
+    const response = await ask(server, method, path, body);
+    return response.status === 503 ? undefined : response;
   });
 }
 
 describe('one node', () => {
-  it('serves, tells about itself, and keeps its data over a restart', async () => {
+  it('serves, reports its status, and keeps its data over a restart', async () => {
     const server = await cluster.start('n1');
     await server.ready();
     await server.ready();
@@ -56,7 +56,8 @@ describe('one node', () => {
       succeeded: true,
       revision: 1,
     });
-    // A leader is there by now; that this node has everything it asks for once more, a moment later.
+    // There is a leader by now, but the readiness check may need a moment to confirm that the node has caught
+    // up.
     const checks = await persist(server, 'GET', '/readyz?verbose');
     expect(checks.body).toMatchObject({ ready: true });
     expect((await ask(server, 'GET', '/livez')).status).toBe(200);
@@ -75,12 +76,12 @@ describe('one node', () => {
     const documented = ManualPage.read('reference/metrics.md').text;
     const named = (text: string, pattern: RegExp): Set<string | undefined> =>
       new Set([...text.matchAll(pattern)].map(([, name]) => name));
-    // A node alone has no peers to tell of, this one has no quota, and perhaps nothing was refused so far.
-    const told = named(metrics, /^# TYPE (\w+)/gm)
+    // These metrics are absent without peers, without a quota, or before the first refusal.
+    const exported = named(metrics, /^# TYPE (\w+)/gm)
       .add('etcd_server_quota_backend_bytes')
       .add('seaworthy_raft_match_index')
       .add('seaworthy_refusals_total');
-    expect(told).toEqual(named(documented, /^\| `(\w+)/gm));
+    expect(exported).toEqual(named(documented, /^\| `(\w+)/gm));
     expect(metrics).toMatch(/^seaworthy_requests_total{operation="put"} [1-9]/m);
     const headers = { accept: 'application/openmetrics-text;version=1.0.0,text/plain;q=0.5' };
     const open = await (await fetch(`${server.clientUrl}/metrics`, { headers })).text();
@@ -104,7 +105,7 @@ describe('one node', () => {
     await cluster.start('n1');
   });
 
-  it('tells whoever waits for a leader when it stops before there is one', async () => {
+  it('rejects ready() when it stops before there is a leader', async () => {
     await cluster.setMembers('n1', 'n2');
     const server = await cluster.start('n1');
     const ready = expect(server.ready()).rejects.toMatchObject({ code: 'stopped' });
@@ -120,8 +121,8 @@ describe('one node', () => {
     const refused = await until('an append to be refused', async () => {
       const key = `/v1/kv/${tries++}`;
       await persist(server, 'PUT', key, { value: '123' });
-      const told = await ask(server, 'POST', `${key}/append`, { value: '456' });
-      return told.status === 200 ? undefined : told;
+      const response = await ask(server, 'POST', `${key}/append`, { value: '456' });
+      return response.status === 200 ? undefined : response;
     });
     expect(refused).toMatchObject({ status: 413, body: { code: 'value_too_large' } });
   });
@@ -160,7 +161,7 @@ describe('three nodes', () => {
   it('survive the loss of any one of them, which catches up by a snapshot when it returns', async () => {
     const more = { snapshotEveryEntries: 20, keepEntries: 5 };
     await cluster.startThree(more);
-    // It begins with all of them.
+    // The cluster bootstraps only with all initial members running.
     await cluster.leader();
     let writes = 0;
     for (const id of ['n1', 'n2', 'n3']) {
@@ -212,9 +213,9 @@ describe('nodes all of whose disks lost something', () => {
     const nodes = [...cluster.servers.keys()];
     await cluster.untilSameLog();
     await cluster.stop(...nodes);
-    for (const [place, id] of nodes.entries()) {
-      await spoil(id, `value ${5 + place} x`);
-      await spoil(id, `value ${12 + place} x`);
+    for (const [index, id] of nodes.entries()) {
+      await spoil(id, `value ${5 + index} x`);
+      await spoil(id, `value ${12 + index} x`);
     }
 
     // The third never returns.
@@ -230,7 +231,7 @@ describe('nodes all of whose disks lost something', () => {
 });
 
 describe('a node whose disk lost something', () => {
-  it('gets it from its peers, votes again, and can keep the cluster going', async () => {
+  it('repairs its log from its peers, votes again, and can keep the cluster going', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
@@ -263,13 +264,13 @@ describe('a node whose disk lost something', () => {
     expect(back.status()?.lost).toBeNull();
     expect(await misses()).toBe(false);
 
-    // The two others lose one more: without the vote of the repaired node nobody could lead.
+    // Stop another node, so that an election needs the vote of the repaired one.
     await cluster.stop(other);
     const next = await cluster.leader();
     expect(await persist(next, 'PUT', '/v1/kv/more', { value: '1' })).toMatchObject({ status: 200 });
   });
 
-  it('gets it while the others go on', async () => {
+  it('repairs its log while the other nodes keep running', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)

@@ -18,7 +18,7 @@ let newest: string;
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
-/** The one whose directory is copied. */
+/** The node whose directory is copied. */
 let node: Machine;
 
 beforeAll(async () => {
@@ -48,7 +48,7 @@ describe('a copy of the data directory', () => {
     node.start(...list);
     expect(await node.refusal()).toMatch(OUTDATED);
     await writer.write();
-    // As it says.
+    // Follow the advice in the error message.
     await node.restoreFrom(newest);
     node.start(...list);
     await writer.write();

@@ -67,7 +67,8 @@ describe('a node whose disk was emptied', () => {
     await n2.kill();
     await n2.empty();
     n2.start();
-    // Where the machine is so slow that nobody calls in time, it begins alone, and gives way to the leader's claim.
+    // On a machine so slow that no peer connects in time, the node bootstraps alone and then yields to the
+    // leader's claim.
     expect(await n2.refusal()).toMatch(
       /was started without other members, but n.* have it as a member.*--cluster|of a separate cluster, but n.* leads another cluster/,
     );
@@ -82,7 +83,7 @@ describe('a node whose disk was emptied', () => {
     const [n1, n2, n3] = nodes;
     for (const node of nodes) await node.stop();
     await n2.empty();
-    // Nobody can tell it from a new one.
+    // With its peers down, the node is indistinguishable from a new one.
     n2.start();
     await new Writer(n2).write();
     for (const node of [n1, n3]) node.start(...list);

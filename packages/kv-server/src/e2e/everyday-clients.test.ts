@@ -34,7 +34,7 @@ it.each(['', 'P', 'PRI', 'GET /'])('outlives a connection that is reset after "%
   expect((await ask('GET', '/v1/status'))[0]).toBe(200);
 });
 
-it('answers in HTTP/1.1 who offers HTTP/2, as Java does', async () => {
+it('answers in HTTP/1.1 a client that offers HTTP/2, as Java does', async () => {
   const type = 'application/octet-stream';
   const headers = {
     connection: 'Upgrade, HTTP2-Settings',

@@ -21,7 +21,7 @@ class Disk extends MemoryLogStore {
   }
 
   override async append(write: LogWrite): Promise<void> {
-    // What the leader writes by itself shall not meet the failure first.
+    // Fail only the test's write, not the entries that the leader appends by itself.
     if (this.mode === 'fails' && write.entries.some(({ data }) => Buffer.from(data).includes('fatal')))
       throw new StorageError('sync_failed', 'cannot sync: I/O error', { path: '/log' });
     if (this.mode === 'hangs') await new Promise(() => undefined);
@@ -126,7 +126,7 @@ describe('a leader whose disk fills up', () => {
       await until('a write to succeed', () => put(first, '1'), { accept: ({ status }) => status === 200 });
       const leader = first.status()?.leader as string;
       (disks.get(leader) as Disk).mode = 'fills up';
-      // Redirections lead to whoever leads.
+      // Redirects lead to the current leader.
       await until('a write to succeed', () => put(first, '2'), { accept: ({ status }) => status === 200 });
       await first.ready();
       expect(first.status()?.leader).not.toBe(leader);
@@ -141,14 +141,14 @@ describe('a disk that hangs', () => {
     const clock = new VirtualClock();
     const disk = new Disk();
     const log = new MonitoredLogStore(disk, clock);
-    const observer = new NodeMonitor({
+    const monitor = new NodeMonitor({
       clusterId: 'c',
       clock,
       stateMachine: new KvStateMachine(),
       findUrl: () => null,
     });
-    observer.log = log;
-    const disks = (): boolean | undefined => observer.liveness().find(({ name }) => name === 'disk')?.ok;
+    monitor.log = log;
+    const disks = (): boolean | undefined => monitor.liveness().find(({ name }) => name === 'disk')?.ok;
     await log.append({ hardState: null, entries: [] });
     clock.advance(60_000);
     expect([disks(), log.writes]).toEqual([true, 1]);
@@ -161,24 +161,24 @@ describe('a disk that hangs', () => {
   });
 });
 
-describe('Observer', () => {
+describe('NodeMonitor', () => {
   it('is not ready before it has a node, and not once it stops', () => {
     const clock = new VirtualClock();
-    const observer = new NodeMonitor({
+    const monitor = new NodeMonitor({
       clusterId: 'c',
       clock,
       stateMachine: new KvStateMachine(),
       findUrl: () => null,
     });
     const failing = (): string[] =>
-      observer
+      monitor
         .readiness()
         .filter(({ ok }) => !ok)
         .map(({ name }) => name);
     expect(failing()).toEqual(['recovered', 'leader']);
-    observer.stopping = true;
+    monitor.stopping = true;
     expect(failing()).toEqual(['recovered', 'leader', 'not-stopping']);
-    expect(observer.status(false)).toBeNull();
+    expect(monitor.status(false)).toBeNull();
   });
 });
 

@@ -30,7 +30,7 @@ describe('a cluster that is to grow', () => {
     expect(refusal).toMatch(/contains n1 of a cluster with the members n1,.* cannot add n2, n3/);
     expect(refusal).toContain(`--join ${n1.peers}`);
     for (const node of [n2, n3]) await node.kill();
-    // As it says.
+    // Follow the advice in the error message.
     n1.start();
     for (const node of [n2, n3]) node.start('--join', n1.peers);
     await untilVoters(n1, 'n1', 'n2', 'n3');
@@ -55,7 +55,7 @@ describe('a cluster that is to grow', () => {
       expect(added).toMatchObject({ status: 202, body: { member: { name: '', role: 'learner' } } });
     }
     expect(await add(n2.peers, 'voter')).toMatchObject({ status: 409, body: { code: 'not_joinable' } });
-    // Nobody waits for them, and they can be taken out again.
+    // Unstarted members do not block writes, and can be removed again.
     await writer.write();
     const unstarted = (await membersOf(n1)).filter(({ name }) => name === '');
     expect(unstarted.map(({ peerAddress }) => peerAddress)).toEqual([n2.peers, n3.peers, n4.peers]);
@@ -84,8 +84,8 @@ describe('a cluster that is to grow', () => {
     const writer = new Writer(n1);
     await writer.write();
     const add = (address: string) => change(n1, 'POST', '/v1/members', { address });
-    const nobody = await add(n2.peers);
-    expect(nobody).toMatchObject({ status: 409, body: { code: 'node_unreachable' } });
+    const unreachable = await add(n2.peers);
+    expect(unreachable).toMatchObject({ status: 409, body: { code: 'node_unreachable' } });
     n2.start('--wait-to-be-added');
     await n2.says(/waits to be added/);
     const clients = await add(n2.clients);
@@ -127,7 +127,7 @@ describe('a cluster that is to grow', () => {
     n1.start();
     const writer = new Writer(n1);
     await writer.write();
-    writer.storm();
+    writer.startLoad();
     // It is a member as soon as it was taken in, and killed at several moments on its way to a vote.
     for (const moment of [/asks|serving/, /"type":"started"/, /"configuration"/]) {
       n2.start('--join', n1.peers);
@@ -139,7 +139,7 @@ describe('a cluster that is to grow', () => {
     n3.start('--join', n1.peers);
     await n3.program.printed(/"type":"started"/);
     await n3.kill();
-    await writer.calm();
+    await writer.stopLoad();
     await writer.write();
     const list = await change(n1, 'DELETE', '/v1/members/n3');
     expect([200, 404]).toContain(list.status);

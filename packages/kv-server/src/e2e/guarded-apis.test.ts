@@ -18,7 +18,7 @@ import { LINE_OPERATIONS } from '../api/lines/line-operations.ts';
 import type { KvServer } from '../server/kv-server.ts';
 import { ServerCluster } from '../testing/server-cluster.ts';
 
-/** What is told to everybody: nothing of the keys is in it. */
+/** The routes that need no authentication; they reveal no keys or values. */
 const OPEN = [
   'get /livez',
   'get /readyz',
@@ -60,7 +60,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it('lets nobody through the HTTP door who is unknown', async () => {
+it('requires authentication on every HTTP route but the open ones', async () => {
   const { paths } = (await (await call('GET', '/openapi.json')).json()) as {
     paths: Record<string, Record<string, unknown>>;
   };
@@ -94,7 +94,7 @@ it('lets nobody through the HTTP door who is unknown', async () => {
   expect((await call('GET', '/v1/kv', undefined, ROOT)).status).toBe(200);
 });
 
-it('lets nobody through the door for lines who is unknown', async () => {
+it('requires authentication for every operation of the line protocol', async () => {
   const given: Record<string, object> = {
     put: { value: '1' },
     append: { value: '1' },
@@ -124,10 +124,10 @@ it('lets nobody through the door for lines who is unknown', async () => {
 });
 
 it.each([
-  ['nobody', {}, 'unauthenticated'],
+  ['no credentials', {}, 'unauthenticated'],
   ['a user with the wrong password', { authorization: 'Basic cm9vdDp4' }, 'unauthenticated'],
   ['a user', ROOT, 'ok'],
-])('looks at who opens a WebSocket: %s', async (_, headers, expected) => {
+])('authenticates a WebSocket connection: %s', async (_, headers, expected) => {
   const url = `${server.clientUrl.replace('http', 'ws')}${NATIVE_PATH}`;
   const socket = new WebSocket(url, NATIVE_PROTOCOL, { headers });
   const frames: Buffer[] = [];

@@ -30,11 +30,11 @@ describe('a member that is removed', () => {
   it('stops, and says so when it is started again, also if it led while clients wrote', async () => {
     const { leader, followers } = await findLeader(...nodes);
     const [first, second] = followers as [Machine, Machine];
-    writer.storm();
+    writer.startLoad();
     const removed = await change(first, 'DELETE', `/v1/members/${leader.name}`);
     expect(removed.status).toBe(200);
     expect(await leader.program.exited()).toBe(0);
-    await writer.calm();
+    await writer.stopLoad();
     await writer.write();
     await writer.confirm(first, second);
     leader.start(...list);
@@ -56,11 +56,11 @@ describe('a member that is removed', () => {
     await writer.confirm(...nodes);
   });
 
-  it('while it is away hears of it when it comes back', async () => {
+  it('while it is down learns of it when it comes back', async () => {
     const { followers, leader } = await findLeader(...nodes);
     const [away, other] = followers as [Machine, Machine];
     await away.kill();
-    // Nobody else may go: of two voters, one is away.
+    // No other member may be removed: one of the two remaining voters would be down.
     const risky = await change(leader, 'DELETE', `/v1/members/${other.name}`);
     expect(risky).toMatchObject({ status: 409, body: { code: 'quorum_at_risk' } });
     expect(risky.body['error']).toMatch(/does not respond\. Restart or remove it first/);

@@ -26,7 +26,7 @@ import type { KvServer } from '../server/kv-server.ts';
 import { NEEDS } from '../testing/access-needs.ts';
 import { ServerCluster } from '../testing/server-cluster.ts';
 
-/** Rights on the key `a`, which is on the lease 7. `root`: all of them do not help. */
+/** The rights needed on the key `a`, which has the lease 7. `root`: only the role root suffices. */
 type Needs = readonly ('read' | 'write')[] | 'root';
 type Case<Request> = readonly [name: string, request: Request, needs: Needs];
 type Code = 'ok' | 'permission_denied' | 'unauthenticated';
@@ -73,7 +73,7 @@ async function fill(): Promise<void> {
   await asRoot('DELETE', `/v1/leases/${LEASE}`);
   await asRoot('POST', '/v1/leases', { lease: LEASE, ttlMs: 600_000 });
   await asRoot('PUT', `/v1/kv/a?lease=${LEASE}`, { value: '5' });
-  // Somebody who was elected, whom others may observe.
+  // The key of an election's leader, for `Leader` and `Observe`.
   await asRoot('PUT', `/v1/kv/ab%2F1?lease=${LEASE}`, { value: '5' });
 }
 
@@ -97,7 +97,10 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Each request is refused to strangers, refused without any of its rights, and not refused with them. */
+/**
+ * Checks that each request is refused without credentials or without one of its rights, and allowed with all
+ * of them.
+ */
 function check<Request>(
   cases: readonly Case<Request>[],
   ask: (request: Request, isKnown: boolean) => Promise<Code>,
@@ -428,7 +431,7 @@ describe("etcd's API", () => {
     auth('role/grant', 'RoleGrantPermission', messages.roleGrantRequest, { name: 'x', perm: { key: KEY } }),
     auth('role/revoke', 'RoleRevokePermission', messages.roleRevokeRequest, { role: 'x', key: KEY }),
   ];
-  /** Open to all: who they are is about to be found out, or nothing is told but how the server is. */
+  /** These need no authentication: they log in, or report only the server's state. */
   const OPEN = ['Authenticate', 'AuthStatus', 'AuthEnable', 'MemberList', 'Status'];
 
   it('has no other methods', () => {
@@ -449,7 +452,7 @@ describe("etcd's API", () => {
         body: JSON.stringify(body),
         headers: isKnown ? basic('u') : {},
       });
-      // A stream tells at once if it comes to nothing.
+      // A stream reports a refusal in its first message.
       const reader = (answer as ReadableStream<Uint8Array>).getReader();
       const { value } = await reader.read();
       await reader.cancel();

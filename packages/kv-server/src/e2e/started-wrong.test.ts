@@ -33,7 +33,7 @@ describe('nodes that are started', () => {
     await writer.write();
     await writer.confirm(...nodes);
     for (const node of nodes) await node.stop();
-    // Alone, it leads nobody and takes nothing.
+    // Started alone, the node still knows its peers and does not form a cluster of one.
     n3.start();
     const voters = await untilWhileRunning('a status of n3', async () => (await n3.status())?.voters, n3);
     expect(voters).toEqual(['n1', 'n2', 'n3']);
@@ -83,7 +83,7 @@ describe('nodes that are started', () => {
     await n3.says(/waits for all initial members \(n1, n2, n3\)/);
     n1.start(...list);
     await n1.says(/waits for all initial members \(n1, n2, n3\)/);
-    // Impatient, somebody starts one of them again.
+    // An impatient operator restarts one node.
     await n1.kill();
     n1.start(...list);
     expect(await n1.says(/waits for all initial members \(n1, n2, n3\)/)).toContain(n2.peers);
@@ -94,7 +94,7 @@ describe('nodes that are started', () => {
     await writer.confirm(...nodes);
   });
 
-  it('under one name: the second is refused, and the first keeps its place', async () => {
+  it('under one name: the second is refused, and the first stays a member', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2] = nodes;
     const list = cluster(...nodes);
@@ -153,7 +153,7 @@ describe('nodes that are started', () => {
     for (const node of [n4, n5]) node.start(...cluster(...all));
     await writer.write();
     await writer.confirm(...all);
-    // One of the first three is taken out, and everybody's list still names it.
+    // One of the first three is removed, while every `--cluster` still names it.
     expect(await change(n4, 'DELETE', '/v1/members/n2')).toMatchObject({ status: 200 });
     expect(await n2.program.exited()).toBe(0);
     const left = [n1, n3, n4, n5];

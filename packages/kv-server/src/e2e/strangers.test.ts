@@ -25,7 +25,7 @@ describe('two clusters that were born apart', () => {
     await here[1].stop();
     await there[1].stop();
     const before = [there[1].peers, there[1].clients];
-    // Somebody copies the command of the wrong n2.
+    // An operator copies the command of the other cluster's n2.
     there[1].peers = here[1].peers;
     there[1].clients = here[1].clients;
     there[1].start(...lists[0]);

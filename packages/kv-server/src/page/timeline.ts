@@ -71,7 +71,7 @@ export function tape(): VNode {
           h(
             'rect',
             {
-              class: leader === null ? 'nobody' : `term${term % 6}`,
+              class: leader === null ? 'no-leader' : `term${term % 6}`,
               x: position(begin),
               y: 0,
               width: Math.max(1, position(end) - position(begin)),

@@ -26,7 +26,7 @@ export async function closeApis(): Promise<void> {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
 }
 
-/** Both doors on a port of this machine, in front of a node that stands alone. */
+/** Serves the HTTP and native APIs on a loopback port, backed by a `FakeNode`. */
 export async function openApis(
   options: Partial<KvServiceOptions> & Partial<ClientListenerOptions> & { watchers?: WatchLimiter } = {},
 ): Promise<OpenApis> {
@@ -87,7 +87,7 @@ export interface OpenApis {
   readonly internal: readonly unknown[];
   /** Makes the node follow another. */
   follow(leader: string): void;
-  /** Lets time pass for connections, as far as their places are concerned. */
+  /** Advances the clock by which the connection limiter measures idle time. */
   idle(ms: number): void;
 }
 

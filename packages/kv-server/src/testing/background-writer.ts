@@ -2,42 +2,42 @@ import { ask, untilWhileRunning, type Machine } from './process-cluster.ts';
 
 let writers = 0;
 
-/** A program that knows several servers, writes by way of whichever takes it, and remembers what was acknowledged. */
+/** A client that writes through any of several servers and remembers the acknowledged writes. */
 export class Writer {
   readonly #machines: readonly Machine[];
   readonly #acknowledged = new Map<string, string>();
   /** Writers share no keys. */
   readonly #name = `w${++writers}`;
   #count = 0;
-  #turn = 0;
-  #storm: Promise<void> | null = null;
-  #storming = false;
+  #attempts = 0;
+  #load: Promise<void> | null = null;
+  #isLoading = false;
 
   constructor(...machines: readonly Machine[]) {
     this.#machines = machines;
   }
 
-  /** Something was acknowledged long ago. */
+  /** Records a write that was acknowledged before the test began. */
   recall(key: string, value: string): void {
     this.#acknowledged.set(key, value);
   }
 
-  /** Writes so many new keys, the next server first each time. */
+  /** Writes `count` new keys, trying the servers round-robin. */
   async write(count = 5): Promise<void> {
     for (let made = 0; made < count; made++) {
       const key = `${this.#name}-${this.#count++}`;
       await untilWhileRunning(
         `${key} to be acknowledged`,
         async () => {
-          const machine = this.#machines[this.#turn++ % this.#machines.length] as Machine;
-          const told = await ask(
+          const machine = this.#machines[this.#attempts++ % this.#machines.length] as Machine;
+          const response = await ask(
             machine.url,
             'PUT',
             `/v1/kv/${key}`,
             { value: `${key} by ${machine.name}` },
             2000,
           );
-          if (told?.status !== 200) return false;
+          if (response?.status !== 200) return false;
           this.#acknowledged.set(key, `${key} by ${machine.name}`);
           return true;
         },
@@ -46,23 +46,23 @@ export class Writer {
     }
   }
 
-  /** Writes until {@link calm}. */
-  storm(): void {
-    this.#storming = true;
+  /** Writes in the background until {@link stopLoad}. */
+  startLoad(): void {
+    this.#isLoading = true;
     const go = async (): Promise<void> => {
-      while (this.#storming) await this.write(1);
+      while (this.#isLoading) await this.write(1);
     };
-    this.#storm = go();
-    // Whoever calms it hears of it.
-    this.#storm.catch(() => undefined);
+    this.#load = go();
+    // `stopLoad` rethrows the error.
+    this.#load.catch(() => undefined);
   }
 
-  async calm(): Promise<void> {
-    this.#storming = false;
-    await this.#storm;
+  async stopLoad(): Promise<void> {
+    this.#isLoading = false;
+    await this.#load;
   }
 
-  /** Each of these machines gives everything that was acknowledged, and all have the very same copy. */
+  /** Checks that each machine returns every acknowledged write, and that all reach the same state hash. */
   async confirm(...machines: readonly Machine[]): Promise<void> {
     await Promise.all(machines.map((machine) => this.#readAll(machine)));
     await untilWhileRunning(
@@ -81,8 +81,8 @@ export class Writer {
       const found = await untilWhileRunning(
         `${machine.name} to read ${key}`,
         async () => {
-          const told = await ask(machine.url, 'GET', `/v1/kv/${key}`);
-          return told?.status === 200 || told?.status === 404 ? told.body : null;
+          const response = await ask(machine.url, 'GET', `/v1/kv/${key}`);
+          return response?.status === 200 || response?.status === 404 ? response.body : null;
         },
         machine,
       );

@@ -15,7 +15,7 @@ import {
 import type { KvStateMachine, Replies } from '../machine/kv-state-machine.ts';
 import type { KvNode } from '../service/kv-node.ts';
 
-/** A node that replicates to nobody: what is proposed is applied in the next turn, unless a test holds or refuses it. */
+/** A node without peers: a proposal is applied in the next tick, unless a test holds or fails it. */
 export class FakeNode implements KvNode {
   readonly id = nodeId('n1');
   role: Role = 'leader';

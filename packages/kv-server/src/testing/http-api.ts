@@ -16,7 +16,7 @@ export const RAW = 'application/octet-stream';
 export interface Answered {
   readonly status: number;
   readonly headers: Headers;
-  /** What was JSON; else a `Buffer`. */
+  /** The parsed body if it is JSON; else a `Buffer`. */
   readonly body: Record<string, unknown>;
 }
 
@@ -34,11 +34,11 @@ export interface HttpFixture {
   readonly checks: { liveness: Check[]; readiness: Check[] };
   readonly internal: readonly unknown[];
   readonly operations: Operations;
-  /** Resolves when the store does all that this release knows. */
+  /** Resolves when the store is at the newest feature level. */
   readonly upgraded: () => Promise<void>;
 }
 
-/** The HTTP door in front of a node that stands alone. */
+/** The HTTP API, backed by a `FakeNode`. */
 export function setUp(
   limits: Limits = { keyBytes: 32, valueBytes: 64, frameBytes: 512, inFlight: 8 },
 ): HttpFixture {

@@ -94,7 +94,7 @@ export function connect({
   const after = async (ms: number): Promise<void> => {
     clock.advance(ms);
     clock.runDeferred();
-    // Streams of Node say so in a turn of their own.
+    // Node's streams emit their events in a later tick.
     await new Promise((resolve) => setImmediate(resolve));
   };
   return {

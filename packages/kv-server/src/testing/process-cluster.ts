@@ -9,11 +9,11 @@ import type { ServerStatus } from '../health/status.ts';
 import type { MemberList, MemberStatus } from '../members/member-list.ts';
 import { ServerProcess } from './server-process.ts';
 
-/** Short, yet nothing that a busy machine could not keep. */
-const PACE = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];
+/** Short timeouts that a busy machine can still meet. */
+const TIMING_FLAGS = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];
 const LOG_CHARACTERS = 5000;
 
-/** Where an operator works: machines, the program that they run, and the commands that start it. */
+/** Servers as child processes, started and stopped as an operator would. */
 export class ProcessCluster {
   readonly directory: string;
   readonly program: string;
@@ -26,9 +26,9 @@ export class ProcessCluster {
   }
 
   static async open(): Promise<ProcessCluster> {
-    const site = new ProcessCluster(await mkdtemp(join(tmpdir(), 'seaworthy-mistakes-')));
-    await writeServerBundle(site.program);
-    return site;
+    const opened = new ProcessCluster(await mkdtemp(join(tmpdir(), 'seaworthy-mistakes-')));
+    await writeServerBundle(opened.program);
+    return opened;
   }
 
   /** Machines that nothing has run on yet. */
@@ -57,7 +57,7 @@ export class ProcessCluster {
   }
 }
 
-/** A place where one node runs: its name, its ports and its disk. */
+/** One node's name, ports and data directory. */
 export class Machine {
   readonly name: string;
   /** Where it listens. */
@@ -92,22 +92,22 @@ export class Machine {
     return `http://${this.clients}`;
   }
 
-  /** It gets other addresses. */
+  /** Assigns new ports. */
   async move(): Promise<void> {
     const [clients, peers] = await freePorts(2);
     this.clients = `127.0.0.1:${clients}`;
     this.peers = `127.0.0.1:${peers}`;
   }
 
-  /** Types the command that starts the node. */
+  /** Starts the node with these additional flags. */
   start(...flags: readonly string[]): this {
     const own = ['--node-id', this.name, '--data-dir', this.directory];
     const listen = ['--listen-clients', this.clients, '--listen-peers', this.peers];
-    this.#program = new ServerProcess(this.#file, [...own, ...listen, ...PACE, ...flags], this.env);
+    this.#program = new ServerProcess(this.#file, [...own, ...listen, ...TIMING_FLAGS, ...flags], this.env);
     return this;
   }
 
-  /** Types another command of the program, which must succeed. */
+  /** Runs another command of the program, which must succeed. */
   async run(...words: readonly string[]): Promise<string> {
     const program = new ServerProcess(this.#file, words);
     const code = await program.exited();
@@ -124,7 +124,7 @@ export class Machine {
     await this.#program?.stop('SIGKILL');
   }
 
-  /** The disk is new, or somebody has deleted the wrong directory. */
+  /** Deletes the data directory, as a replaced disk or an operator's mistake would. */
   async empty(): Promise<void> {
     await rm(this.directory, { recursive: true });
   }
@@ -150,7 +150,7 @@ export class Machine {
     await cp(directory, this.directory, { recursive: true });
   }
 
-  /** What the node said as it ended with 65. */
+  /** Waits for the node to exit with code 65, and returns its last log message. */
   async refusal(): Promise<string> {
     const code = await this.program.exited();
     const last = this.program.records.at(-1);
@@ -158,17 +158,17 @@ export class Machine {
     return String(last?.['msg']);
   }
 
-  /** The first thing that the node said which is like this. */
+  /** Waits for the first log message that matches. */
   async says(what: RegExp): Promise<string> {
     return await this.program.until(`a log message like ${String(what)}`, ({ records }) =>
       records.map(({ msg }) => String(msg)).find((message) => what.test(message)),
     );
   }
 
-  /** Null where it does not answer, or has none yet. */
+  /** Null if the node does not respond or has no status yet. */
   async status(): Promise<ServerStatus | null> {
-    const told = await ask(this.url, 'GET', '/v1/status?hash=true');
-    return told?.status === 200 ? (told.body as unknown as ServerStatus) : null;
+    const response = await ask(this.url, 'GET', '/v1/status?hash=true');
+    return response?.status === 200 ? (response.body as unknown as ServerStatus) : null;
   }
 
   async ready(): Promise<this> {
@@ -191,7 +191,7 @@ export interface JsonResponse {
   readonly body: Record<string, unknown>;
 }
 
-/** Null where nobody answers. */
+/** Sends a JSON request; null if there is no response. */
 export async function ask(
   url: string,
   method: string,
@@ -216,13 +216,13 @@ export async function ask(
 /** `until` for a condition that depends on machines: it fails at once when all of them have ended, and shows their logs. */
 export async function untilWhileRunning<Value>(
   what: string,
-  look: () => Promise<Value | undefined | null | false>,
+  probe: () => Promise<Value | undefined | null | false>,
   ...machines: readonly Machine[]
 ): Promise<Value> {
   const details = (): string =>
     machines.map(({ name, log }) => `${name}:\n${log.slice(-LOG_CHARACTERS)}`).join('\n');
   const probeWhileRunning = async (): Promise<Value | undefined | null | false> => {
-    const found = await look();
+    const found = await probe();
     if ((found ?? false) === false && machines.length > 0 && machines.every(({ runs }) => !runs))
       throw new Error(`all machines ended while waiting for ${what}\n${details()}`);
     return found;
@@ -232,8 +232,8 @@ export async function untilWhileRunning<Value>(
 
 /** The members as a machine lists them. */
 export async function membersOf(machine: Machine): Promise<readonly MemberStatus[]> {
-  const told = await ask(machine.url, 'GET', '/v1/members');
-  return told?.status === 200 ? (told.body as unknown as MemberList).members : [];
+  const response = await ask(machine.url, 'GET', '/v1/members');
+  return response?.status === 200 ? (response.body as unknown as MemberList).members : [];
 }
 
 /** Waits until exactly the nodes of these names vote, and all of them answer the leader. */
@@ -249,7 +249,7 @@ export async function untilVoters(machine: Machine, ...names: readonly string[])
   );
 }
 
-/** Tells followers from the leader that they all agree on. */
+/** Waits until all machines agree on a leader, and returns it and the followers. */
 export async function findLeader(
   ...machines: readonly Machine[]
 ): Promise<{ leader: Machine; followers: readonly Machine[] }> {
@@ -266,7 +266,7 @@ export async function findLeader(
   return { leader, followers: machines.filter((machine) => machine !== leader) };
 }
 
-/** Asks a machine to change the members, once more as long as nobody leads, or nobody knows what came of it. */
+/** Requests a membership change, and retries while there is no leader or the outcome is unknown. */
 export async function change(
   machine: Machine,
   method: string,
@@ -277,10 +277,10 @@ export async function change(
   return await untilWhileRunning(
     `${machine.name} to answer ${method} ${path}`,
     async () => {
-      const told = await ask(machine.url, method, path, body);
-      if (isUnsure && method === 'DELETE' && told?.status === 404) return { status: 200, body: {} };
-      isUnsure ||= told?.status === 504;
-      return told?.status === 503 || told?.status === 504 ? null : told;
+      const response = await ask(machine.url, method, path, body);
+      if (isUnsure && method === 'DELETE' && response?.status === 404) return { status: 200, body: {} };
+      isUnsure ||= response?.status === 504;
+      return response?.status === 503 || response?.status === 504 ? null : response;
     },
     machine,
   );

@@ -89,7 +89,7 @@ function positionsOf({ entries }: StoredLog): string {
     .join(' ');
 }
 
-describe('the choice of what to go on with', () => {
+describe('the choice of the best copy', () => {
   it('falls on the log that ends in the latest term, then on the longest, in whichever order they are named', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1, 1, 1]);
@@ -147,7 +147,7 @@ describe('a recovery', () => {
     const { recovered, next } = await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
     const { log, place } = await contentsOf(disk, 'n1');
     expect(log.entries.slice(0, 3)).toEqual([entry(1, 1), entry(2, 1), entry(3, 2)]);
-    const members = configuration([recovered?.member ?? nodeId('nobody')]);
+    const members = configuration([recovered?.member ?? nodeId('missing')]);
     expect(log.entries.slice(3)).toEqual([
       { index: 4, term: 3, kind: 'command', data: encodeSuccession(NOW_MS * 1_000, 0) },
       { index: 5, term: 3, kind: 'configuration', data: Buffer.from(encodeConfiguration(members)) },
@@ -160,7 +160,7 @@ describe('a recovery', () => {
     );
   });
 
-  it('leaves a node alone that needs nobody else, so that it can be asked for twice', async () => {
+  it('leaves a node alone that is the only voter, so that it can be run twice', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
@@ -189,7 +189,8 @@ describe('a recovery', () => {
         const { log, place } = await contentsOf(disk, 'n1');
         const isNew = place?.identity !== IDENTITY;
         const hasVote = log.entries.length === 5;
-        // Whoever has the entry that others might mistake for theirs does not belong to them any more.
+        // A node that holds the new entry must no longer belong to the old cluster, which could mistake the
+        // entry for its own.
         if (log.entries.length > 3) expect(isNew).toBe(true);
         expect(place?.removed).toBe(false);
         seen[hasVote ? 'done' : isNew ? 'between' : 'untouched'] += 1;
@@ -201,7 +202,7 @@ describe('a recovery', () => {
         await recoverBest(hasVote ? ['/n1'] : ['/n1', '/n2'], disk, random, CLOCK);
         const after = await contentsOf(disk, 'n1');
         expect(positionsOf(after.log)).toMatch(/^1:1 2:1 3:2 (4:[34] 5:[34]|4:3 5:4 6:4)\*$/);
-        const members = configuration([after.place?.id ?? nodeId('nobody')]);
+        const members = configuration([after.place?.id ?? nodeId('missing')]);
         expect(after.log.entries.at(-1)?.data).toEqual(Buffer.from(encodeConfiguration(members)));
       }
     }

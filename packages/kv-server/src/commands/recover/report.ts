@@ -111,7 +111,7 @@ function afterwards(best: Survivor, survivors: readonly Survivor[], disablesAcce
   const start = commandToStart(best.name, best.cluster, best.directory);
   const withoutAccess = [
     {
-      what: 'Access control is off, so everybody who reaches the node may do everything. Start it with its previous flags, but for local clients only',
+      what: 'Access control is off, so any client that reaches the node may do everything. Start it with its previous flags, but for local clients only',
       commands: [`${start} --listen-clients 127.0.0.1:PORT`],
     },
     {

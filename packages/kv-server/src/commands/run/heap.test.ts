@@ -57,7 +57,7 @@ it('collects garbage the sooner the less memory is left, and not while nothing g
   expect(after(499, 300)).toBe(3);
 });
 
-it('frees buffers that nobody holds', async () => {
+it('frees buffers that are unreachable', async () => {
   const clock = new VirtualClock();
   const stop = giveMemoryBack(clock);
   let rush: Buffer[] = [];

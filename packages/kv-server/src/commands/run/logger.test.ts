@@ -19,7 +19,7 @@ function output(format: 'json' | 'pretty' = 'json') {
 }
 
 describe('a log', () => {
-  it('goes on when there is no room for it, and says later what is missing', () => {
+  it('goes on when the disk is full, and reports the dropped lines later', () => {
     const { disk, logger } = output();
     logger.info('first');
     disk.room = 20;
@@ -36,7 +36,7 @@ describe('a log', () => {
     expect(lines[1]).toHaveLength(20);
   });
 
-  it('that nobody reads any more ends nothing', () => {
+  it('whose reader is gone does not stop the server', () => {
     const { disk, logger } = output('pretty');
     disk.room = 0;
     disk.code = 'EPIPE';

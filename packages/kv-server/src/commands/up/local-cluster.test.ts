@@ -39,7 +39,7 @@ afterEach(async ({ task }) => {
   await rm(directory, { recursive: true });
 });
 
-/** Looks on until the table of the nodes is as wanted. */
+/** Polls until the table of nodes matches. */
 async function untilTable(
   what: string,
   isWanted: (table: string, rows: readonly Row[]) => boolean,
@@ -56,7 +56,7 @@ async function untilTable(
   return await until(what, probe, { details: () => lastTable });
 }
 
-/** Everybody votes, and follows the same leader. */
+/** Every node is a voter and follows the same leader. */
 const allVote = (count: number) => (_: string, rows: readonly Row[]) => {
   const leader = leaderAmong(rows);
   const voters = rows.filter(
@@ -76,7 +76,7 @@ it('adds, stops, starts, kills, empties and removes nodes, and knows the rest th
   expect(await cluster.add()).toMatch(/^n4 /);
   await untilTable('4 voters that follow one leader', allVote(4));
 
-  // On a busy machine, another one may be elected before anybody has looked.
+  // On a busy machine, another node may be elected before the next poll.
   await until('n2 to lead', async () => {
     await cluster.lead('n2');
     return leaderAmong(await untilTable('4 voters that follow one leader', allVote(4)))?.node === 'n2';

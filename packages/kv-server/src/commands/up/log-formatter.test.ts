@@ -15,8 +15,8 @@ function formatted(...lines: readonly (readonly [node: string, fields: object])[
   });
 }
 
-describe('Teller', () => {
-  it('tells an election as people would', () => {
+describe('LogFormatter', () => {
+  it('describes an election in sentences', () => {
     const role = (node: string, name: string, term: number, leader: string | null = null) =>
       [node, { event: { type: 'role', role: name, term, leader } }] as const;
     const voted = (node: string, candidate: string) =>
@@ -45,7 +45,7 @@ describe('Teller', () => {
     ]);
   });
 
-  it('tells how members change', () => {
+  it('describes membership changes', () => {
     const change = (configuration: object) =>
       [
         'n1',
@@ -63,7 +63,7 @@ describe('Teller', () => {
     ]);
   });
 
-  it('tells what a server says of itself, once, and leaves out what is no news', () => {
+  it('shows the messages of a server once, and omits noise', () => {
     const waits =
       'waits for all initial members (n1, n2) to start the cluster: 127.0.0.1:7501 cannot be reached';
     expect(

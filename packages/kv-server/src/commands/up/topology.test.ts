@@ -20,8 +20,8 @@ function flag(name: string, flags: readonly string[]): string | undefined {
   return flags.includes(name) ? flags[flags.indexOf(name) + 1] : undefined;
 }
 
-describe('a site', () => {
-  it('is what a release wrote as long as the nodes are the same', () => {
+describe('a topology', () => {
+  it('keeps the released format while its nodes are unchanged', () => {
     expect(formatTopology(topology)).toBe(RELEASED);
     const changed = withoutNode(withNode(topology, 'n4'), 'n1');
     expect(parseTopology(formatTopology(changed))).toEqual(changed);
@@ -39,7 +39,7 @@ describe('a site', () => {
     expect(freeName({ ...topology, nodes: 15 })).toBe(null);
   });
 
-  it('tells those who begin a cluster the same, and leads others to it', () => {
+  it('gives the initial members the same list, and later nodes --join', () => {
     const list = 'n1=127.0.0.1:7500,n2=127.0.0.1:7501,n3=127.0.0.1:7502';
     for (const name of namesAt(topology)) {
       expect(flag('--cluster', flagsFor(topology, name))).toBe(list);
@@ -54,7 +54,7 @@ describe('a site', () => {
 });
 
 describe('planFor', () => {
-  it('begins what was asked for where there is nothing', () => {
+  it('creates the requested cluster in an empty directory', () => {
     expect(planFor(null, { nodes: 5, basePort: 9000, given: nothing })).toEqual({
       ok: true,
       topology: { nodes: 5, basePort: 9000, joined: [], removed: [] },
@@ -62,7 +62,7 @@ describe('planFor', () => {
     });
   });
 
-  it('takes what there is, unless somebody asked for more or for other ports', () => {
+  it('keeps the existing cluster, unless flags request more nodes or other ports', () => {
     const given = { nodes: true, basePort: true };
     expect(planFor(topology, { nodes: 5, basePort: 9000, given: nothing })).toEqual({
       ok: true,
@@ -76,7 +76,7 @@ describe('planFor', () => {
     });
   });
 
-  it('removes nobody unasked, and says how to', () => {
+  it('removes no node, and explains how to remove one', () => {
     const plan = planFor(withNode(topology, 'n4'), {
       nodes: 3,
       basePort: 7400,

@@ -28,7 +28,7 @@ function locationOf(store: KeyValueStore, key: Uint8Array): RecordLocation {
 }
 
 describe('the memory of pages', () => {
-  it('is used again where nobody has looked at it', () => {
+  it('is used again if no view of it was handed out', () => {
     const store = filled();
     const allocate = vi.spyOn(Buffer, 'allocUnsafeSlow');
     overwrite(store, 5, 6, 7, 8);
@@ -42,7 +42,7 @@ describe('the memory of pages', () => {
     ['a value', (store, key) => store.get(key)?.value],
     ['a key', (store, key) => store.keyAt(locationOf(store, key))],
     ['an item', (store, key) => store.itemAt(locationOf(store, key)).value],
-  ])('stays as it is for whoever holds %s', (_what, look) => {
+  ])('stays as it is for a reader that holds %s', (_what, look) => {
     const store = filled();
     const views = KEYS.map((key) => look(store, key) ?? new Uint8Array(0));
     const texts = (): string[] => views.map((view) => Buffer.from(view).toString('latin1'));
@@ -51,7 +51,7 @@ describe('the memory of pages', () => {
     expect(texts()).toEqual(before);
   });
 
-  it('stays as it is for a capture that nobody has begun to read', () => {
+  it('stays as it is for a capture that has not been read yet', () => {
     const store = filled();
     const { revision } = store;
     const captured = store.capture();

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { Deadlines } from './deadlines.ts';
 
-it('finds what a look at all would, however deadlines come, move and go', () => {
+it('finds what a full scan would, however deadlines come, move and go', () => {
   const random = new SeededRandom(1);
   const [deadlines, model] = [new Deadlines<number>(), new Map<number, number>()];
   for (let step = 0; step < 3_000; step++) {

@@ -288,7 +288,7 @@ describe('a lease', () => {
     expect([store.all(), store.refused({ do: 'revoke', lease: 1 })]).toEqual(['a=2', 'lease_not_found']);
   });
 
-  it('begins to end with the first known time, where it was passed on without one', () => {
+  it('starts its TTL at the first known time if it was forwarded without one', () => {
     const store = new Store();
     store.tick(60_000);
     const { now } = store;
@@ -332,7 +332,7 @@ describe('a snapshot', () => {
     expect([copy.hash(), copy.leases]).toEqual([store.machine.hash(), 0]);
   });
 
-  it('holds what others know leases by, which stays known for a while after their end', async () => {
+  it('holds the aliases of leases, which stay known for a while after their end', async () => {
     const store = new Store();
     const alias = Uint8Array.of(1, 2, 3);
     store.do({ ...grant(7, 1_000), alias } as Action, grant(8, 1_000));
