@@ -3,15 +3,15 @@ import { join } from 'node:path';
 
 import type { Plan } from './plan.ts';
 
-/** What is kept of a failure. */
+/** The files that are stored for a failure. */
 export interface StoredFailure {
-  /** The plan as short as it could be made. */
+  /** The shrunk plan. */
   readonly planFile: string;
-  /** The plan as it was drawn. */
+  /** The plan as it was generated. */
   readonly originalFile: string;
-  /** Everything that happened under the shorter plan, or null where it could not be run again. */
+  /** The trace of the shrunk plan; null if the plan could not be run again. */
   readonly traceFile: string | null;
-  /** Whether that run had the very trace of the one before; null where there was none. */
+  /** Whether that second run had the same trace as the first; null if there was no second run. */
   readonly repeats: boolean | null;
 }
 

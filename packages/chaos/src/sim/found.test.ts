@@ -5,10 +5,10 @@ import type { Plan } from './plan.ts';
 import { choosePlan } from './world/choose-plan.ts';
 import { simulate } from './world/simulate.ts';
 
-/** What the simulation has found, each as the shortest plan that shows it. */
+/** Regression tests: bugs that the simulator found, each with its shrunk plan. */
 const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>])[] = [
   [
-    'a node that waited to be added by a program knew nobody, and so heard nobody',
+    'a node that waited to be added by a program knew no peer, and so accepted no message',
     1,
     {
       size: 1,
@@ -32,7 +32,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     },
   ],
   [
-    'a node that was removed before it had received anything knew nobody to ask about it',
+    'a node that was removed before it had received anything knew no peer from which to learn of it',
     1,
     {
       size: 1,
@@ -46,7 +46,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     },
   ],
   [
-    'a node of release 0.1.0 refused to be upgraded, as its list still named whom a program had removed',
+    'a node of release 0.1.0 refused to be upgraded, as its list still named a member that a program had removed',
     1,
     {
       size: 3,
@@ -124,7 +124,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
     },
   ],
   [
-    'the judge took a lock for held twice, as nobody told when its holder had let go of it',
+    'the checker took a lock for held twice, as no watch reported when its holder had released it',
     20_019,
     { lulls: 1 },
   ],
@@ -137,7 +137,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['the same, where the founder was still a voter', 14_674, {}],
   ['the judge forgot what a node had acknowledged before its disk was damaged', 1_218, {}],
   ['operators let a node wait for members that had all left', 171, {}],
-  ['operators gave up removing a member, as nobody led just then', 1_248, {}],
+  ['operators gave up removing a member, as there was no leader just then', 1_248, {}],
   ['a promotion brought back a member that had just been removed, and the majority was lost', 207_491, {}],
   [
     'a node that a program added again had forgotten the member that led by then',
@@ -215,7 +215,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ],
 ];
 
-describe('the simulation finds no more that', () => {
+describe('the simulator no longer finds that', () => {
   it.each(shareOf(FOUND))('%s', async (_what, seed, plan) => {
     const { violation } = await simulate(choosePlan(seed, plan));
     expect(violation).toBeNull();

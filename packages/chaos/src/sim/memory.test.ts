@@ -8,7 +8,7 @@ import type { Plan } from './plan.ts';
 import { choosePlan } from './world/choose-plan.ts';
 import { simulate } from './world/simulate.ts';
 
-/** All of a run holds its plan. */
+/** Every part of a run references its plan, so a collected plan shows that the run was freed. */
 async function run(hasConnections: boolean): Promise<WeakRef<Plan>> {
   const plan = choosePlan(27, { durationMs: 8_000, size: 3, hasConnections });
   expect((await simulate(plan)).exercised.keysOperations).toBeGreaterThan(0);

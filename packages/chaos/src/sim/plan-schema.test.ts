@@ -66,7 +66,7 @@ describe('a plan from a file', () => {
     expect(() => readPlan(given, 'plan.json')).toThrow(message);
   });
 
-  it('tells all mistakes at once', () => {
+  it('reports all mistakes at once', () => {
     expect(() => readPlan({ ...planOf(1), size: 0, keys: -1 }, 'plan.json')).toThrow(/size: .*\n.*keys: /);
   });
 });

@@ -3,13 +3,16 @@ import type { SeedRange } from './seed-range.ts';
 import { Steering } from './steering.ts';
 import { choosePlan } from './world/choose-plan.ts';
 
-/** A plan to run, and whom to tell what came of it: null where nothing did. */
+/** A plan to run, and a callback for its result, which is null if the run gave none. */
 export interface DrawnPlan {
   readonly plan: Plan;
   readonly onResult?: (result: RunResult | null) => void;
 }
 
-/** A choice rests on all runs but so many before it, whichever of those have ended: then it is the same with any number of workers. */
+/**
+ * Steering ignores the latest so many runs, even finished ones, so that it chooses the same plans with any
+ * number of workers.
+ */
 const RUNS_AHEAD = 32;
 
 /** The plans of seeds; of every `steer` seeds, the most promising one. */

@@ -1,6 +1,9 @@
 import type { Configuration } from '@seaworthy/core';
 
-/** How a link, in one direction, treats what is sent over it. Times in milliseconds of virtual time, chances from 0 to 1. */
+/**
+ * Delay and unreliability of one direction of a link. Times are virtual milliseconds, probabilities run from
+ * 0 to 1.
+ */
 export interface LinkQuality {
   readonly minDelayMs: number;
   readonly maxDelayMs: number;
@@ -11,14 +14,15 @@ export interface LinkQuality {
 }
 
 /**
- * Whom a fault hits: a node by its number from 1, or whoever has a role when the fault begins. `here`: the node on which its
- * {@link Moment} came. `newcomers`: in a partition, those whom a change of the members that is under way makes voters.
+ * The node that a fault hits: its number from 1, or the role that it has when the fault begins. `here`: the
+ * node on which the fault's {@link Moment} occurred. `newcomers`: in a partition, the nodes that a pending
+ * membership change makes voters.
  */
 export type Target = number | 'leader' | 'follower' | 'lagging' | 'random' | 'here' | 'newcomers';
 
 /**
- * What can be under way on a node: a fault that waits for it happens between two effects of one step, such as after a file was
- * written and before it is synced, or after a vote was stored and before it is told.
+ * Trigger points inside a node. A fault that waits for one strikes between two effects of a single step, such
+ * as after a file is written and before it is synced, or after a vote is stored and before it is sent.
  */
 export const MOMENTS = [
   'write',
@@ -37,9 +41,9 @@ export const MOMENTS = [
 export type Moment = (typeof MOMENTS)[number];
 
 /**
- * One fault or operation that is done to the cluster at a moment of virtual time; `forMs`, where there is one, is how
- * long it lasts. With `when`, it waits from then on until that is under way somewhere. A `Fault` is data: a failing run is made
- * shorter by leaving faults out.
+ * A fault or operator action at a point of virtual time, lasting `forMs` if it has a duration. With `when`,
+ * it waits from `atMs` until some node reaches that trigger point. A `Fault` is plain data, so that a failing
+ * run can be shrunk by leaving faults out.
  */
 export type Fault = Act & { readonly when?: Moment };
 
@@ -90,7 +94,7 @@ type Act =
       readonly addLearners: readonly number[];
       readonly remove: readonly Target[];
     }
-  /** Mistakes of operators. Those that a majority of the voters could not spare do not happen. */
+  /** Operator mistakes. A mistake is skipped if it would leave no majority of voters with intact disks. */
   | {
       readonly type: 'emptied-disk';
       readonly atMs: number;
@@ -112,13 +116,16 @@ type Act =
       readonly node: Target;
       readonly list: 'none' | 'old' | 'strange';
     }
-  /** What operators do on purpose. */
+  /** Deliberate operator actions. */
   | {
       readonly type: 'join';
       readonly atMs: number;
       readonly node: number;
       readonly as: 'voter' | 'learner';
-      /** Whether it waits until a member is told to add it, which can take the place of another one then. */
+      /**
+       * Whether the node waits until an operator adds it through a member. Only then can it replace another
+       * node.
+       */
       readonly invited: boolean;
       readonly replaces: Target | null;
     }
@@ -131,7 +138,7 @@ type Act =
   /** Nodes of release 0.1.0 are stopped, and started with this one. */
   | { readonly type: 'upgrade'; readonly atMs: number; readonly nodes: readonly number[] };
 
-/** Limits of the servers, small enough to be met within a run. */
+/** Server limits, small enough to be reached within a run. */
 export interface Limits {
   readonly segmentBytes: number;
   readonly sessionTtlMs: number;
@@ -140,7 +147,7 @@ export interface Limits {
   /** See `StateLayout` of the server. */
   readonly spareBytes: number;
   readonly chunkBytes: number;
-  /** How much of the past can be read. Default: all of a run. */
+  /** How much history the store retains. Default: the whole run. */
   readonly historyMs?: number;
   readonly historyBytes?: number;
 }
@@ -149,11 +156,11 @@ export interface Limits {
 export interface KeysLoad {
   readonly clients: number;
   readonly operationsPerSecond: number;
-  /** Keys of which transactions choose. */
+  /** The number of keys that transactions choose from. */
   readonly keys: number;
   /** Chance that a transaction puts hundreds of keys. */
   readonly bulk: number;
-  /** Chance that one compacts history. */
+  /** Chance that a transaction compacts history. */
   readonly compaction: number;
 }
 
@@ -161,18 +168,18 @@ export interface KeysLoad {
 export interface Load {
   /** Calls that each client of the library has open at a time, in bursts. */
   readonly pipeline: number;
-  /** Chance that a client gives a call up before its answer comes. */
+  /** Chance that a client cancels a call before its response arrives. */
   readonly impatience: number;
-  /** What every eighth value takes, in bytes. */
+  /** The size of every eighth value, in bytes. */
   readonly valueBytes: number;
-  /** After so many operations another key takes the place of one. */
+  /** A key is replaced by a fresh one after so many operations. */
   readonly operationsPerKey: number;
 }
 
 /** Something that the operator does in a plan with {@link Features}, or a quiet time. */
 export type FeatureEvent =
   | { readonly type: 'backup'; readonly atMs: number }
-  /** Every node is asked for a current backup and for one that may be stale. Neither is kept. */
+  /** Requests a current backup and a possibly stale one from every node. Neither is kept. */
   | { readonly type: 'sample-backups'; readonly atMs: number }
   /** All nodes are lost. After `forMs`, they form a new, empty cluster. Nothing happens with access control, as the users would be lost. */
   | { readonly type: 'wipe'; readonly atMs: number; readonly forMs: number }
@@ -184,10 +191,10 @@ export type FeatureEvent =
       readonly atMs: number;
       readonly forMs: number;
       readonly node: number;
-      /** Whether a copy of the disk of the recovery before is used once more. */
+      /** Whether the previous recovery's copy of the disk is used again. */
       readonly isRepeated: boolean;
     }
-  /** Keys of those who hold locks or wait for them are deleted, each with the chance `share`. */
+  /** Deletes the keys of lock holders and waiters, each with probability `share`. */
   | { readonly type: 'delete-locks'; readonly atMs: number; readonly share: number }
   /** Some watchers lose their right to read, or get it back. */
   | { readonly type: 'revoke' | 'grant'; readonly atMs: number }
@@ -198,7 +205,9 @@ export type FeatureEvent =
 export interface Features {
   readonly nativeClients: number;
   readonly etcdClients: number;
-  /** What clients are given: all nodes; all, but native watchers only one each; or a balancer that spreads connections over the nodes. */
+  /**
+   * The endpoints of clients: all nodes; all nodes, but only one for each native watcher; or a load balancer.
+   */
   readonly endpoints: 'all' | 'one' | 'balancer';
   /** Whether clients are users with rights on prefixes only. */
   readonly hasAccessControl: boolean;
@@ -220,46 +229,52 @@ export interface Plan {
   readonly keepEntries: number;
   /** Bytes of commands in one message between nodes: the fewer, the more a log is sent in pieces. */
   readonly maxAppendBytes: number;
-  /** How much of the log nodes keep in memory: the less, the more is read back from disk for those who are late. */
+  /**
+   * How much of the log nodes keep in memory: the less, the more is read back from disk for lagging
+   * followers.
+   */
   readonly maxLogMemoryBytes: number;
   readonly clients: number;
   readonly operationsPerSecond: number;
   readonly keys: number;
   /** How far clocks may drift apart where leaders answer reads by leases; null without leases. */
   readonly leaseDrift: number | null;
-  /** Whether followers pass writes on to the leader. */
+  /** Whether followers forward writes to the leader. */
   readonly forwardProposals: boolean;
   readonly faults: readonly Fault[];
   /**
-   * Who adds and removes members: programs, by `changeMembership`, for which spares wait; or operators, by the commands of the server,
-   * with which spares join. Default: programs.
+   * How members are added and removed. `programs`: by `changeMembership`, while spare nodes wait.
+   * `operators`: by the server's commands, with which spare nodes join. Default: `programs`.
    */
   readonly changedBy?: 'programs' | 'operators';
-  /** Whether those who begin the cluster find each other under a common name instead of a list. Default false. */
+  /** Whether the founding nodes bootstrap by DNS discovery instead of a member list. Default false. */
   readonly byName?: boolean;
-  /** Whether release 0.1.0 began the cluster, whose nodes know nothing of members but what they are told. Default false. */
+  /**
+   * Whether the cluster was founded by release 0.1.0, whose nodes know only the members that they are started
+   * with. Default false.
+   */
   readonly isOld?: boolean;
-  /** Default: as servers have them, with segments of 32 KiB. */
+  /** Default: the server's defaults, with segments of 32 KiB. */
   readonly limits?: Limits;
   /** Default: one call at a time, small values. */
   readonly load?: Load;
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
   /**
-   * Whether everything is said over the WebSockets and the HTTP of servers and clients, on simulated connections, and not as messages
-   * of a simulated network: it takes several times as long. Default false.
+   * Whether servers and clients use their real WebSocket and HTTP code over simulated connections, instead of
+   * in-memory messages. Such a run takes several times as long. Default false.
    */
   readonly hasConnections?: boolean;
   /** How many times slower clients are, except around faults and changes of leaders. Default 1. */
   readonly lulls?: number;
   /**
-   * Clients and checks of their own, in the place of those of `clients`, `operationsPerSecond`, `load` and `keysLoad`. They always use
-   * simulated connections. Default: none.
+   * A feature scenario, whose clients and checks replace those of `clients`, `operationsPerSecond`, `load`
+   * and `keysLoad`. It always uses simulated connections. Default: none.
    */
   readonly features?: Features;
 }
 
-/** What a run went through. A run that met nothing proves nothing. */
+/** Coverage counters of a run. A run that exercised nothing proves nothing. */
 export interface Exercised {
   readonly elections: number;
   readonly truncations: number;
@@ -272,12 +287,12 @@ export interface Exercised {
   readonly pauses: number;
   readonly clockFaults: number;
   readonly diskFaults: number;
-  /** Times that a node went on without what its damaged disk no longer held, to get it from its peers. */
+  /** How often a node started with a damaged disk and had to fetch the lost data from its peers. */
   readonly repairs: number;
   readonly transfers: number;
-  /** Of operators. */
+  /** Operator mistakes. */
   readonly mistakes: number;
-  /** Servers that ended because they could not take their place, or had lost it. */
+  /** Servers that exited with a membership error, or because they were removed. */
   readonly refusals: number;
   readonly operations: number;
   readonly unknownOperations: number;
@@ -288,7 +303,7 @@ export interface Exercised {
   readonly etcdOperations: number;
   /** Restores and recoveries of a whole cluster. */
   readonly rebuilds: number;
-  /** Leases and locks whose holders got the signal of their loss. */
+  /** Leases and locks whose holders were notified of their loss. */
   readonly losses: number;
   readonly quietMinutes: number;
 }
@@ -300,7 +315,7 @@ export interface Violation {
   readonly atMs: number;
 }
 
-/** What came of one run. `unknown`: it exercised nothing, or the checker could not decide. */
+/** The result of one run. `unknown`: the run exercised nothing, or the checker could not decide. */
 export interface RunResult {
   readonly plan: Plan;
   readonly verdict: 'valid' | 'invalid' | 'unknown';
@@ -308,7 +323,7 @@ export interface RunResult {
   readonly reason: string | null;
   readonly violation: Violation | null;
   readonly exercised: Exercised;
-  /** Which faults met which phase of the protocol, such as `crash × joint`. */
+  /** Which faults struck in which phase of the protocol, such as `crash × joint`. */
   readonly met: readonly string[];
   /** A digest of everything that happened, in order. */
   readonly traceHash: string;
@@ -317,8 +332,8 @@ export interface RunResult {
 }
 
 /**
- * What can be observed of one running node between two steps. It is the same object from step to step as long as all of
- * it is the same, save for what `termAt` tells.
+ * The observable state of a running node between two steps. The same object is reused while no field changes;
+ * only the results of `termAt` may differ.
  */
 export interface Observation {
   readonly id: string;
@@ -338,6 +353,6 @@ export interface Observation {
   /** The configuration in effect, and the index of its entry (0 for the first one). */
   readonly configuration: Configuration;
   readonly configurationIndex: number;
-  /** What the cluster drew at its birth; absent where the node does not say. */
+  /** The cluster identity, drawn at bootstrap; absent if the node does not report one. */
   readonly identity?: string;
 }

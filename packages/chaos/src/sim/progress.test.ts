@@ -27,7 +27,7 @@ describe('the progress of many runs', () => {
     );
   });
 
-  it('is drawn anew on a terminal, not more often than one can see, cut to its width', () => {
+  it('is redrawn on a terminal at a limited rate, cut to its width', () => {
     const written: string[] = [];
     const line = new SeedsProgressLine({
       isTerminal: true,
@@ -57,7 +57,7 @@ describe('the progress of many runs', () => {
     expect(written.every((text) => text.endsWith('left\n') && !text.includes('\r'))).toBe(true);
   });
 
-  it('tells of the first failures as they are found', () => {
+  it('prints the first failures as they are found', () => {
     const written: string[] = [];
     const line = new SeedsProgressLine({
       isTerminal: true,

@@ -2,9 +2,9 @@ import type { Output } from '../run/progress.ts';
 import { formatDuration } from '../util/temporal.ts';
 import type { SeedsProgress } from './run-seeds.ts';
 
-/** Failures that are told the moment they are found; more of them teach no more. */
+/** Only so many failures are printed as they are found. */
 const FOUND = 10;
-/** Between two lines, on a terminal and elsewhere. */
+/** The interval between progress lines, on a terminal and elsewhere. */
 const REDRAW_MS = 200;
 const REPEAT_MS = 3_000;
 
@@ -19,7 +19,7 @@ export class SeedsProgressLine {
   constructor(output: Output) {
     this.#output = output;
     this.#intervalMs = output.isTerminal ? REDRAW_MS : REPEAT_MS;
-    // Elsewhere, what is over before the first line is due needs none.
+    // Without a terminal, a run that ends within the first interval prints no progress.
     if (!output.isTerminal) this.#shownMs = 0;
   }
 
@@ -36,14 +36,14 @@ export class SeedsProgressLine {
     this.#drawn = true;
   }
 
-  /** Tells of the first failures, in lines that stay. */
+  /** Prints the first failures, on lines that are not overwritten. */
   found(seed: number, what: string): void {
     if (++this.#found > FOUND) return;
     this.end();
     this.#output.write(`seed ${seed}: ${what}${this.#found === FOUND ? ' (more at the end)' : ''}\n`);
   }
 
-  /** Leaves the place where the line was. */
+  /** Erases the progress line. */
   end(): void {
     if (this.#drawn) this.#output.write('\r\x1b[K');
     this.#drawn = false;

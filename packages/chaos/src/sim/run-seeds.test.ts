@@ -67,7 +67,7 @@ describe('running many seeds', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('tells of a crash with its seed, and of the others as well', async () => {
+  it('reports a crash with its seed, and the other seeds as well', async () => {
     const results = await run(SEEDS.exits, SEEDS.exits + 2, HARMLESS, {
       pool: { program: SCRIPTED_WORKER, heapMib: 48 },
     });
@@ -77,7 +77,7 @@ describe('running many seeds', () => {
     expect(results.done).toBe(3);
   });
 
-  it('does not let a quiet seed spoil what the greater part proves', async () => {
+  it('stays valid with a seed that exercised nothing, if most seeds are valid', async () => {
     expect(await run(SEEDS.quiet, SEEDS.quiet, HARMLESS)).toMatchObject({
       verdict: 'unknown',
       unknown: [{ seed: SEEDS.quiet, reason: 'it was quiet' }],
@@ -111,7 +111,7 @@ describe('running many seeds', () => {
     expect(await readFile(kept?.traceFile ?? '', 'utf8')).toBe('seed 1\n');
   });
 
-  it('tells the same whatever the number of workers', async () => {
+  it('reports the same whatever the number of workers', async () => {
     const told = ({ failures, valid, exercised, digest }: SeedsResults): unknown => ({
       failures: failures.map(({ kept: _, ...rest }) => rest),
       valid,
@@ -146,7 +146,7 @@ describe('running many seeds', () => {
     expect(seen.at(-1)?.shrinking?.runs).toBeGreaterThan(2);
   });
 
-  it('stops when it is interrupted, and tells what was found so far', async () => {
+  it('stops when it is interrupted, and reports the results so far', async () => {
     const interrupt = new AbortController();
     const results = await run(SEEDS.hangs - 2, 100_000, HARMLESS, {
       workers: 3,
@@ -159,7 +159,7 @@ describe('running many seeds', () => {
     expect(results.interrupted).toBe(true);
     expect(results.done).toBeGreaterThanOrEqual(4);
     expect(results.done).toBeLessThan(100);
-    // One is known to have crashed; what was still under way is not blamed for anything.
+    // One seed crashed; runs that were still in progress do not count as crashes.
     expect(results.crashed.map(({ seed }) => seed)).not.toContain(SEEDS.hangs);
   });
 });

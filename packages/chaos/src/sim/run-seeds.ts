@@ -11,9 +11,9 @@ import { Tally, type Failure, type SeedNote } from './tally.ts';
 export interface RunSeedsOptions {
   /** The seeds to draw plans from, or one plan to run as it is. */
   readonly what: SeedRange | Plan;
-  /** What is not to be drawn. Without meaning for a plan. */
+  /** Plan fields that are fixed instead of generated. Ignored for a given plan. */
   readonly overrides?: Partial<Plan>;
-  /** Of every so many seeds, only the one is run that is most likely to reach something rare. Default 1. */
+  /** Of every so many seeds, runs only the one most likely to reach a rare state. Default 1. */
   readonly steer?: number;
   /** Where schedules and traces of failures are kept; null keeps none. */
   readonly folder: string | null;
@@ -21,14 +21,14 @@ export interface RunSeedsOptions {
   readonly workers?: number;
   /** Where the trace of the one run goes. */
   readonly traceFile?: string;
-  /** When aborted, no more is begun, and what was found so far is told. */
+  /** On abort, no further run starts, and the results so far are returned. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: SeedsProgress) => void;
-  /** Hears at once of a seed that failed or crashed, in the order in which they end. */
+  /** Called as soon as a seed fails or crashes, in the order in which runs end. */
   readonly onFound?: (seed: number, what: string) => void;
   /** The most runs to spend on making one failing schedule shorter. Default 200; 0 leaves all as they are. */
   readonly shrinkRuns?: number;
-  /** What workers run, and how long a run may take; for tests of this command. */
+  /** The worker program and its limits; for tests of this command. */
   readonly pool?: Omit<WorkerPoolOptions, 'size'>;
 }
 
@@ -40,11 +40,11 @@ export interface SeedsProgress {
   readonly crashed: number;
   /** Milliseconds of real time since the start. */
   readonly elapsedMs: number;
-  /** Schedules that are being made shorter, and the runs spent on it. */
+  /** The schedules that are being shrunk, and the runs spent on them. */
   readonly shrinking: { readonly schedules: number; readonly runs: number } | null;
 }
 
-/** A failure as it is told; `shortened` is null where nothing was spent on it. */
+/** A reported failure; `shortened` is null if its plan was not shrunk. */
 export interface FailureReport {
   readonly seed: number;
   readonly violation: Violation;
@@ -55,7 +55,7 @@ export interface FailureReport {
   readonly kept: StoredFailure | null;
 }
 
-/** What came of running many seeds. */
+/** The results of running many seeds. */
 export interface SeedsResults {
   readonly verdict: 'valid' | 'invalid' | 'unknown' | 'crash';
   readonly total: number;
@@ -65,11 +65,11 @@ export interface SeedsResults {
   readonly failures: readonly FailureReport[];
   /** Seeds that proved nothing, with the reason. */
   readonly unknown: readonly SeedNote[];
-  /** Seeds whose runs ended their process, took for ever, or threw. */
+  /** Seeds whose runs killed their worker, hung, or threw. */
   readonly crashed: readonly SeedNote[];
   readonly exercised: Exercised;
   readonly runsWith: Exercised;
-  /** In how many runs each fault met each phase of the protocol, such as `crash × joint`. */
+  /** In how many runs each fault struck in each phase of the protocol, such as `crash × joint`. */
   readonly met: Readonly<Record<string, number>>;
   readonly steps: number;
   readonly virtualMs: number;
@@ -80,11 +80,11 @@ export interface SeedsResults {
   readonly digest: string;
 }
 
-/** Failures of one property that are made shorter, and failures in all: more of them teach no more. */
+/** Shrinking is costly and further examples add little, so it is limited for each property and in total. */
 const SHRUNK_PER_PROPERTY = 2;
 const SHRUNK_IN_ALL = 6;
 
-/** Runs plans in processes of their own, and makes the schedules of those that fail shorter. */
+/** Runs plans in worker processes, and shrinks the plans that fail. */
 export async function runSeeds(options: RunSeedsOptions): Promise<SeedsResults> {
   return await new SeedsRun(options).run();
 }
@@ -133,7 +133,7 @@ class SeedsRun {
     else yield* drawPlans(what, overrides, steer);
   }
 
-  /** Several of these share `plans`: each takes the next one when it is done with the last. */
+  /** One loop per worker; the loops share `plans`, and each takes the next plan when its run ends. */
   async #runAll(plans: AsyncIterator<DrawnPlan>): Promise<void> {
     while (!this.#isInterrupted) {
       const next = await plans.next();
@@ -142,7 +142,7 @@ class SeedsRun {
       const outcome = await this.#pool.run(plan, { traceFile: this.#options.traceFile ?? null });
       onResult?.(outcome.type === 'result' ? outcome.result : null);
       this.#record(plan.seed, outcome);
-      this.#toReport();
+      this.#reportProgress();
     }
   }
 
@@ -178,13 +178,13 @@ class SeedsRun {
     const tryPlan = async (plan: Plan): Promise<RunResult | null> => {
       const outcome = await this.#pool.run(plan, { urgent: true });
       if (this.#shrinking !== null) this.#shrinking.runs++;
-      this.#toReport();
+      this.#reportProgress();
       return outcome.type === 'result' ? outcome.result : null;
     };
     return await shrink(result, tryPlan, { maxRuns: shrinkRuns });
   }
 
-  /** Writes down what it takes to look at a failure: its plans, and the trace of the shorter one. */
+  /** Stores the original and the shrunk plan of a failure, and the trace of the shrunk one. */
   async #store({ seed, result }: Failure, shortened: ShrinkResult | null): Promise<StoredFailure | null> {
     const { folder: root } = this.#options;
     if (root === null) return null;
@@ -196,7 +196,7 @@ class SeedsRun {
     return folder.kept({ hasTrace: again !== null, repeats: again === null ? null : again === traceHash });
   }
 
-  #toReport(): void {
+  #reportProgress(): void {
     const { done, failures, unknown, crashed } = this.#tally;
     this.#options.onProgress?.({
       total: this.#total,
@@ -234,9 +234,8 @@ class SeedsRun {
   }
 
   /**
-   * What is wrong outweighs what is unknown, and that outweighs what is right. A seed that happens to draw a quiet run
-   * does not take from what the others prove, as long as those are the greater part; a history that could not be
-   * judged does.
+   * `invalid` takes precedence over `unknown`, and `unknown` over `valid`. Runs that exercised nothing do not
+   * spoil the verdict while most runs are valid; a history that the checker could not decide does.
    */
   #verdict(): SeedsResults['verdict'] {
     const { failures, crashed, valid, undecided, done } = this.#tally;

@@ -118,7 +118,7 @@ describe('shortening a failing schedule', () => {
     expect(plan.faults.map(({ type }) => type)).toEqual(['crash', 'pause']);
   });
 
-  it('takes a run that gave no result for one that shows nothing', async () => {
+  it('treats a run without a result as not failing', async () => {
     const { run } = system();
     const { plan } = await shrink(failureOf(planOf(1, many)), (candidate) =>
       candidate.size < 5 ? Promise.resolve(null) : run(candidate),
@@ -127,7 +127,7 @@ describe('shortening a failing schedule', () => {
     expect(plan.faults).toHaveLength(2);
   });
 
-  it('leaves a failure alone that needs all there is', async () => {
+  it('leaves a plan unchanged that is already minimal', async () => {
     const whole = planOf(1, many);
     const { plan, runs } = await shrink(failureOf(whole), (candidate) =>
       Promise.resolve(resultOf(candidate, null)),

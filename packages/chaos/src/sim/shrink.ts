@@ -1,6 +1,6 @@
 import type { Fault, Features, LinkQuality, Plan, RunResult, Violation } from './plan.ts';
 
-/** Runs a plan; null when there is no result to go by. */
+/** Runs a plan; resolves with null if the run gave no result. */
 export type TryPlan = (plan: Plan) => Promise<RunResult | null>;
 
 export interface ShrinkOptions {
@@ -15,7 +15,7 @@ export interface ShrinkResult {
   readonly traceHash: string;
   /** Runs that were spent. */
   readonly runs: number;
-  /** Whether there were runs left when nothing more could be left out. */
+  /** Whether shrinking reached a minimum before it used up its runs. */
   readonly complete: boolean;
 }
 
@@ -63,7 +63,7 @@ class Shrinker {
   runs = 0;
   readonly #run: TryPlan;
   readonly #maxRuns: number;
-  /** Plans that were tried: passes come back to the same ones. */
+  /** Plans already tried; later passes would otherwise repeat them. */
   readonly #tried = new Set<string>();
 
   constructor(plan: Plan, violation: Violation, traceHash: string, run: TryPlan, maxRuns: number) {
@@ -78,7 +78,7 @@ class Shrinker {
     return this.runs >= this.#maxRuns;
   }
 
-  /** Whether the plan, changed like this, still fails in the same way; if so it is the plan from now on. */
+  /** Whether the changed plan still violates the same property; if so, it becomes the current plan. */
   async stillFails(changes: Partial<Plan>): Promise<boolean> {
     const candidate = { ...this.plan, ...changes };
     const key = JSON.stringify(candidate);
@@ -94,7 +94,9 @@ class Shrinker {
     return true;
   }
 
-  /** What comes after the violation has no part in it. Where the end of the run shows it, the end may come sooner. */
+  /**
+   * Drops everything after the violation. If only the final checks found the violation, tries shorter runs.
+   */
   async cutAtViolation(): Promise<void> {
     const endMs = Math.ceil(this.violation.atMs) + 1;
     const faults = this.plan.faults.filter(({ atMs }) => atMs < endMs);
@@ -107,7 +109,7 @@ class Shrinker {
     }
   }
 
-  /** Tries to do without large parts first, then without smaller ones, down to each single fault. */
+  /** Removes large groups of faults first, then smaller ones, down to single faults. */
   async leaveOutFaults(): Promise<void> {
     if (await this.stillFails({ faults: [] })) return;
     for (let size = Math.ceil(this.plan.faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
@@ -166,7 +168,7 @@ class Shrinker {
     }
   }
 
-  /** A fault that hits several nodes may have to hit but some. */
+  /** Tries a fault that hits several nodes with fewer targets. */
   async #isolateFewer(position: number): Promise<void> {
     for (let target = 0; ;) {
       const fault = this.plan.faults[position] as Fault;
@@ -181,7 +183,7 @@ class Shrinker {
   }
 }
 
-/** Less than this is as good as nothing. */
+/** Faults are not shortened below this duration. */
 const SHORT_MS = 10;
 
 function shorten(fault: Fault): Fault | null {

@@ -1,9 +1,9 @@
 import type { Plan, RunResult } from './plan.ts';
 
-/** What runs with one trait have come to. */
+/** Totals over the runs that had one trait. */
 interface TraitStats {
   steps: number;
-  /** In how many of them each thing was reached. */
+  /** In how many of these runs each coverage point was reached. */
   readonly reached: Map<string, number>;
 }
 
@@ -11,9 +11,10 @@ interface TraitStats {
 const PRIOR_STEPS = 30_000;
 
 /**
- * Tells which plans are likely to reach what runs have rarely reached so far: a fault in a phase of the protocol, or an event.
- * Each such thing is worth one, shared among the runs that reached it. A plan promises what its traits have earned for each step.
- * Plans are only chosen, never changed, so a seed alone replays its run.
+ * Coverage-guided seed selection: prefers plans that are likely to reach rarely covered points (a fault in a
+ * phase of the protocol, or an event). Each point is worth 1, shared among the runs that reached it. A plan's
+ * score is the mean of what its traits have earned per step. Plans are only chosen, never changed, so a seed
+ * alone replays its run.
  */
 export class Steering {
   readonly #reached = new Map<string, number>();

@@ -9,13 +9,13 @@ export interface Failure {
   readonly result: RunResult;
 }
 
-/** A seed, and in which words it went wrong or came to nothing. */
+/** A seed, and why it crashed or was inconclusive. */
 export interface SeedNote {
   readonly seed: number;
   readonly reason: string;
 }
 
-/** Names of what runs go through, in the order in which people read them. */
+/** Labels of the coverage counters, in the order of the report. */
 export const EXERCISED: Readonly<Record<keyof Exercised, string>> = {
   elections: 'elections',
   truncations: 'truncations',
@@ -50,18 +50,20 @@ export function nothingExercised(): Counts {
   return Object.fromEntries(EXERCISED_NAMES.map((name) => [name, 0])) as Counts;
 }
 
-/** Adds up what came of many runs. */
+/** Aggregates the results of many runs. */
 export class Tally {
   readonly failures: Failure[] = [];
   readonly unknown: SeedNote[] = [];
   readonly crashed: SeedNote[] = [];
   readonly exercised: Counts = nothingExercised();
-  /** In how many runs each thing happened at all. */
+  /** In how many runs each counter was above zero. */
   readonly runsWith = { ...this.exercised };
-  /** In how many runs each fault met each phase of the protocol. */
+  /** In how many runs each fault struck in each phase of the protocol. */
   readonly met = new Map<string, number>();
   valid = 0;
-  /** Runs of unknown verdict that did go through something: their histories could not be judged. */
+  /**
+   * Runs with an unknown verdict that did exercise something: the checker could not decide their histories.
+   */
   undecided = 0;
   steps = 0;
   virtualMs = 0;
@@ -101,13 +103,13 @@ export class Tally {
     return hash.digest('hex');
   }
 
-  /** Runs end in any order; what is told about them shall not depend on it. */
+  /** Runs end in any order; the report must not depend on it. */
   sort(): void {
     for (const list of [this.failures, this.unknown, this.crashed]) list.sort((a, b) => a.seed - b.seed);
   }
 }
 
-/** Whether a run met nothing that could have gone wrong. */
+/** Whether a run exercised nothing that could have gone wrong. */
 function isQuiet({ exercised }: RunResult): boolean {
   const { operations, elections, truncations, snapshotsInstalled, configurations, recoveries } = exercised;
   return (

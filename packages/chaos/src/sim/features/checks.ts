@@ -5,7 +5,7 @@ import type { Violate } from './properties.ts';
 import { WatchCheck } from './watch-check.ts';
 import { WriteCheck } from './write-check.ts';
 
-/** All checks of a run. They know what clients were told and what the operator did, and nothing of the servers. */
+/** All checks of a feature run. They see only client responses and operator actions, never server state. */
 export class Checks {
   readonly violate: Violate;
   readonly deadlines: LivenessCheck;
@@ -35,7 +35,7 @@ export class Checks {
     return this.#cluster;
   }
 
-  /** A write of `client` was acknowledged, or failed with an error that does not ask for another attempt. */
+  /** A write of `client` was acknowledged, or failed with a non-retryable error. */
   answered(client: string): void {
     this.#answers.set(client, (this.#answers.get(client) ?? 0) + 1);
   }

@@ -9,7 +9,9 @@ const SHARE = 1 / 8;
 /** The share of the plans without access control and quiet that end with an empty cluster. */
 const WIPE_SHARE = 0.5;
 const MINUTE_MS = 60_000;
-/** Beyond the default time for which history is kept, beyond that of a session, beyond that of a login, and hours. */
+/**
+ * Longer than the default history retention, than a session's TTL, than a login's lifetime, and two hours.
+ */
 const QUIET_MINUTES = [7, 20, 65, 130] as const;
 const USUAL_PACE = { heartbeatMs: 100, electionTimeoutMs: 500 } as const;
 /** Heartbeats are most of what a quiet time costs. */
@@ -28,7 +30,10 @@ const LIMITS: Limits = {
 type Episode =
   'restore' | 'recover' | 'wipe' | 'delete-locks' | 'rights' | 'short-fault' | 'long-fault' | 'quiet';
 
-/** The plan of a seed in which features meet; null for the other seeds. It has a random source of its own, so that theirs stay the same. */
+/**
+ * The feature plan of a seed, or null for a seed that gets an ordinary plan. Uses its own random source, so
+ * that ordinary plans are unaffected.
+ */
 export function chooseFeaturePlan(seed: number): Plan | null {
   const random = new SeededRandom(seed ^ 0xfea7);
   if (!random.chance(SHARE)) return null;
@@ -50,7 +55,7 @@ export function chooseFeaturePlan(seed: number): Plan | null {
   if (isQuiet) episodes.splice(random.below(2), 0, 'quiet');
   const timeline = new Timeline(random, size, pace.electionTimeoutMs);
   for (const episode of episodes) timeline.add(episode);
-  // Last, as the numbers of an empty cluster are not checked.
+  // A wipe comes last, because revisions and ids are no longer checked after it.
   if (!isQuiet && !settings.hasAccessControl && random.chance(WIPE_SHARE)) timeline.add('wipe');
   return {
     seed,
@@ -75,7 +80,10 @@ export function chooseFeaturePlan(seed: number): Plan | null {
   };
 }
 
-/** Puts episodes one after the other, so that the cluster works in most of them and owes its clients something. */
+/**
+ * Schedules episodes one after the other, so that the cluster is mostly available and the liveness checks
+ * apply.
+ */
 class Timeline {
   readonly faults: Fault[] = [];
   readonly events: FeatureEvent[] = [];
@@ -89,7 +97,7 @@ class Timeline {
     this.#size = size;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#nowMs = 3 * electionTimeoutMs + 3_000;
-    this.events.push({ type: 'backup', atMs: this.#pass(2_000) });
+    this.events.push({ type: 'backup', atMs: this.#reserve(2_000) });
   }
 
   get endMs(): number {
@@ -105,16 +113,20 @@ class Timeline {
         break;
       case 'wipe': {
         const forMs = random.pick([100, 1_000, 7_000]);
-        this.events.push({ type: 'wipe', atMs: this.#pass(forMs + 8_000), forMs });
+        this.events.push({ type: 'wipe', atMs: this.#reserve(forMs + 8_000), forMs });
         break;
       }
       case 'delete-locks':
         for (let round = 0; round < 3; round++)
-          this.events.push({ type: 'delete-locks', atMs: this.#pass(1_500), share: random.pick([0.5, 1]) });
+          this.events.push({
+            type: 'delete-locks',
+            atMs: this.#reserve(1_500),
+            share: random.pick([0.5, 1]),
+          });
         break;
       case 'rights':
-        this.events.push({ type: 'revoke', atMs: this.#pass(3_000) });
-        this.events.push({ type: 'grant', atMs: this.#pass(1_000) });
+        this.events.push({ type: 'revoke', atMs: this.#reserve(3_000) });
+        this.events.push({ type: 'grant', atMs: this.#reserve(1_000) });
         break;
       case 'short-fault':
         this.#shortFault();
@@ -123,27 +135,27 @@ class Timeline {
         this.#longFault();
         break;
       case 'quiet': {
-        // Peers ping each other many times a second, which only a single node is spared.
+        // Peers ping each other many times a second, so only a single node can afford hours of virtual time.
         const forMs = (this.#size === 1 ? random.pick(QUIET_MINUTES) : QUIET_MINUTES[0]) * MINUTE_MS;
-        this.events.push({ type: 'quiet', atMs: this.#pass(forMs + 5_000), forMs });
+        this.events.push({ type: 'quiet', atMs: this.#reserve(forMs + 5_000), forMs });
         break;
       }
     }
-    this.#pass(random.below(2_000));
+    this.#reserve(random.below(2_000));
   }
 
   #rebuild(type: 'restore' | 'recover'): void {
     const random = this.#random;
     const node = 1 + random.below(this.#size);
     if (type === 'restore' && random.chance(0.5))
-      this.events.push({ type: 'backup', atMs: this.#pass(2_000) });
+      this.events.push({ type: 'backup', atMs: this.#reserve(2_000) });
     // The survivor then lacks writes that clients have seen.
     if (type === 'recover' && random.chance(0.7)) {
       // A leader that is cut off also has entries that were never committed.
-      if (random.chance(0.5)) this.faults.push({ type: 'transfer', atMs: this.#pass(1_000), to: node });
+      if (random.chance(0.5)) this.faults.push({ type: 'transfer', atMs: this.#reserve(1_000), to: node });
       this.faults.push({
         type: 'partition',
-        atMs: this.#pass(3_000),
+        atMs: this.#reserve(3_000),
         forMs: 3_020,
         isolate: [node],
         direction: 'both',
@@ -151,7 +163,7 @@ class Timeline {
     }
     for (const isRepeated of random.chance(0.4) ? [false, true] : [false]) {
       const forMs = random.pick([100, 100, 1_000, 7_000]);
-      const atMs = this.#pass(forMs + 2 * this.#electionTimeoutMs + 5_000);
+      const atMs = this.#reserve(forMs + 2 * this.#electionTimeoutMs + 5_000);
       this.events.push(
         type === 'restore' ? { type, atMs, forMs, node } : { type, atMs, forMs, node, isRepeated },
       );
@@ -161,7 +173,7 @@ class Timeline {
   #shortFault(): void {
     const random = this.#random;
     const forMs = random.pick([300, 1_500, 3_000]);
-    const atMs = this.#pass(forMs + 1_000);
+    const atMs = this.#reserve(forMs + 1_000);
     const node = random.pick(['leader', 'leader', 'random'] as const);
     const when = random.pick(['write', 'sync'] as const);
     // Shortly before the fault ends, its node is furthest behind.
@@ -175,12 +187,12 @@ class Timeline {
     );
   }
 
-  /** One node is of no use for longer than a watch may be silent. */
+  /** Disables one node for longer than a watch may stay silent. */
   #longFault(): void {
     const random = this.#random;
-    // A stall begins 5 s late, and a watch must then find the node.
+    // A stall begins 5 s late, and a watch must then have time to connect to the stalled node.
     const forMs = 1_000 * (boundSeconds(this.#electionTimeoutMs) + 13);
-    const atMs = this.#pass(forMs + 2_000);
+    const atMs = this.#reserve(forMs + 2_000);
     const node = 1 + random.below(this.#size);
     this.events.push({ type: 'sample-backups', atMs: atMs + 4_000 });
     // A follower with a full disk applies entries from its memory. It stalls when it has missed so many that it needs a snapshot.
@@ -198,8 +210,8 @@ class Timeline {
     );
   }
 
-  /** Takes `ms` for something, and returns when it begins. */
-  #pass(ms: number): number {
+  /** Reserves `ms` on the timeline and returns the start of that interval. */
+  #reserve(ms: number): number {
     this.#nowMs += ms;
     return this.#nowMs - ms;
   }

@@ -37,7 +37,7 @@ export async function etcdSession(host: Host, gateway: EtcdGateway, ttlMs: numbe
   return { id: Number(ID), signal: ended.signal, dispose };
 }
 
-/** Takes a lock as `concurrency.Mutex` of etcd's Go client does: whoever created its key first holds it. */
+/** Acquires a lock like `concurrency.Mutex` of etcd's Go client: the session with the oldest key holds it. */
 export async function etcdMutex(gateway: EtcdGateway, session: HeldLease, name: string): Promise<HeldLock> {
   const key = `${name}/${session.id.toString(16)}`;
   const own = { key: toBase64(key) };

@@ -46,7 +46,7 @@ export function rangeOf(prefix: string): { readonly key: string; readonly range_
   return { key: toBase64(prefix), range_end: toBase64(`${prefix.slice(0, -1)}0`) };
 }
 
-/** Speaks etcd's API as JSON, to one endpoint after the other as they fail. */
+/** A client of etcd's JSON gateway that moves to the next endpoint after a failure. */
 export class EtcdGateway {
   readonly #host: Host;
   readonly #access: Access;
@@ -60,12 +60,12 @@ export class EtcdGateway {
     this.#nextEndpoint = host.random.below(access.endpoints.length);
   }
 
-  /** One attempt. Of a streaming method, this is the first answer. */
+  /** Makes one attempt. For a streaming method, resolves with the first response. */
   async call(path: string, body: object): Promise<EtcdAnswer> {
     return await this.#post(path, body, await this.#logIn());
   }
 
-  /** Like {@link call}, but all calls have the login of now, as the messages of one gRPC stream have. */
+  /** Like {@link call}, but all calls use the current auth token, as the messages of one gRPC stream do. */
   async underOneLogin(): Promise<EtcdGateway['call']> {
     const headers = await this.#logIn();
     return (path, body) => this.#post(path, body, headers);

@@ -29,7 +29,7 @@ describe('plans with features', () => {
       expect(choosePlan(seed)).toEqual(chooseFeaturePlan(seed) ?? chooseOrdinaryPlan(seed, {}));
   });
 
-  it('are not drawn where something is prescribed', () => {
+  it('are not generated when overrides are given', () => {
     for (const { seed } of PLANS) expect(choosePlan(seed, { size: 3 }).features).toBeUndefined();
   });
 

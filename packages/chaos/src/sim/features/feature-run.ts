@@ -59,7 +59,9 @@ export class FeatureRun {
     this.#scenario.start();
   }
 
-  /** Ends all faults, lets clients get what they are owed, and demands that all nodes agree. */
+  /**
+   * Heals all faults, waits for pending watch events and loss signals, and requires all nodes to converge.
+   */
   async finish(faults: FaultInjector): Promise<void> {
     const world = this.#world;
     faults.healAll();

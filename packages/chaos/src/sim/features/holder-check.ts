@@ -14,12 +14,12 @@ export interface Holding {
   } | null;
 }
 
-/** Checks that locks exclude each other, and that holders hear of their losses. */
+/** Checks that locks are mutually exclusive, and that holders are notified when they lose a lock or lease. */
 export class HolderCheck {
   readonly #deadlines: LivenessCheck;
   readonly #violate: Violate;
   readonly #held = new Set<Holding>();
-  /** Those that are owed a signal. */
+  /** Holdings that are lost, so that their signal must abort. */
   readonly #lost = new Set<Holding>();
   /** Keys of locks that the operator has tried to delete, and whether that was acknowledged. */
   readonly #deletions = new Map<string, boolean>();
@@ -46,7 +46,10 @@ export class HolderCheck {
     this.#lost.delete(holding);
   }
 
-  /** Whether the holder has yet to hear of a loss. It must keep holding, or its silence would go unnoticed. */
+  /**
+   * Whether the holder still awaits its loss signal. It must not release, or a missing signal would go
+   * unnoticed.
+   */
   isOwedSignal(holding: Holding): boolean {
     return this.#lost.has(holding) && !holding.signal.aborted;
   }
@@ -74,7 +77,10 @@ export class HolderCheck {
       );
   }
 
-  /** A holder cannot hear of a loss at once; fencing tokens are for the time between. */
+  /**
+   * Whether the holding must exclude other holders. A lost lock need not: its holder learns of the loss late,
+   * and fencing tokens cover that gap.
+   */
   #excludes(holding: Holding): boolean {
     const { lock, signal } = holding;
     return lock !== null && !signal.aborted && !this.#lost.has(holding) && !this.#deletions.has(lock.key);

@@ -59,8 +59,8 @@ export class Host {
     });
   }
 
-  async requestJson(asked: JsonRequest, headers: Headers, signal: AbortSignal): Promise<JsonAnswer> {
-    const response = await this.send(asked, headers, signal);
+  async requestJson(jsonRequest: JsonRequest, headers: Headers, signal: AbortSignal): Promise<JsonAnswer> {
+    const response = await this.send(jsonRequest, headers, signal);
     let text = '';
     for await (const chunk of response.setEncoding('utf8')) text += chunk as string;
     return { status: response.statusCode ?? 0, body: JSON.parse(text) as unknown };
@@ -77,7 +77,10 @@ export class Host {
     }
   }
 
-  /** Node holds the signals of open calls, and through them the whole run. */
+  /**
+   * Registers a cleanup. Node retains the signals of open calls, and through them the memory of the whole
+   * run.
+   */
   onClose(close: () => void): void {
     this.#closers.push(close);
   }
@@ -88,7 +91,7 @@ export class Host {
   }
 }
 
-/** What a call came to: its result, or the error of the store. Any other error is thrown. */
+/** Resolves with the call's result or its `SeaworthyError`. Any other error is thrown. */
 export async function attempt<Result>(call: Promise<Result>): Promise<Result | SeaworthyError> {
   try {
     return await call;

@@ -9,8 +9,9 @@ const LEASE_MS = 2_000;
 const KEY = 'private/leased';
 
 /**
- * Root puts a key on a lease while a guest, who may write no key, revokes that lease. Whichever comes first in the log, the other one
- * must be refused. A server that judges the guest only on arrival finds the lease still empty.
+ * Root attaches a key to a lease while a guest, who may write no key, revokes that lease. Whichever comes
+ * second in the log must be refused. A server that authorizes the guest only on arrival would see the lease
+ * still empty.
  */
 export async function raceForLease(run: RunContext, root: Client, guest: Client): Promise<void> {
   for (let round = 0; round < ROUNDS; round++) {

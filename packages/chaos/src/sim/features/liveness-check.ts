@@ -1,25 +1,25 @@
 import type { FeatureProperty, Violate } from './properties.ts';
 
-/** Something that must happen soon. */
+/** A condition that must become true within a bound. */
 export interface Expectation {
   readonly property: FeatureProperty;
-  /** What is wrong if it does not happen. */
+  /** The violation's message if the condition is not met. */
   readonly failure: string;
   readonly isMet: () => boolean;
   /** Seconds that it may take beyond the usual bound. Default 0. */
   readonly extraSeconds?: number;
-  /** Takes the place of the usual bound. */
+  /** Replaces the default bound. */
   readonly boundSeconds?: number;
 }
 
 /**
- * Bounds on how long clients wait. Only seconds in which some write was acknowledged count: a cluster without a majority owes
- * nothing, so no outage raises an alarm, however long it lasts.
+ * Bounded liveness: limits how long clients wait. Only seconds in which some write was acknowledged count. A
+ * cluster without a majority guarantees no progress, so an outage of any length causes no violation.
  */
 export class LivenessCheck {
   readonly #boundSeconds: number;
   readonly #violate: Violate;
-  /** Each with the count of seconds at which it was made. */
+  /** Pending expectations, each with the value of `#seconds` when it was added. */
   readonly #open = new Map<Expectation, number>();
   #seconds = 0;
   #lastSecond = -1;
@@ -33,7 +33,7 @@ export class LivenessCheck {
     this.#open.set(expectation, this.#seconds);
   }
 
-  /** Returns a test of whether everything has happened that is expected now. */
+  /** Returns a predicate that holds once all currently pending expectations are met. */
   pending(): () => boolean {
     const expected = [...this.#open.keys()];
     return () => expected.every(({ isMet }) => isMet());

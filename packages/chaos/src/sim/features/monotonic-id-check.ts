@@ -1,6 +1,8 @@
 import type { Violate } from './properties.ts';
 
-/** One kind of number that the store gives out, such as revisions, over all clusters of a run. */
+/**
+ * Checks that one kind of number, such as revisions, is unique and monotonic across all clusters of a run.
+ */
 export class MonotonicIdCheck {
   readonly #kind: string;
   readonly #violate: Violate;
@@ -18,7 +20,10 @@ export class MonotonicIdCheck {
     return this.#highest;
   }
 
-  /** An empty cluster begins at 1 again, and calls that are under way have floors of the old one: no number is checked any more. */
+  /**
+   * Turns the check off: an empty cluster starts at 1 again, while calls in flight have floors from the old
+   * cluster.
+   */
   onEmptyCluster(): void {
     this.#highest = 0;
     this.#isChecked = false;
@@ -33,7 +38,7 @@ export class MonotonicIdCheck {
     this.seen(number, owner, floor + 1);
   }
 
-  /** `who` was told the current number, which cannot be below `least`. */
+  /** `who` received the current number, which must not be below `least`. */
   seen(number: number, who: string, least: number): void {
     if (this.#isChecked && number < least)
       this.#violate('numbers-grow', `${who} got ${this.#kind} ${number}, but at least ${least} was due`);

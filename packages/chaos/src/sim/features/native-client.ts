@@ -9,9 +9,9 @@ export interface Access {
   readonly endpoints: readonly string[];
   /** Null without access control. */
   readonly token: string | null;
-  /** Whose token it is. Clients of etcd's API log in as this user instead; null without access control. */
+  /** The token's user. Clients of etcd's API log in as this user instead; null without access control. */
   readonly user: string | null;
-  /** After so long a silent server is given up. */
+  /** The timeout of one attempt at one server. */
   readonly attemptTimeoutMs: number;
   /** Whether HTTP requests reach only the endpoints, as from outside of the nodes' network. Default false. */
   readonly isOutside?: boolean;
@@ -51,7 +51,7 @@ export function nativeClient(name: string, host: Host, access: Access): StoreCli
     [Symbol.asyncDispose]: () => client.close(),
     put: async (key, value) => (await client.put(key, value)).revision,
     get: async (key) => {
-      // Unlike `get`, a transaction tells the revision of the store also where the key does not exist.
+      // Unlike `get`, a transaction returns the store's revision even if the key does not exist.
       const { revision, results } = await client.transaction({ then: [{ get: key }] });
       const [item] = results.flatMap((part) => (part.did === 'get' ? part.items : []));
       return { revision, found: item ? { key, value: item.text, revision: item.modRevision } : null };

@@ -10,10 +10,12 @@ import type { RunContext } from './run-context.ts';
 import { HELD_PREFIX, NOTICE_KEY } from './store-client.ts';
 import type { Workload } from './workload.ts';
 
-/** Less than the 10 s after which a server tells an idle watch its progress, and would refuse it then at the latest. */
+/**
+ * Below the 10 s after which a server sends progress to an idle watch, which would end a denied watch anyway.
+ */
 const REFUSAL_SECONDS = 7;
 
-/** What takes backups, and puts new clusters in the place of the old one. Only simulated plans have the events of the optional methods. */
+/** Takes backups and replaces the cluster. Only simulated plans have events for the optional methods. */
 export type Rebuilds = Pick<Rebuilder, 'backUp' | 'restore' | 'recover'> &
   Partial<Pick<Rebuilder, 'sampleBackups' | 'wipe'>>;
 
@@ -23,7 +25,7 @@ export interface OperatorOptions {
   readonly checks: Checks;
   readonly workload: Workload;
   readonly rebuilder: Rebuilds;
-  /** A client that may do everything. */
+  /** A client with all permissions. */
   readonly root: Client;
   /** Connects as the user whose rights are taken away. */
   readonly connectGuest: () => Client;
@@ -107,7 +109,10 @@ export class Operator {
     if (!isSeaworthyError(notice)) host.spawn('the guest', () => this.#watchNotice(notice.revision));
   }
 
-  /** A guest begins a watch for which a change waits. No further change follows that could make the server end the watch. */
+  /**
+   * Starts a guest's watch at a change that already exists. No later change follows that could make the
+   * server end the watch.
+   */
   async #watchNotice(since: number): Promise<void> {
     const { run, checks, connectGuest } = this.#options;
     await using guest = connectGuest();

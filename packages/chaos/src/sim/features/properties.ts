@@ -1,4 +1,4 @@
-/** What clients may rely on where features meet, by the name that a violation has. */
+/** The guarantees that feature runs check, by the name that a violation reports. */
 export const FEATURE_PROPERTIES = {
   'numbers-grow': 'no revision, fencing token, lease id or session id is given out twice, and none goes back',
   'writes-kept': 'a read finds the latest acknowledged write of its cluster, or a later one',

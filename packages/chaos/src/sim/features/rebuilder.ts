@@ -22,14 +22,17 @@ export interface RebuilderOptions {
   readonly onNewCluster: (isEmpty: boolean) => void;
 }
 
-/** What a node says of a backup that it has begun. */
+/** A node's response to the start of a backup. */
 export interface BackupSample {
   readonly id: string;
   readonly revision: number;
   readonly possiblyStale: boolean;
 }
 
-/** Takes backups, and puts new clusters in the place of the old one, at the same addresses, with the code of the server's commands. */
+/**
+ * Takes backups, and replaces the cluster by a new one at the same addresses, using the code of the server's
+ * commands.
+ */
 export class Rebuilder {
   readonly #options: RebuilderOptions;
   #backup: readonly Uint8Array[] | null = null;
@@ -40,7 +43,7 @@ export class Rebuilder {
     this.#options = options;
   }
 
-  /** A backup that fails leaves the one before. */
+  /** If the backup fails, the previous one is kept. */
   async backUp(): Promise<void> {
     const { world, host } = this.#options;
     const { leader } = world;
@@ -146,7 +149,7 @@ export class Rebuilder {
   async #destroyCluster(forMs: number): Promise<void> {
     const { world, host } = this.#options;
     for (const node of world.nodes) {
-      // The end of an earlier fault would start it again.
+      // Otherwise the end of an earlier fault would restart the node.
       node.launch = null;
       node.crash(null);
     }

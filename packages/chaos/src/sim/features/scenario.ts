@@ -14,7 +14,10 @@ import { Workload } from './workload.ts';
 /** A healed cluster must have met all expectations after so many bounds. */
 const FINISH_BOUNDS = 6;
 
-/** How long a client may wait for a change or a signal: a quiet watch hears every 10 s, and an election may come on top. */
+/**
+ * How long a client may wait for a change or a signal: an idle watch receives progress every 10 s, and an
+ * election may add to that.
+ */
 export function boundSeconds(electionTimeoutMs: number): number {
   return 12 + Math.ceil((6 * electionTimeoutMs) / 1_000);
 }
@@ -23,9 +26,12 @@ export interface ScenarioOptions {
   readonly run: RunContext;
   readonly host: Host;
   readonly features: Features;
-  /** Whether one more client keeps a lease until it is lost. A single run needs that; of many seeds, some meet a loss by chance. */
+  /**
+   * Whether an extra client holds a lease until it is lost. A single run needs this; among many seeds, some
+   * lose a lease by chance.
+   */
   readonly hasKeeper?: boolean;
-  /** What clients are given, as `host:port`. */
+  /** The endpoints of clients, as `host:port`. */
   readonly addresses: readonly string[];
   /** `token` is that of root, if any; `onNewCluster` is to be called right before a new cluster starts. */
   readonly makeRebuilder: (token: string | null, onNewCluster: (isEmpty?: boolean) => void) => Rebuilds;
@@ -52,19 +58,22 @@ export class Scenario {
     this.#options.host.spawn('the operator', () => this.#operate());
   }
 
-  /** Clients go on until every watch and every holder has what it is owed. `waitFor` says whether a condition came to hold in time. */
+  /**
+   * Keeps clients running until all pending watch events and loss signals have arrived. `waitFor` resolves
+   * with whether a condition held in time.
+   */
   async finish(waitFor: (limitMs: number, condition: () => boolean) => Promise<boolean>): Promise<void> {
     const { run } = this.#options;
     const { deadlines, revisions } = this.#checks;
     const limitMs = FINISH_BOUNDS * 1_000 * boundSeconds(run.plan.electionTimeoutMs);
-    const connector = async (what: string, condition: () => boolean): Promise<void> => {
+    const expectSoon = async (what: string, condition: () => boolean): Promise<void> => {
       if (!(await waitFor(limitMs, condition)))
         run.violate('liveness', `${what} within ${limitMs / 1_000} s of healing`);
     };
-    await connector('the operator did not finish', () => this.#isOperatorDone);
+    await expectSoon('the operator did not finish', () => this.#isOperatorDone);
     const { highest } = revisions;
-    await connector('no write succeeded', () => revisions.highest > highest);
-    await connector('watches and holders did not catch up', deadlines.pending());
+    await expectSoon('no write succeeded', () => revisions.highest > highest);
+    await expectSoon('watches and holders did not catch up', deadlines.pending());
     this.#workload.stop();
   }
 
@@ -107,12 +116,13 @@ export class Scenario {
       const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];
       const client = connect(`${api}-${number}`, host, this.#accessOf('app'));
       workload.addWriter(client);
-      // As with etcd itself, the leases and watches of its clients cannot tell an empty cluster from their own.
+      // As with etcd itself, leases and watches of etcd clients cannot detect that the cluster was replaced
+      // by an empty one.
       if (!isNative && has('wipe')) continue;
       workload.addHolder(client);
       const isGuest = hasAccessControl && number % 2 === 1;
       const access = this.#accessOf(isGuest ? 'guest' : 'app');
-      // Only the client library learns of other nodes than those that it was given.
+      // Only the client library discovers nodes beyond its configured endpoints.
       const position = number % access.endpoints.length;
       const known =
         isNative && endpoints === 'one' ? access.endpoints.slice(position, position + 1) : access.endpoints;

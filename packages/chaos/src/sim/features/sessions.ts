@@ -1,7 +1,10 @@
 import type { Host } from './host.ts';
 import { headersOf, type Access } from './native-client.ts';
 
-/** Opens a session over HTTP and closes it again, as the client library does not tell the ids of its own. Null where none was opened. */
+/**
+ * Opens and closes a session over HTTP, because the client library does not expose its session ids. Null if
+ * none was opened.
+ */
 export async function sampleSessionId(host: Host, access: Access): Promise<number | null> {
   const sessions = `${host.random.pick(access.endpoints)}/v1/sessions`;
   const send = (method: 'POST' | 'DELETE', url: string) =>

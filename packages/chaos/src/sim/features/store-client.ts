@@ -2,10 +2,10 @@
 export const DATA_PREFIX = 'data/';
 /** Keys of locks and leases are below this one. */
 export const HELD_PREFIX = 'held/';
-/** A key that the operator writes after it has taken the guests' rights away, and nobody else. */
+/** A key that only the operator writes, after revoking the guests' permissions. */
 export const NOTICE_KEY = 'notice';
 
-/** A value as a write left it. Revisions are the native ones, whichever API told them. */
+/** A value as a write left it. Revisions are native ones, whichever API returned them. */
 export interface Change {
   readonly key: string;
   readonly value: string;

@@ -4,7 +4,7 @@ import type { LivenessCheck } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change } from './store-client.ts';
 
-/** A watch that was idle for longer may have to resume from a revision that the store has forgotten. */
+/** A watch that was idle for longer may have to resume from a compacted revision. */
 const RECENT_MS = 120_000;
 /** The client library gives up a watch that no server has served for so long. */
 const MAX_SILENCE_MS = 30_000;
@@ -28,12 +28,12 @@ export interface OpenWatch extends WatchStart {
   isOver: boolean;
 }
 
-/** Checks that every watch delivers what writers were told, or ends for a reason. */
+/** Checks that every watch delivers all acknowledged writes, or ends for a valid reason. */
 export class WatchCheck {
   readonly #deadlines: LivenessCheck;
   readonly #violate: Violate;
   readonly #open = new Set<OpenWatch>();
-  /** Of the present cluster. */
+  /** The acknowledged changes of the current cluster. */
   #acknowledged: Change[] = [];
   #clusterBeganMs = 0;
   /** Since when guests certainly lack the right to read; null while they may have it. */
@@ -58,7 +58,10 @@ export class WatchCheck {
     return watch;
   }
 
-  /** Whether something is still expected of a watch. Its client must keep it open, or its silence would go unnoticed. */
+  /**
+   * Whether a watch still has to deliver or end. Its client must keep it open, or a silent watch would go
+   * unnoticed.
+   */
   isBehind({ owed, isOfOldCluster, isOver }: OpenWatch): boolean {
     return !isOver && (isOfOldCluster || owed.size > 0);
   }

@@ -7,7 +7,7 @@ import type { RunContext } from './run-context.ts';
 import { DATA_PREFIX, HELD_PREFIX, type HeldLease, type StoreClient } from './store-client.ts';
 import type { WatchStart } from './watch-check.ts';
 
-/** How often a client that is owed something looks whether it has come. */
+/** How often a client polls for a pending watch event or loss signal. */
 const POLL_MS = 250;
 const RETRY_MS = 500;
 const SHORT_WATCH_MS = 2_000;
@@ -17,7 +17,7 @@ const HEAD_START_MS = 1_000;
 /** A lease lasts so many election timeouts. */
 const TTL_TIMEOUTS = 12;
 
-/** What clients do, each in a loop of its own. They tell the checks everything that they see. */
+/** The clients of a feature run, each in its own loop. They report every response to the checks. */
 export class Workload {
   readonly #run: RunContext;
   readonly #host: Host;
@@ -39,7 +39,7 @@ export class Workload {
     this.#quietUntilMs = untilMs;
   }
 
-  /** Clients begin nothing new. */
+  /** Clients start no new operations. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -58,7 +58,9 @@ export class Workload {
     });
   }
 
-  /** Each watch is short and has a new connection, so that one begins on a node soon after that has stalled. */
+  /**
+   * Each watch is short and uses a new connection, so that some watch starts on a node soon after it stalls.
+   */
   addRoamingWatcher(name: string, connect: (turn: number) => StoreClient & AsyncDisposable): void {
     this.#host.spawn(name, async () => {
       for (let turn = 0; !this.#isStopped; turn++) {
@@ -87,7 +89,7 @@ export class Workload {
     });
   }
 
-  /** Keeps each lease until it is lost, so that every new cluster meets a holder. */
+  /** Holds each lease until it is lost, so that some client holds one whenever the cluster is replaced. */
   addLongHolder(client: StoreClient): void {
     this.#repeat(client, async () => {
       await this.#lease(client, true);
@@ -147,7 +149,7 @@ export class Workload {
       : null;
   }
 
-  /** The watch stays open for up to one of `spansMs`, and for as long as it is owed something. */
+  /** The watch stays open for up to one of `spansMs`, and then until it has caught up. */
   async #watch(client: StoreClient, isGuest: boolean, spansMs: readonly number[]): Promise<void> {
     const host = this.#host;
     const { watches, writes } = this.#checks;

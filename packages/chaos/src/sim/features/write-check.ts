@@ -11,9 +11,12 @@ export interface Write {
   readonly beganMs: number;
   /** The highest revision that was known when it began. */
   readonly floor: number;
-  /** Null as long as nobody has seen it take effect. */
+  /** Null until a client has seen the write take effect. */
   revision: number | null;
-  /** What an acknowledgement or a watch said its revision is; a recovery changes only what reads say. */
+  /**
+   * The revision that an acknowledgement or a watch reported; a recovery changes only the revision that reads
+   * return.
+   */
   announced: number | null;
   /** How many clusters had been replaced when it was last seen. */
   cluster: number;
@@ -21,7 +24,7 @@ export interface Write {
   isDenied: boolean;
 }
 
-/** Checks what answers, reads and watches tell of writes against each other. */
+/** Checks that acknowledgements, reads and watch events agree about each write. */
 export class WriteCheck {
   readonly #revisions: MonotonicIdCheck;
   readonly #violate: Violate;

@@ -4,12 +4,12 @@ import { moduleOf } from '@seaworthy/test-support';
 import type { Exercised, Fault, Plan, RunResult, Violation } from '../plan.ts';
 import type { Engine } from './protocol.ts';
 
-/** The program of workers that do as their seeds say. */
+/** A worker program whose behaviour is selected by the seed. */
 export const SCRIPTED_WORKER = fileURLToPath(
   moduleOf(new URL('./scripted-worker.test.support.ts', import.meta.url)),
 );
 
-/** What the scripted engine makes of a seed that is none of these is a valid run. */
+/** Seeds with a special behaviour; any other seed gives an ordinary run. */
 export const SEEDS = {
   fails: 12,
   exits: 13,
@@ -106,7 +106,7 @@ export const scriptedEngine: Engine = async (plan, options) => {
     case SEEDS.hangs:
       for (;;);
     case SEEDS.rejects:
-      void Promise.reject(new Error('nobody listens'));
+      void Promise.reject(new Error('unhandled on purpose'));
       return await new Promise(() => undefined);
     case SEEDS.quiet:
       return resultOf(plan, null, { verdict: 'unknown', reason: 'it was quiet', exercised: NOTHING });

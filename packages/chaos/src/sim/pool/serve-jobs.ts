@@ -3,7 +3,7 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { messageOf } from '../../errors.ts';
 import type { Answer, Engine, Job } from './protocol.ts';
 
-/** So much of a trace is gathered before it is written. */
+/** The trace is buffered up to this size. */
 const TRACE_BUFFER = 64 * 1024;
 
 /** Makes this process a worker that runs plans. */
@@ -11,20 +11,20 @@ export function serveJobs(engine: Engine): void {
   serveParent((job: Job, onProgress) => answer(engine, job, onProgress));
 }
 
-/** Sent by a worker that is at work. */
+/** A worker's heartbeat during a job. */
 export const PROGRESS = 'progress';
 
-/** Makes this process a worker: it does one job at a time, as its parent asks, and ends with its parent. */
+/** Makes this process a worker: it runs one job of its parent at a time, and exits with its parent. */
 export function serveParent<Job, Reply extends object>(
   answer: (job: Job, onProgress: () => void) => Promise<Reply>,
 ): void {
   const onProgress = (): void => void process.send?.(PROGRESS);
-  // A terminal sends Ctrl-C to the parent and to its workers alike; what becomes of them is the parent's to say.
+  // A terminal sends Ctrl-C to the parent and its workers alike; only the parent decides when workers exit.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.on('disconnect', () => process.exit(0));
   process.on('message', (job: Job) => {
-    // Node makes promises wait for `nextTick` here, and `nextTick` for promises wherever a promise has led to. A run must
-    // not differ by where it was begun.
+    // In an event handler Node runs `nextTick` callbacks before promise callbacks, but inside a promise
+    // callback after them. Always start from a promise, so that a run does not depend on its caller.
     void Promise.resolve()
       .then(() => answer(job, onProgress))
       .then((reply) => process.send?.(reply));

@@ -33,14 +33,14 @@ describe('a pool of workers', () => {
   it.each([
     ['ends its process', SEEDS.exits, /exit code 7\ngoing down$/],
     ['throws', SEEDS.throws, /^Error: the engine is broken\n/],
-    ['forgets a rejection', SEEDS.rejects, /exit code 1\n[\s\S]*nobody listens/],
+    ['forgets a rejection', SEEDS.rejects, /exit code 1\n[\s\S]*unhandled on purpose/],
   ])('tells of a run that %s, and goes on', async (_, seed, reason) => {
     const outcome = await pool.run(planOf(seed));
     expect(outcome).toEqual({ type: 'crash', reason: expect.stringMatching(reason) as string });
     expect(await pool.run(planOf(1))).toMatchObject({ type: 'result' });
   });
 
-  it('tells of a run that uses up the memory', async () => {
+  it('reports a run that runs out of memory', async () => {
     const small = new WorkerPool({ size: 1, program: SCRIPTED_WORKER, heapMib: 48 });
     const outcome = await small.run(planOf(SEEDS.exhausts));
     expect(outcome).toEqual({ type: 'crash', reason: expect.stringMatching(/heap out of memory/) as string });
@@ -51,22 +51,22 @@ describe('a pool of workers', () => {
     const hasty = new WorkerPool({ size: 1, program: SCRIPTED_WORKER, limitMs: 1_000 });
     expect(await hasty.run(planOf(SEEDS.hangs))).toEqual({
       type: 'crash',
-      reason: 'the worker got nowhere for 1 s',
+      reason: 'the worker made no progress for 1 s',
     });
     hasty.close();
   });
 
-  it('lets a run take its time while it gets on', async () => {
+  it('does not time out a slow run that makes progress', async () => {
     const worker = new WorkerProcess<Job, Answer>(SCRIPTED_WORKER);
     const run = (seed: number, limitMs: number) =>
       worker.do({ id: seed, plan: planOf(seed), traceFile: null }, limitMs);
-    // To start it takes a busy computer a while.
+    // A busy computer takes a while to start the worker.
     await run(1, 60_000);
     expect(await run(SEEDS.slow, 2_000)).toHaveProperty('result');
     worker.end('was no longer needed');
   });
 
-  it('tells of a worker that cannot be started', async () => {
+  it('reports a worker that cannot be started', async () => {
     const wrong = new WorkerPool({ size: 1, program: join(folder, 'nothing.js') });
     expect(await wrong.run(planOf(1))).toEqual({
       type: 'crash',
@@ -87,7 +87,7 @@ describe('a pool of workers', () => {
     single.close();
   });
 
-  it('abandons what is not over when it is closed, and what is asked for later', async () => {
+  it('abandons unfinished and later runs when it is closed', async () => {
     const outcomes = [pool.run(planOf(SEEDS.hangs)), pool.run(planOf(SEEDS.hangs)), pool.run(planOf(1))];
     pool.close();
     expect(await Promise.all([...outcomes, pool.run(planOf(2))])).toEqual(

@@ -2,13 +2,16 @@ import type { Plan, RunResult } from '../plan.ts';
 import type { Answer, Job } from './protocol.ts';
 import { WORKER, WorkerLostError, WorkerProcess } from './worker-process.ts';
 
-/** A run is given up when no virtual time passes in it for so long: a busy computer takes a minute to load the worker. */
+/**
+ * A run is aborted if its virtual time stands still for so long. A busy computer takes a minute to load the
+ * worker.
+ */
 const LIMIT_MS = 300_000;
 
 export interface WorkerPoolOptions {
-  /** How many processes, at most. */
+  /** The maximum number of processes. */
   readonly size: number;
-  /** What they run. Default: the worker of this package. */
+  /** The worker program. Default: the worker of this package. */
   readonly program?: string;
   /** Milliseconds without progress after which a run is given up. Default: five minutes. */
   readonly limitMs?: number;
@@ -16,7 +19,7 @@ export interface WorkerPoolOptions {
   readonly heapMib?: number;
 }
 
-/** What came of asking for a run: a result, or in which words it went wrong. */
+/** The outcome of a submitted run: a result, a crash with its reason, or abandoned by `close`. */
 export type Outcome =
   | { readonly type: 'result'; readonly result: RunResult }
   | { readonly type: 'crash'; readonly reason: string }
@@ -29,8 +32,8 @@ interface Task {
 }
 
 /**
- * Runs plans in processes of their own: a run that ends its process, or never ends, costs that process and nothing
- * else. Processes are started when they are needed, and used again.
+ * Runs plans in worker processes, so that a run that crashes or hangs costs only its own process. Workers are
+ * started on demand and reused.
  */
 export class WorkerPool {
   readonly #options: WorkerPoolOptions;
@@ -56,7 +59,7 @@ export class WorkerPool {
     });
   }
 
-  /** Ends all processes. Runs that were not over are abandoned, and so is whatever is asked for later. */
+  /** Kills all workers. Unfinished runs, and runs submitted later, are abandoned. */
   close(): void {
     this.#closed = true;
     for (const worker of [...this.#idle, ...this.#busy]) worker.end('was no longer needed');

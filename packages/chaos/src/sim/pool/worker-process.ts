@@ -7,7 +7,7 @@ import { PROGRESS } from './serve-jobs.ts';
 
 /** Several times what a run needs, and little enough that as many fit as there are cores. */
 const HEAP_MIB = 1_024;
-/** So much of what a worker said before its end is kept. */
+/** So much of the end of a worker's stderr is kept for the error message. */
 const STDERR_TAIL_LENGTH = 4_000;
 
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
@@ -39,8 +39,8 @@ export class WorkerProcess<Job extends object, Answer> {
   #ended = false;
 
   /**
-   * `heapMib` is what the process may use before it is out of memory, in MiB. `detached` gives it a session of its own, and so a
-   * share of the processors of its own; it still ends with this process.
+   * `heapMib` is the heap limit. `detached` gives the process its own session, and so its own CPU share; it
+   * still exits with this process.
    */
   constructor(program: string, heapMib: number = HEAP_MIB, detached = false) {
     this.#child = fork(program, [], {
@@ -49,12 +49,13 @@ export class WorkerProcess<Job extends object, Answer> {
       detached,
       execArgv: [
         `--max-old-space-size=${heapMib}`,
-        // Most of what a run makes is soon forgotten.
+        // Most objects of a run are short-lived.
         '--max-semi-space-size=32',
-        // Buffers come and go, and would have V8 mark the whole heap, and forget code that the next run needs.
+        // Short-lived buffers would trigger full collections, which also flush bytecode that the next run
+        // needs.
         '--heap-growing-percent=400',
         '--no-flush-bytecode',
-        // There are as many workers as cores: threads that collect garbage would only take turns with them.
+        // There are as many workers as cores, so GC threads would only compete with them.
         '--single-threaded-gc',
         ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source', '--import', 'tsx'] : []),
       ],
@@ -77,17 +78,17 @@ export class WorkerProcess<Job extends object, Answer> {
     );
   }
 
-  /** Whether no job can be given to it any more. */
+  /** Whether the process is gone and takes no more jobs. */
   get ended(): boolean {
     return this.#ended;
   }
 
   /** Rejects with a {@link WorkerLostError} if the process ends first, or gives no sign of progress for `limitMs`. */
   async do(job: Job, limitMs: number): Promise<Answer> {
-    const timer = setTimeout(() => this.end(`got nowhere for ${Math.round(limitMs / 1000)} s`), limitMs);
+    const timer = setTimeout(() => this.end(`made no progress for ${Math.round(limitMs / 1000)} s`), limitMs);
     const answered = new Promise<Answer>((resolve, reject) => (this.#open = { resolve, reject, timer }));
     this.#child.send(job, (error) => {
-      if (error !== null) this.end(`could not be told its job: ${error.message}`);
+      if (error !== null) this.end(`could not be sent its job: ${error.message}`);
     });
     try {
       return await answered;

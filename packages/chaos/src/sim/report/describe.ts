@@ -1,7 +1,7 @@
 import { formatDuration } from '../../util/temporal.ts';
 import type { Fault, FeatureEvent, Features, Plan } from '../plan.ts';
 
-/** What a plan has a cluster go through, in one line. */
+/** Summarizes a plan in one line. */
 export function describeWorld({ size, spares, clients, durationMs, faults, features }: Plan): string {
   const spare = spares === 0 ? '' : ` and ${spares} to be added`;
   const hurt = faults.length === 0 ? 'no faults' : count(faults.length, 'fault');

@@ -54,7 +54,7 @@ describe('the page of many runs', () => {
     expect(page).toContain('<li>seed 3: it was quiet</li>');
   });
 
-  it('needs nothing from elsewhere, and runs nothing that a message says', () => {
+  it('loads no external resources, and escapes messages', () => {
     expect(page).not.toMatch(/<script|https?:/);
     expect(page).toContain('&#60;script&#62;');
   });

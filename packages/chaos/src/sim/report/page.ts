@@ -6,7 +6,7 @@ import type { SeedsResults, FailureReport } from '../run-seeds.ts';
 import { EXERCISED, EXERCISED_NAMES, type SeedNote } from '../tally.ts';
 import { describeFault, describeWorld, scheduleOf } from './describe.ts';
 
-/** More failures than anybody reads make a page that nobody opens. */
+/** The page lists at most so many failures, to stay small. */
 const SHOWN = 100;
 
 const STYLE = `:root{color-scheme:light dark}body{font:16px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:60rem;padding:0 1rem}
@@ -14,12 +14,12 @@ table{border-collapse:collapse}th,td{text-align:left;padding:.2rem .8rem;border-
 pre{overflow:auto;background:#8881;padding:.6rem}.valid{color:#2a8c4a}.invalid,.crash{color:#c83232}.unknown{color:#a66a00}`;
 
 export interface PageOptions {
-  /** The command that gave these results, and when: for people. */
+  /** The command that produced the results, and when it started; for display only. */
   readonly command: string;
   readonly startedAt: string;
 }
 
-/** Everything about many runs on one page that needs nothing but itself and the folder it is in. */
+/** Renders the results as one HTML page, which links only to files in its own folder. */
 export function renderSeedsPage(results: SeedsResults, { command, startedAt }: PageOptions): string {
   const { verdict, failures, crashed, unknown, done, total, interrupted } = results;
   const title = `Simulation: ${verdict}`;

@@ -83,7 +83,7 @@ describe('the end of many runs', () => {
     expect(text).toContain('had another trace');
   });
 
-  it('tells the schedule as it was drawn when it was not shortened', () => {
+  it('prints the original schedule when it was not shrunk', () => {
     const text = summarizeSeeds(
       { ...results, failures: [{ ...failure, shortened: null, kept: null }] },
       options,
@@ -92,7 +92,7 @@ describe('the end of many runs', () => {
     expect(text).not.toContain('--plan');
   });
 
-  it('does not drown anybody in failures', () => {
+  it('limits the failures that it prints in detail', () => {
     const failures = Array.from({ length: 500 }, (_, position) => ({ ...failure, seed: position }));
     const remarks = Array.from({ length: 500 }, (_, position) => ({ seed: position, reason: 'quiet' }));
     const text = summarizeSeeds({ ...results, failures, unknown: remarks, crashed: remarks }, options);

@@ -6,7 +6,7 @@ import { EXERCISED, EXERCISED_NAMES, type SeedNote } from '../tally.ts';
 import { PHASES } from '../world/phase.ts';
 import { count, describeFault, describeWorld, scheduleOf } from './describe.ts';
 
-/** So many failures are told one by one, and so many seeds listed of those that proved nothing or crashed. */
+/** How many failures, inconclusive or crashed seeds, and faults are printed in detail. */
 const MAX_FAILURES_SHOWN = 10;
 const MAX_NOTES_SHOWN = 5;
 const MAX_FAULTS_SHOWN = 12;
@@ -14,12 +14,12 @@ const MAX_FAULTS_SHOWN = 12;
 export interface SummaryOptions {
   /** The flags beyond `--seeds` that a seed needs to give the same plan again; null where no seed gives it. */
   readonly flags: string | null;
-  /** What paths are told relative to. */
+  /** The folder that printed paths are relative to. */
   readonly from: string;
   readonly folder: string | null;
 }
 
-/** The end of many runs, for people. */
+/** The human-readable summary that is printed after the runs. */
 export function summarizeSeeds(results: SeedsResults, options: SummaryOptions): string {
   const { failures, unknown, crashed, interrupted, done, total } = results;
   return [

@@ -5,24 +5,26 @@ import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
 import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
-/** Watches what is committed: by whom, on whom, and that it stays. */
+/** Checks commits: a quorum has each committed entry durably, all nodes agree on it, and it is never lost. */
 export class CommitCheck {
-  /** The term of each entry that was ever committed by anybody; the place is the index. */
+  /** By index, the term of each entry that any node has committed. */
   readonly #terms: number[] = [0];
-  /** The term that whoever was first seen to have committed it was in: it committed in that term or before. */
+  /**
+   * By index, the term of the first node seen to commit the entry: it was committed in that term or earlier.
+   */
   readonly #committedIn: number[] = [0];
-  /** The highest index up to which each node was seen to hold what is committed, durably. */
+  /** For each node, the highest committed index that was seen to be durable on it. */
   readonly #held = new Map<string, number>();
-  /** Nodes as they were before their disks lost something: what they acknowledged then may still be on its way. */
+  /** The states of nodes before their disks lost data: acknowledgements from then may still be in flight. */
   readonly #beforeLoss = new Map<string, ObservedNode[]>();
   readonly #onCommitted: (index: number, term: number, id: string) => void;
 
-  /** `onCommitted` hears of every entry that nobody was seen to have committed before. */
+  /** `onCommitted` is called for each entry when the first node is seen to commit it. */
   constructor(onCommitted: (index: number, term: number, id: string) => void) {
     this.#onCommitted = onCommitted;
   }
 
-  /** The highest index that anybody ever committed. */
+  /** The highest index that any node has committed. */
   get highest(): number {
     return this.#terms.length - 1;
   }
@@ -37,7 +39,7 @@ export class CommitCheck {
     this.staysDurable(node, log);
   }
 
-  /** What was committed once stays, at its index, on whoever commits it (Raft figure 3, state machine safety). */
+  /** All nodes commit the same entry at an index (Raft figure 3, state machine safety). */
   #stateMachineSafety(node: Observation, last: ObservedNode | null, seen: ObservedNodes): void {
     const from = Math.max(last?.observation.commit ?? 0, node.firstStored - 1) + 1;
     const before = this.highest;
@@ -58,8 +60,8 @@ export class CommitCheck {
   }
 
   /**
-   * A leader holds whatever committed in earlier terms (Raft figure 3, leader completeness). Looked at when it begins to
-   * lead: it only appends.
+   * A leader has all entries committed in earlier terms (Raft figure 3, leader completeness). Checked only at
+   * the start of its term, since a leader only appends.
    */
   #leaderCompleteness(node: Observation, last: ObservedNode | null): void {
     if (staysLeader(last, node)) return;
@@ -75,7 +77,10 @@ export class CommitCheck {
     }
   }
 
-  /** The same, from the other side: acknowledgements may reach an old leader when the next one leads already. */
+  /**
+   * Leader completeness at commit time: acknowledgements may reach an old leader after its successor was
+   * elected.
+   */
   #laterLeadersHold({ id, commit, term }: Observation, seen: ObservedNodes): void {
     for (const [other, { observation, log }] of seen) {
       if (observation.role !== 'leader' || observation.term <= term || log.first > commit) continue;
@@ -88,7 +93,7 @@ export class CommitCheck {
     }
   }
 
-  /** Demands that whatever is committed is on a majority, to which `node` belongs only with what it has now. */
+  /** Requires a majority to have the highest committed entry, counting `node` only with its current log. */
   stillHeld(node: Observation, deciders: Configuration | null, seen: ObservedNodes): void {
     const index = this.highest;
     const term = this.#terms[index];
@@ -105,15 +110,15 @@ export class CommitCheck {
     );
   }
 
-  /** What was durable on a node may not be any more. */
+  /** Records that a node may have lost durable entries. */
   lost(id: string, before: ObservedNode | undefined): void {
     if (before !== undefined) this.#beforeLoss.set(id, [...(this.#beforeLoss.get(id) ?? []), before]);
     this.#held.delete(id);
   }
 
   /**
-   * What is committed and durable on a node is never gone from it again, restarts or not: no later leader can lack it, so
-   * nobody has it removed. A log that begins later stands behind a snapshot that holds it.
+   * An entry that is committed and durable on a node stays there, also across restarts: every later leader
+   * has it, so none truncates it. If the log begins after the entry, the snapshot contains it.
    */
   staysDurable(node: Observation, log: ObservedLog): void {
     const held = this.#held.get(node.id) ?? 0;
@@ -126,7 +131,8 @@ export class CommitCheck {
           `${node.id} has lost ${this.#terms[held] ?? ''}/${held}, which is committed and was durable on it; its log now ends at ${node.last}`,
       );
     }
-    // It may hold what others committed, or something else at that index; then what it knows to be committed counts.
+    // The node's entry at that index may differ from the committed one; then only its own commit index
+    // counts.
     const most = Math.min(node.durable, this.highest);
     if (most <= held) return;
     const sure = log.at(most) === this.#terms[most] ? most : Math.min(node.durable, node.commit);
@@ -145,9 +151,9 @@ function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
 }
 
 /**
- * Whatever a leader commits, a quorum of the configuration in effect has made durable. Each of them said so while it
- * followed this leader, and whoever was elected since has the entry too, so nobody has removed it (Raft §5.4.3).
- * A node that is down keeps what it made durable; one whose log begins later holds the entry in a snapshot.
+ * An entry that a leader commits is durable on a quorum of the current configuration. Each of those voters
+ * acknowledged it to this leader, and every later leader has it too, so none has truncated it (Raft §5.4.3).
+ * A node that is down keeps its durable entries; one whose log begins later has the entry in its snapshot.
  */
 function onQuorum(
   node: Observation,
@@ -162,7 +168,7 @@ function onQuorum(
   };
   const holds = (voter: string): boolean =>
     voter === id ? has({ observation: node, log }) : statesOf(voter).some(has);
-  // Its newest configuration may have taken effect by this very commit; then the one before decided.
+  // This very commit may have activated the newest configuration; then the previous one was the quorum.
   const decided = [configuration, last.observation.configuration].some((deciders) =>
     decides(deciders, holds),
   );

@@ -15,21 +15,21 @@ interface Proposed extends IndexedConfiguration {
   readonly term: number;
 }
 
-/** Watches the configurations that come into effect (thesis §4); every violation is one of `configuration-safety`. */
+/** Checks membership changes (Raft thesis §4). Every violation is reported as `configuration-safety`. */
 export class ConfigurationCheck {
-  /** What was in effect at the position of an entry: the same for everybody who has that entry. */
+  /** The configuration at each `term/index`, which must be the same on every node that has that entry. */
   readonly #at = new Map<string, IndexedConfiguration>();
-  /** In the order of their indices, save where logs were cut back. */
+  /** In index order, except where logs were truncated. */
   readonly #proposed: Proposed[] = [];
   /** The newest configuration that was committed. */
   #decided: IndexedConfiguration | null = null;
 
-  /** By what decisions are made now, as far as anybody has seen. */
+  /** The newest configuration that was seen to be committed. */
   get decided(): Configuration | null {
     return this.#decided?.configuration ?? null;
   }
 
-  /** `changed` says whether the log is another one than at the last look. */
+  /** `changed`: whether the log differs from the previous observation. */
   check(node: Observation, last: ObservedNode | null, log: ObservedLog, changed: boolean): void {
     const isOther = last?.observation.configuration !== node.configuration;
     if (!isOther && !changed) return;
@@ -39,8 +39,8 @@ export class ConfigurationCheck {
   }
 
   /**
-   * Two configurations that commit one after the other leave no two majorities without a common member: otherwise both
-   * could decide, one not knowing of the other (thesis §4.1).
+   * Consecutive committed configurations must not have disjoint majorities, or both could commit
+   * independently (thesis §4.1).
    */
   committed(index: number, term: number, id: string): void {
     const placed = this.#at.get(`${term}/${index}`);
@@ -56,7 +56,7 @@ export class ConfigurationCheck {
       'configuration-safety',
       () => `${id} goes by a configuration at ${index}, and its log ends at ${last}`,
     );
-    // Every node is told the first one when it is started; a newcomer need not know who began.
+    // Each node gets the initial configuration at startup; a joining node need not know the founders.
     if (index === 0) {
       if (configuration.voters.length > 0) this.#decided ??= { index, configuration };
       return;
@@ -75,9 +75,9 @@ export class ConfigurationCheck {
   }
 
   /**
-   * A leader puts a configuration into its log only when the one before has committed, and an entry of its own term:
-   * else two leaders' changes could commit on majorities without a common member (raft-dev, 2015). What is committed
-   * only grows, so that what does not hold now did not hold then either.
+   * A leader appends a configuration only after the previous one and an entry of its own term have committed;
+   * otherwise two leaders' changes could commit on disjoint majorities (raft-dev, 2015). Checking after the
+   * step is sound: the commit index only grows, so a condition that fails now also failed at the append.
    */
   #proposes(node: Observation, before: Observation): void {
     const { id, term, commit, configuration, configurationIndex: index, termAt } = node;
@@ -94,7 +94,8 @@ export class ConfigurationCheck {
       () => `${id} changes the configuration at ${index} before it has committed anything in term ${term}`,
     );
     const proposed = { index, term, configuration };
-    // There can be one in between that was not seen only if it has committed, and then more has than was there before.
+    // An unobserved configuration in between must have committed, which would put the commit index past the
+    // previous end of the log.
     if (commit <= before.last)
       this.#assertOverlap(
         { index: before.configurationIndex, configuration: before.configuration },

@@ -14,7 +14,7 @@ interface Vote {
   readonly candidate: string;
 }
 
-/** Watches who is elected, and by whom (Raft §5.2). */
+/** Checks votes and elections (Raft §5.2). */
 export class ElectionCheck {
   readonly #leaders = new Map<number, Leader>();
   readonly #votes = new Map<string, Vote>();
@@ -27,7 +27,7 @@ export class ElectionCheck {
     this.#electedByQuorum(node, last);
   }
 
-  /** A vote became durable. Nobody votes twice in a term, restarts or not. */
+  /** A vote became durable. No node votes twice in a term, also across restarts. */
   voted(id: string, term: number, candidate: string): void {
     const before = this.#votes.get(id);
     assertProperty(
@@ -39,14 +39,14 @@ export class ElectionCheck {
     this.#votes.set(id, { term, candidate });
   }
 
-  /** What a node promised is not known to it any more. */
+  /** Forgets a node's vote, which an older disk no longer holds. */
   forget(id: string): void {
     this.#votes.delete(id);
   }
 
   /**
-   * What a node knows after a restart is not behind what it has promised before. A term or vote that was not durable yet
-   * was not told to anybody, and may be forgotten.
+   * A restarted node remembers its durable term and vote. A term or vote that was not yet durable was never
+   * sent, and may be lost.
    */
   #remembersVote({ id, term, votedFor }: Observation): void {
     const vote = this.#votes.get(id);
@@ -65,8 +65,8 @@ export class ElectionCheck {
   }
 
   /**
-   * At most one leader in a term, and in one life of its process: its vote for itself was durable before it led, so that
-   * after a restart it can only stand for a later term.
+   * A term has at most one leader, in one incarnation of its process: its vote for itself was durable before
+   * it led, so after a restart it can only campaign in a later term.
    */
   #electionSafety({ id, incarnation, term }: Observation): void {
     const leader = this.#leaders.get(term);
@@ -84,8 +84,8 @@ export class ElectionCheck {
   }
 
   /**
-   * Whoever begins to lead has the votes of a majority, its own perhaps among them, all of them durable; of each half, in a
-   * joint configuration. A node that has voted in a later term since may have voted in this one.
+   * A new leader has durable votes of a majority, possibly including its own; in a joint configuration, of
+   * both majorities. A node that has since voted in a later term may have voted in this one.
    */
   #electedByQuorum({ id, term, configuration }: Observation, last: ObservedNode | null): void {
     const mayHaveVoted = (voter: string): boolean => {

@@ -24,7 +24,7 @@ function compare(f: 'put' | 'cas', answer: Answer): void {
 }
 
 describe('the effects of writes', () => {
-  it('may be told again, but not happen again', () => {
+  it('may be reported twice, but not applied twice', () => {
     const effects = new ExactlyOnceCheck();
     effects.written('v1', 3);
     effects.written('v1', 3);

@@ -4,9 +4,10 @@ import { assertProperty } from './observed-node.ts';
 const PROPERTY = 'applied-once';
 
 /**
- * Watches that a write takes effect at most once, and as its client was told. The history alone rarely shows a repetition: a
- * second `put` of the same value is visible only if another write and two reads happen to fall around it. Every `put`, `append`
- * and `cas` of the workload writes a token of its own, so each change of a key names the write that made it.
+ * Checks that a write takes effect at most once, and agrees with its response. The history alone rarely shows
+ * a duplicate: a second `put` of the same value is visible only if another write and two reads happen to fall
+ * around it. Every `put`, `append` and `cas` of the workload writes a unique token, so each change of a key
+ * identifies its write.
  */
 export class ExactlyOnceCheck {
   /** The revision at which each token was written. */
@@ -23,7 +24,7 @@ export class ExactlyOnceCheck {
     this.#revisions.set(token, revision);
   }
 
-  /** Throws if a client was told something else of a write than what the store did. */
+  /** Throws if the response to a write contradicts what the store did. */
   compare(history: readonly HistoryEvent[]): void {
     const open = new Map<number, string | null>();
     for (const event of history) {

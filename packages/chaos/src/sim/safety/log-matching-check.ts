@@ -5,26 +5,26 @@ import { assertProperty } from './observed-node.ts';
 interface Origin {
   /** The term of the entry before. */
   readonly parent: number;
-  /** Who was first seen with it. */
+  /** The first node seen with the entry. */
   readonly id: string;
 }
 
 /**
- * Remembers which entry came before each that was ever in anybody's log. A leader makes at most one entry for an index,
- * behind a log that it only appends to, and others take it behind the same entry only; so the answer is one for all,
- * for ever. By induction, logs that share an entry share everything before it (Raft §5.3, log matching), and comparing
- * neighbours takes the place of comparing logs.
+ * Checks log matching (Raft §5.3) by recording the predecessor of every entry seen in any log. A leader
+ * creates at most one entry per index and only appends, and followers accept an entry only after the same
+ * predecessor, so the predecessor is the same everywhere and for ever. By induction, logs that share an entry
+ * share all earlier ones, and whole logs need not be compared.
  */
 export class LogMatchingCheck {
   /** By index, then by term: hardly ever more than one. */
   readonly #origins: Map<number, Origin>[] = [];
 
-  /** Looks at what is new in a log, which is everything from index `from` on. */
+  /** Checks the new entries of a log, from index `from` on. */
   check({ id, term, termAt, last }: Observation, log: ObservedLog, from: number): void {
     let parent = termAt(from - 1) ?? 0;
     for (let index = from; index <= last; index++) {
       const own = Number(log.at(index));
-      // A leader appends in its own term, not below any before; whoever accepts that is in its term or a later one.
+      // Terms never decrease along a log, and a node that accepts an entry is in that term or a later one.
       assertProperty(
         own >= parent && own <= term,
         'log-terms',

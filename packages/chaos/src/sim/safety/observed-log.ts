@@ -1,6 +1,6 @@
 import type { Observation } from '../plan.ts';
 
-/** The terms of a node's stored entries, kept up by looking at its end only. */
+/** A copy of the terms of a node's stored entries, updated incrementally from the end of its log. */
 export class ObservedLog {
   #first: number;
   #terms: number[];
@@ -25,8 +25,8 @@ export class ObservedLog {
   }
 
   /**
-   * Follows the node; returns the lowest index at which something was removed or replaced, and the lowest at which something
-   * is new, or null. A log changes from some place on, so the search goes back from the end until nothing differs.
+   * Updates the copy. Returns the lowest index that was removed or replaced, and the lowest that is new, each
+   * or null. Only a suffix of a log changes, so the search goes back from the end to the first match.
    */
   follow({ firstStored, last, termAt }: Observation): {
     readonly replaced: number | null;

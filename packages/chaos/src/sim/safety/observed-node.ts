@@ -8,15 +8,18 @@ export interface ObservedNode {
   readonly log: ObservedLog;
 }
 
-/** Everybody who was ever seen. */
+/** The latest observation of every node, by id. */
 export type ObservedNodes = ReadonlyMap<string, ObservedNode>;
 
-/** Whether a node is as it was: whoever looks gives the same observation then, and a log that ends as it did is as it was. */
+/**
+ * Whether a node is unchanged: `observe` then returns the same object, and a log with the same last entry is
+ * the same log.
+ */
 export function isUnchanged({ observation, log }: ObservedNode, now: Observation): boolean {
   return observation === now && log.at(now.last) === now.termAt(now.last);
 }
 
-/** Whether a node led the same term at two looks within one life of its process. */
+/** Whether a node led the same term in two observations of one incarnation. */
 export function staysLeader(last: ObservedNode | null, now: Observation): last is ObservedNode {
   return now.role === 'leader' && last?.observation.role === 'leader' && last.observation.term === now.term;
 }

@@ -4,8 +4,8 @@ import { decides } from '@seaworthy/core/testing';
 type Halves = Pick<Configuration, 'voters' | 'outgoing'>;
 
 /**
- * Two sets of nodes without a common member of which one can decide by `one` and the other by `other`; null if there
- * are none. Tries all ways to divide the nodes, of which there are few.
+ * Finds a quorum of `one` and a quorum of `other` that are disjoint; null if there are none. Tries every
+ * split of the nodes, which are few.
  */
 export function disjointMajorities(one: Halves, other: Halves): [string, string] | null {
   const nodes = [...new Set([...one.voters, ...one.outgoing, ...other.voters, ...other.outgoing])];

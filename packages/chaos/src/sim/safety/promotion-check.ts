@@ -3,13 +3,13 @@ import { membersOf } from '../world/members.ts';
 import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
 /**
- * Watches that whoever comes to vote has what there was when it was taken in (thesis §4.2.1): until then, it would count among
- * those whose answers everybody waits for, and have none to give.
+ * Checks that a new member becomes a voter only after it has the log up to its own addition (thesis §4.2.1).
+ * Before that it would count towards the quorum size without being able to acknowledge entries.
  */
 export class PromotionCheck {
-  /** Where the configuration stands that took each member in. */
+  /** For each member, the index of the configuration that added it. */
   readonly #since = new Map<string, number>();
-  /** Who has lost what it had, and knows: its leader may not. */
+  /** Nodes that lost data, which their leader may not know yet. */
   readonly #exempt = new Set<string>();
 
   lost(id: string): void {

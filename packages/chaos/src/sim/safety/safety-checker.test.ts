@@ -13,11 +13,11 @@ beforeEach(() => {
 
 const ALL = ['n1', 'n2', 'n3'] as const;
 
-describe('an ordinary life', () => {
-  it('raises no alarm: two reigns, a restart, a snapshot, a cut-back log', () => {
+describe('an ordinary run', () => {
+  it('has no violation: two leaders in turn, a restart, a snapshot, a truncated log', () => {
     cluster.seeAll(ALL, {});
     expect(cluster.reign('n1', ['n2', 'n3'], { term: 1, log: [1, 1, 1], commit: 3 })).toBeNull();
-    // The leader goes on alone, with an entry that nobody gets.
+    // The leader appends an entry that no follower receives.
     expect(cluster.see('n1', { log: [1, 1, 1, 1], durable: 4 })).toBeNull();
     expect(cluster.reign('n2', ['n3'], { term: 2, log: [1, 1, 1, 2], commit: 4 })).toBeNull();
     // It comes back, follows, and has its own entry replaced.
@@ -42,7 +42,7 @@ describe('an ordinary life', () => {
     }
   });
 
-  it('has words for every property', () => {
+  it('has a description of every property', () => {
     for (const meaning of Object.values(SAFETY_PROPERTIES)) expect(meaning.length).toBeGreaterThan(20);
   });
 });
@@ -107,7 +107,7 @@ describe('elected-by-quorum', () => {
     expect(cluster.see('n1', leads)).toBe('elected-by-quorum');
   });
 
-  it('is violated by votes of an earlier term, and of those who have no vote', () => {
+  it('is violated by votes of an earlier term, and of non-voters', () => {
     cluster.elect('n1', 1, ALL);
     cluster.elect('n1', 2, ['n1']);
     expect(cluster.see('n1', { ...leads, term: 2 })).toBe('elected-by-quorum');
@@ -139,7 +139,7 @@ describe('elected-by-quorum', () => {
     expect(cluster.see('n1', leads)).toBeNull();
   });
 
-  it('goes by the configuration before, where the first entry of the reign was followed by another at once', () => {
+  it('uses the previous configuration if the leader changed it right after its election', () => {
     const alone = voters('n1');
     cluster.elect('n1', 1, ['n1']);
     cluster.see('n1', { configuration: alone, term: 1, votedFor: 'n1', role: 'candidate' });
@@ -176,7 +176,7 @@ describe('leader-append-only', () => {
     expect(cluster.see('n1', { snapshot: 2, firstStored: 3, baseTerm: 2, log: [3, 3, 3] })).toBeNull();
   });
 
-  it('allows anybody else to have entries replaced', () => {
+  it('allows a follower to have entries replaced', () => {
     lead();
     cluster.see('n2', { log: [1, 2, 3, 3] });
     expect(cluster.see('n2', { term: 4, log: [1, 2, 3, 4], votedFor: null })).toBeNull();
@@ -275,7 +275,7 @@ describe('leader-completeness', () => {
     cluster.see('n1', { term: 4, votedFor: 'n2', log: [1, 2, 4], durable: 3 });
     cluster.lead('n2', { term: 4, log: [1, 2, 4] });
     expect(cluster.see('n2', { durable: 3, commit: 3, applied: 3 })).toBeNull();
-    // Paused since it was elected, it still takes itself for a leader.
+    // Paused since its election, it still believes that it leads.
     expect(cluster.see('n3', { log: [1, 3, 3] })).toBeNull();
   });
 
@@ -301,7 +301,7 @@ describe('state-machine-safety', () => {
     expect(cluster.see('n1', { incarnation: 2, log: [1, 3] })).toBe('state-machine-safety');
   });
 
-  it('allows anybody to be behind', () => {
+  it('allows any node to lag', () => {
     cluster.see('n1', { term: 3, log: [1, 2], durable: 2, commit: 2, applied: 2 });
     expect(cluster.see('n2', { term: 3, log: [1, 3], durable: 2, commit: 1, applied: 0 })).toBeNull();
   });
@@ -347,7 +347,7 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('counts whoever acknowledged and went down since', () => {
+  it('counts a voter that acknowledged and went down since', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.lead('n1', { term: 1, log, durable: 2 });
     cluster.see('n2', { log, durable: 2 });
@@ -355,14 +355,14 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('counts whoever has replaced the entry by a snapshot', () => {
+  it('counts a voter that has compacted the entry into a snapshot', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.lead('n1', { term: 1, log, durable: 2 });
     cluster.see('n2', { commit: 3, firstStored: 4, baseTerm: 1, log: [], durable: 0 });
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('does not count who holds another entry there, nor learners', () => {
+  it('does not count a voter with another entry at that index, nor learners', () => {
     cluster.seeAll(['n2', 'n3'], { term: 2, votedFor: 'n1' });
     cluster.lead('n1', { term: 2, log: [2], durable: 1 });
     cluster.seeAll(['n2'], { log: [1], durable: 1 });
@@ -499,7 +499,7 @@ describe('configuration-safety', () => {
     expect(cluster.see('n1', change([1, 2, 2], voters('n1', 'n4', 'n5')))).toBe('configuration-safety');
   });
 
-  it('allows joint consensus to change everybody, and one voter at a time', () => {
+  it('allows joint consensus to replace all voters, and one voter at a time', () => {
     lead();
     expect(cluster.see('n1', change([1, 2, 2], joint(['n4', 'n5', 'n6'], ALL)))).toBeNull();
     const other = new WatchedCluster();
@@ -560,7 +560,7 @@ describe('configuration-safety', () => {
 
   it('is violated when two configurations commit one after the other that cannot', () => {
     lead();
-    // Nobody was seen to propose it, only to go by it and to commit it.
+    // No leader was seen to propose the configuration, only to use and commit it.
     cluster.see('n2', change([1, 2, 2], voters('n3', 'n4', 'n5')));
     expect(cluster.see('n2', { commit: 3, applied: 3 })).toBe('configuration-safety');
   });

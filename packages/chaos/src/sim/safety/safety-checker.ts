@@ -9,7 +9,7 @@ import { ObservedLog } from './observed-log.ts';
 import { assertProperty, isUnchanged, staysLeader, type ObservedNode } from './observed-node.ts';
 import { PromotionCheck } from './promotion-check.ts';
 
-/** Every property that is watched for, by the name that a violation has. */
+/** The checked properties, by the name that a violation reports. */
 export const SAFETY_PROPERTIES = {
   'election-safety': 'a term has at most one leader',
   'vote-once': 'no node votes twice in a term, also across restarts',
@@ -42,9 +42,10 @@ export const SAFETY_PROPERTIES = {
 export type SafetyProperty = keyof typeof SAFETY_PROPERTIES;
 
 /**
- * Watches a cluster from outside for Raft's five properties (Raft figure 3) and what rests on them. It sees a node after
- * each thing that happened to it, and remembers everything that was ever committed. Nothing it demands depends on what
- * a node has yet to hear, so no run of a correct cluster raises an alarm. A look costs what has changed since the last.
+ * Invariant checker for Raft's five safety properties (Raft figure 3) and those that follow from them. It
+ * observes a node from outside after each step, and remembers every entry that was ever committed. No check
+ * depends on messages that a node has yet to receive, so a correct cluster causes no violation. Each check
+ * costs time in proportion to what changed.
  */
 export class SafetyChecker implements InvariantChecker {
   readonly #seen = new Map<string, ObservedNode>();
@@ -55,7 +56,7 @@ export class SafetyChecker implements InvariantChecker {
   readonly #promotions = new PromotionCheck();
   readonly #commits = new CommitCheck((index, term, id) => this.#configurations.committed(index, term, id));
 
-  /** The highest index that anybody ever committed. */
+  /** The highest index that any node has committed. */
   get committed(): number {
     return this.#commits.highest;
   }
@@ -69,7 +70,9 @@ export class SafetyChecker implements InvariantChecker {
     this.#elections.voted(id, term, candidate);
   }
 
-  /** What a damaged disk lost is not held against the node: it knows, and promises nothing by it. */
+  /**
+   * Excuses the data that a damaged disk lost: the node has detected the loss and does not rely on that data.
+   */
   lost(id: string): void {
     this.#commits.lost(id, this.#seen.get(id));
     this.#seen.delete(id);
@@ -86,7 +89,7 @@ export class SafetyChecker implements InvariantChecker {
     const before = this.#seen.get(node.id) ?? null;
     const last = before?.observation.incarnation === node.incarnation ? before : null;
     if (last !== null && isUnchanged(last, node)) {
-      // What it holds may have been committed by others meanwhile.
+      // Other nodes may have committed its entries in the meantime.
       this.#commits.staysDurable(node, last.log);
       return;
     }
@@ -108,8 +111,8 @@ export class SafetyChecker implements InvariantChecker {
 }
 
 /**
- * `snapshot <= applied <= committed <= last`, nothing is durable beyond the end, and the log begins at most right
- * behind the snapshot: save while a received one is being put in its place, when nothing of the log is durable yet.
+ * `snapshot <= applied <= committed <= last`, `durable <= last`, and there is no gap between snapshot and
+ * log, except while a received snapshot is being installed, when none of the log is durable yet.
  */
 function stateOrder(node: Observation): void {
   const { id, snapshot, applied, commit, durable, last, firstStored } = node;

@@ -7,7 +7,7 @@ import { SafetyChecker } from './safety-checker.ts';
 /** What a test says of a node; `log` are the terms of its entries from `firstStored` on. */
 export interface Facts extends Omit<Observation, 'id' | 'last' | 'termAt'> {
   readonly log: readonly number[];
-  /** The term of what is right before the log. */
+  /** The term of the entry right before the log. */
   readonly baseTerm: number;
 }
 
@@ -35,13 +35,13 @@ export function joint(incoming: readonly string[], outgoing: readonly string[]):
   return { ...voters(...incoming), outgoing: outgoing.map(nodeId) };
 }
 
-/** A cluster of which a test tells what there is to see, and what the watch makes of it. */
+/** A fake cluster: a test sets the state of nodes, and gets the safety checker's verdict. */
 export class WatchedCluster {
   readonly watch = new SafetyChecker();
   readonly #facts = new Map<string, Facts>();
   readonly #observations = new Map<string, Observation>();
 
-  /** Lets the watch look at a node of which `changes` are new; answers the property that it finds violated, or null. */
+  /** Applies `changes` to a node and checks it. Returns the violated property, or null. */
   see(id: string, changes: Partial<Facts> = {}): string | null {
     const facts = { ...(this.#facts.get(id) ?? FRESH), ...changes };
     this.#facts.set(id, facts);
@@ -53,11 +53,11 @@ export class WatchedCluster {
     return this.#observe({ id, ...rest, last: base + log.length, termAt });
   }
 
-  /** Lets the watch look at a node once more, on which nothing shows: `log`, if given, is as long as it was. */
+  /** Checks a node again with the same observation. `log`, if given, must have the same length as before. */
   seeAgain(id: string, log?: readonly number[]): string | null {
     const facts = this.#facts.get(id);
     const observation = this.#observations.get(id);
-    if (facts === undefined || observation === undefined) throw new Error(`nobody has seen ${id}`);
+    if (facts === undefined || observation === undefined) throw new Error(`${id} was never observed`);
     if (log !== undefined) this.#facts.set(id, { ...facts, log });
     return this.#observe(observation);
   }
@@ -81,7 +81,7 @@ export class WatchedCluster {
     return by.map((id) => this.voted(id, term, candidate)).find((found) => found !== null) ?? null;
   }
 
-  /** `id` has just been elected in a term of its own, by everybody. */
+  /** Elects `id` unanimously in a new term. */
   lead(id: string, changes: Partial<Facts> & { readonly term: number }): string | null {
     const { voters, outgoing } =
       changes.configuration ?? this.#facts.get(id)?.configuration ?? FRESH.configuration;

@@ -30,10 +30,10 @@ const KINDS: readonly Kind[] = [
   'membership',
 ];
 
-/** Those after which somebody else leads, as a rule. */
+/** Faults that usually change the leader. */
 const DISRUPTIVE: readonly Kind[] = ['crash', 'partition', 'transfer'];
 
-/** Draws the faults of a run, and what its operators do. `people` is the operators' source of chance. */
+/** Generates the faults and operator actions of a run. The latter are drawn from `operatorRandom`. */
 export function chooseFaults(
   random: SeededRandom,
   plan: Plan,
@@ -45,15 +45,15 @@ export function chooseFaults(
   const hasDamage = enabled.includes('damage');
   const operations =
     plan.changedBy === 'operators' ? OPERATIONS.filter(() => operatorRandom.chance(0.5)) : [];
-  // What a damaged disk held is beyond repair: removing the others would then lose what they agreed upon.
+  // No membership changes with disk damage: removing the intact nodes would lose committed entries.
   const kinds = enabled.filter((kind) => kind !== 'membership' || !hasDamage);
   const safe = operations.filter((operation) => operation !== 'members' || !hasDamage);
-  // A run in which nobody ever has to recover or to be elected anew proves little.
+  // A run without any recovery or new election proves little.
   if (!kinds.some((kind) => DISRUPTIVE.includes(kind)))
     kinds.push(plan.size === 1 ? 'crash' : random.pick(DISRUPTIVE));
   const faults: Fault[] = [];
   const everyMs = random.pick([1_000, 3_000, 8_000]);
-  // The same minority for the whole run, so that what it loses is still held by a majority.
+  // Disk faults hit the same node for the whole run, so that a majority still has the data that it loses.
   const fragile = 1 + random.below(plan.size);
   for (let atMs = 2_000; atMs < plan.durationMs - 5_000; atMs += 200 + random.below(2 * everyMs)) {
     const fault = chooseFault(random, plan, random.pick(kinds), atMs, fragile);
@@ -66,7 +66,7 @@ export function chooseFaults(
   ];
 }
 
-/** Node by node, in any order, and sometimes all at once. */
+/** Upgrades the nodes one by one in random order, or sometimes all at once. */
 function chooseUpgrades(operatorRandom: SeededRandom, plan: Plan): readonly Fault[] {
   if (plan.isOld !== true) return [];
   const everyMs = operatorRandom.pick([0, 500, 5_000]);
@@ -77,7 +77,7 @@ function chooseUpgrades(operatorRandom: SeededRandom, plan: Plan): readonly Faul
   return faults;
 }
 
-/** What people do, from the birth of the cluster on. */
+/** Generates operator actions, starting as early as the bootstrap. */
 function chooseOperations(
   operatorRandom: SeededRandom,
   plan: Plan,

@@ -45,8 +45,9 @@ export function chooseOperation(
 }
 
 /**
- * Where a DNS name leads to more nodes than `--expect` says: that many lose their disks, and come back while those with data are
- * down, cut off, or slow to read them. The empty nodes are enough to begin a second cluster, and must not.
+ * For a DNS name that resolves to more nodes than `--expect`: that many nodes lose their disks and restart
+ * while the nodes with data are down, partitioned, or slow to read. The empty nodes are enough to bootstrap a
+ * second cluster, and must not.
  */
 export function chooseOutages(plan: Plan): readonly Fault[] {
   const expect = outgrownExpect(plan);
@@ -72,7 +73,7 @@ export function chooseOutages(plan: Plan): readonly Fault[] {
 }
 
 function chooseChange(random: SeededRandom, plan: Plan, atMs: number, target: () => Target): Fault {
-  // Whoever was removed can come back later.
+  // A removed node can join again later.
   if (random.chance(0.5)) {
     const invited = random.chance(0.4);
     return {

@@ -43,7 +43,7 @@ export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan
   };
   const plan = { ...base, ...overrides };
   if (overrides.faults !== undefined) return plan;
-  // People have chances of their own: the weather is the same with and without them.
+  // Operators have their own random source, so that the faults are the same with and without them.
   const operatorRandom = new SeededRandom(seed ^ 0x0b5);
   const operated = chooseOperators(operatorRandom, plan, overrides);
   return {

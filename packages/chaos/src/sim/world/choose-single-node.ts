@@ -2,13 +2,14 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Fault, Moment, Plan } from '../plan.ts';
 
-/** What is under way on a node that has no peers. */
+/** The trigger points that a node without peers reaches. */
 const SINGLE_NODE_MOMENTS: readonly Moment[] = ['write', 'sync', 'rename'];
 const STEERED_PER_RUN = 2;
 
 /**
- * The faults of a plan that begins with one node. A partition, a transfer or a follower's crash does nothing to such a cluster, and
- * a run that met nothing has no verdict. So faults that need a peer are replaced until one may have joined, and one crash is certain.
+ * The faults of a plan that begins with one node. A partition, a transfer or a follower's crash does nothing
+ * to such a cluster, and a run that exercised nothing has no verdict. So faults that need a peer are replaced
+ * until a peer may have joined, and one crash is always added.
  */
 export function singleNodeFaults(plan: Plan, faults: readonly Fault[]): readonly Fault[] {
   const random = new SeededRandom(plan.seed ^ 0xa10e);

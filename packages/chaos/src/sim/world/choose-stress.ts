@@ -14,16 +14,16 @@ import { chooseOutages } from './choose-operations.ts';
 import { singleNodeFaults } from './choose-single-node.ts';
 import { INSTANT } from './instant.ts';
 
-/** Faults of which each comes at each moment in some seed, whatever else a plan draws. */
+/** Across seeds, each of these faults is paired with each trigger point, whatever else the plans contain. */
 const STEERED = ['partition', 'crash', 'pause', 'slow-disk', 'newcomers', 'transfer', 'snapshot'] as const;
 const STEERED_PER_RUN = 4;
 
-/** As clusters between cities have it. */
+/** Timing for a wide-area network. */
 const SLOW = { heartbeatMs: 250, electionTimeoutMs: 1_250 } as const;
 
 /**
- * What makes plans rougher: limits that are met, clients without manners, and faults that meet each other or wait for something to be
- * under way. It has chances of its own, so that a plan is otherwise what it was without.
+ * Makes a plan harsher: tight limits, clients that pipeline and cancel calls, and faults that overlap or wait
+ * for a trigger point. Uses its own random sources, so that the rest of the plan is unaffected.
  */
 export function addStress(plan: Plan): Plan {
   const random = new SeededRandom(plan.seed ^ 0x70e6);
@@ -36,7 +36,7 @@ export function addStress(plan: Plan): Plan {
   const faults =
     plan.size === 1 ? singleNodeFaults(plan, met) : [...met, ...steer(random, plan), ...chooseOutages(plan)];
   const pace = random.chance(0.6) ? SLOW : {};
-  // What people do is said over messages alone.
+  // Operator actions, old releases and discovery work only with the in-memory transport.
   const mayConnect = plan.changedBy !== 'operators' && plan.isOld !== true && plan.byName !== true;
   const hasConnections = mayConnect && random.chance(0.15);
   const lulls = random.chance(0.05) ? 1 : 20;
@@ -63,7 +63,7 @@ function chooseLimits(random: SeededRandom): Limits {
   };
 }
 
-/** With chances of its own, so that the rest of a plan is what it was without. */
+/** Called with its own random source, so that the rest of the plan is unaffected. */
 function chooseKeysLoad(random: SeededRandom): KeysLoad {
   return {
     clients: random.pick([5, 7, 10]),
@@ -74,28 +74,33 @@ function chooseKeysLoad(random: SeededRandom): KeysLoad {
   };
 }
 
-/** So little of the past that watches are too late for it now and then. What one transaction changes must have room. */
+/**
+ * Retains so little history that watches sometimes fail as compacted. The changes of one transaction must
+ * still fit.
+ */
 function chooseHistory(random: SeededRandom, { bulk }: KeysLoad): Pick<Limits, 'historyMs' | 'historyBytes'> {
   const historyBytes = bulk > 0 ? 60_000 : 4_000;
   return random.pick([{}, {}, { historyBytes }, { historyMs: 2_000 }]);
 }
 
-/** Where messages overtake each other, each of the many that a long value makes would be sent again and again. */
+/**
+ * No very long values on a link that reorders: each of their many messages would be retransmitted repeatedly.
+ */
 function chooseLoad(random: SeededRandom, isUnordered: boolean): Load {
   return {
     pipeline: random.pick([1, 4, 8]),
     impatience: random.pick([0, 0.05]),
     valueBytes: random.pick([0, 400, isUnordered ? 400 : 6_000]),
-    // Each call without an answer doubles what a history can mean.
+    // Each call with an unknown outcome doubles the checker's search space.
     operationsPerKey: random.pick([6, 12]),
   };
 }
 
-/** A fault may come in the middle of something, or together with another one. */
+/** Sometimes ties a fault to a trigger point, or adds a second fault right after it. */
 function combineFault(random: SeededRandom, plan: Plan, fault: Fault): readonly Fault[] {
   const wild = fault.type === 'clock-rate' && plan.leaseDrift === null && random.chance(0.5);
   const plain = wild ? { ...fault, rate: random.pick([0.5, 0.8, 1.25, 2]) } : fault;
-  // What people do has its own times.
+  // Operator actions keep their own times.
   if (!COMBINABLE.has(fault.type)) return [plain];
   const here = random.chance(0.3) ? { ...plain, when: random.pick(MOMENTS) } : plain;
   if (!random.chance(0.15)) return [here];

@@ -20,21 +20,21 @@ import type { World } from './world.ts';
 const TIMEOUT_MS = 3_000;
 const USUAL_LOAD: Load = { pipeline: 1, impatience: 0, valueBytes: 0, operationsPerKey: 40 };
 const PROBE_AGAIN_MS = 200;
-/** Whoever gives a call up does so within this. */
+/** A client that cancels a call does so within this time. */
 const CANCEL_AFTER_MS = 30;
-/** All calls of a pipeline but the first come in bursts: for so long, and so often, and as fast as this. */
+/** Pipelined calls, other than the first, come in bursts of this length, period and rate. */
 const BURST_MS = 1_000;
 const BURST_EVERY_MS = 15_000;
 const BURST_RATE = 20;
-/** Where there are lulls, bursts come with faults instead. */
+/** With load throttling (`lulls`), they come in every so many of the throttle's bursts instead. */
 const PEAK_EVERY_BURSTS = 6;
 
-/** One call at a time. Several may share a client. */
+/** A process in Jepsen's sense: one call at a time. Several processes may share a client. */
 interface Process {
   readonly number: number;
   readonly client: TestClient;
   readonly loop: EventLoop;
-  /** Of its calls, as long as it has patience. */
+  /** The signal for calls that are not cancelled. */
   readonly signal: AbortSignal;
   readonly pace: Stagger;
   readonly reads: boolean;
@@ -68,7 +68,8 @@ export class Clients {
     let others = plan.clients;
     for (let number = 0; number < plan.clients; number++) {
       const [client, loop] = this.#makeClient(number);
-      // Every fourth only reads: one that also writes waits for a leader that is cut off, and asks it nothing more.
+      // Every fourth client only reads: a writer would block on a partitioned leader and send it no more
+      // reads.
       const begin = (process: number): void => {
         const inBursts = process !== number;
         const pace = new Stagger(plan.seed + process, inBursts ? BURST_RATE : rate, 0);
@@ -83,7 +84,7 @@ export class Clients {
     this.#keys = plan.keysLoad === undefined ? null : new KeysClients(world, recorder, plan.keysLoad, make);
   }
 
-  /** Operations whose end has not come yet. */
+  /** The number of operations in flight. */
   get open(): number {
     return this.#open + (this.#keys?.open ?? 0);
   }
@@ -106,13 +107,13 @@ export class Clients {
     return nodes.map(({ host }) => ({ id: host, clientUrl: `http://${host}:${port}` }));
   }
 
-  /** Begins nothing new. */
+  /** Starts no new operations. */
   stop(): void {
     this.#stopped = true;
     this.#keys?.stop();
   }
 
-  /** Node holds the signals of open watches, and through them the whole run. */
+  /** Node retains the signals of open watches, and through them the memory of the whole run. */
   close(): void {
     this.stop();
     this.#keys?.close();
@@ -124,7 +125,7 @@ export class Clients {
     else this.#keys.drain(onIdle);
   }
 
-  /** A write by a client that nobody has heard of; tells when it has succeeded. */
+  /** Writes through a new client until it succeeds, then calls `onWritten`. */
   probe(onWritten: () => void): void {
     const [client, loop] = this.#makeClient(1_000_000);
     loop.enter();
@@ -134,7 +135,7 @@ export class Clients {
       routing: 'follow',
       timeoutMs: 60_000,
     });
-    // Others may take its session away, where there is room for few.
+    // With a low session limit, other clients may evict its session.
     const write = (): void => {
       loop.enter();
       const { signal } = new AbortController();
@@ -206,12 +207,14 @@ export class Clients {
     return invocation;
   }
 
-  /** Ends the wait for one call, now and then. */
-  #interest(usual: AbortSignal): AbortSignal {
+  /** The signal for one call: now and then, one that aborts early. */
+  #signalForCall(usual: AbortSignal): AbortSignal {
     if (this.#load.impatience === 0 || !this.#cancelRandom.chance(this.#load.impatience)) return usual;
-    const interest = new AbortController();
-    this.#world.scheduler.schedule(CANCEL_AFTER_MS * this.#cancelRandom.fraction(), () => interest.abort());
-    return interest.signal;
+    const cancellation = new AbortController();
+    this.#world.scheduler.schedule(CANCEL_AFTER_MS * this.#cancelRandom.fraction(), () =>
+      cancellation.abort(),
+    );
+    return cancellation.signal;
   }
 
   #execute({ number, client, loop, signal }: Process, invocation: Invocation, then: () => void): void {
@@ -222,7 +225,7 @@ export class Clients {
     this.#world.note(
       `client ${number} ${invocation.f} ${invocation.key} ${JSON.stringify(invocation.value)}`,
     );
-    void client.invoke(operation, this.#interest(signal)).then((answer) => {
+    void client.invoke(operation, this.#signalForCall(signal)).then((answer) => {
       const completion = toCompletion(invocation, answer, (stored) => this.#workload.decode(shorten(stored)));
       this.#open--;
       this.#recorder.complete(number, completion);

@@ -4,13 +4,13 @@ import { Duplex } from 'node:stream';
 import { EventLoop } from './event-loop.ts';
 import { yieldToNode, type Scheduler } from './scheduler.ts';
 
-/** While a way is cut, what is on it is sent again so often, as TCP does. */
+/** While a link is cut, its data is retransmitted at this interval, as TCP does. */
 const RETRY_MS = 50;
 
 export interface ConnectionsOptions {
   readonly scheduler: Scheduler;
   readonly delayMs: () => number;
-  /** Whether nothing gets from one process to another now. */
+  /** Whether the link from one process to the other is cut. */
   readonly isCut: (from: EventLoop, to: EventLoop) => boolean;
 }
 
@@ -19,7 +19,7 @@ interface Listening {
   readonly loop: EventLoop;
 }
 
-/** One end of a connection, as far as Node's HTTP and `ws` look at a `Socket`. */
+/** One end of a connection, with as much of `Socket` as Node's HTTP and `ws` use. */
 class SimulatedSocket extends Duplex {
   readonly loop: EventLoop;
   readonly remoteAddress: string;
@@ -34,7 +34,7 @@ class SimulatedSocket extends Duplex {
   }
 
   override _read(): void {
-    // What comes is pushed when it comes.
+    // Data is pushed as it arrives.
   }
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
@@ -62,7 +62,7 @@ class SimulatedSocket extends Duplex {
     if (!this.destroyed) this.destroy(Object.assign(new Error(code), { code }));
   }
 
-  /** Tells the other side alone, as when the process of this one is gone. */
+  /** Resets only the remote end, as when the local process has died. */
   disconnect(): void {
     this.#send((other) => other.fail('ECONNRESET'));
   }
@@ -95,16 +95,16 @@ class SimulatedSocket extends Duplex {
 }
 
 /**
- * Connections between simulated processes. What listens and connects in this process by Node's own means finds them in the place of
- * the network of this computer, as long as they are installed; so servers and clients run as they are.
+ * Simulated TCP. While installed, it replaces `net.connect` and `Server.listen` in this process, so that
+ * servers and clients run unmodified.
  */
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #listening = new Map<string, Listening>();
-  /** Addresses of balancers, each with those behind it; the next one first. */
+  /** The backends of each load balancer address, the next one first. */
   readonly #balancers = new Map<string, string[]>();
   readonly #servers: Server[] = [];
-  /** Ends of processes that are gone. */
+  /** Sockets of processes that have died. */
   readonly #abandoned: SimulatedSocket[] = [];
   readonly #ends = new Set<SimulatedSocket>();
 
@@ -112,7 +112,7 @@ export class Connections {
     this.#options = options;
   }
 
-  /** Takes the place of the network until the returned function is called. */
+  /** Patches Node's network functions until the returned function is called. */
   install(): () => Promise<void> {
     // eslint-disable-next-line @typescript-eslint/unbound-method -- It is put back where it was.
     const before = { connect: net.connect, listen: Server.prototype.listen, setTimeout };
@@ -157,7 +157,7 @@ export class Connections {
     return near as unknown as Socket;
   }
 
-  /** A process is gone, and with it its ends of all connections; the others hear of it. */
+  /** Drops the listeners and sockets of a dead process; its peers get a connection reset. */
   end(loop: EventLoop): void {
     for (const [address, { loop: owner }] of this.#listening)
       if (owner === loop) this.#listening.delete(address);
@@ -178,7 +178,7 @@ export class Connections {
     return found;
   }
 
-  /** Node holds the timers and parsers of what is open, and through them the whole run. */
+  /** Node retains the timers and parsers of open sockets, and through them the memory of the whole run. */
   async #closeAll(): Promise<void> {
     for (const server of this.#servers) server.close();
     while (this.#ends.size + this.#abandoned.length > 0) {
@@ -193,7 +193,7 @@ export class Connections {
     end.on('error', () => undefined);
   }
 
-  /** Takes things one way, in their order, whatever happens to the way meanwhile. */
+  /** One direction of a connection: delivers in order, and holds data back while the link is cut. */
   #lane(from: EventLoop, to: EventLoop): (arrive: () => void) => void {
     const { scheduler, delayMs, isCut } = this.#options;
     const queue: (() => void)[] = [];
@@ -220,7 +220,7 @@ export class Connections {
     const onceListening = at.find((one) => typeof one === 'function') as (() => void) | undefined;
     const address = `${host}:${port}`;
     const loop = EventLoop.current;
-    if (loop === null) throw new Error('nobody runs who could listen');
+    if (loop === null) throw new Error('listen() was called outside a simulated process');
     if (onceListening !== undefined) server.once('listening', onceListening);
     this.#listening.set(address, { server, loop });
     this.#servers.push(server);

@@ -4,7 +4,9 @@ import type { KeysCompletion, StoreCompletion, StoreOperation, TestClient } from
 import type { KeysRequest } from '../../history/keys.ts';
 import { WireCalls } from '../../systems/seaworthy/wire-calls.ts';
 
-/** Brings one encoded command to a node and its reply back; `null` means that nothing arrived there. */
+/**
+ * Delivers one encoded command to a node and returns its reply; `null` means that the command did not arrive.
+ */
 export type SendCommand = (command: Uint8Array, settle: (reply: Reply | null) => void) => void;
 
 /** Calls `run` after so many milliseconds of virtual time, unless the returned function is called first. */
@@ -13,7 +15,10 @@ export type Schedule = (delayMs: number, run: () => void) => () => void;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Talks to one node, leader or not, without a session, so that every answer and every refusal of it is seen. */
+/**
+ * Sends to one node, leader or not, without a session, so that the history has each of its responses and
+ * errors.
+ */
 export class DirectClient implements TestClient {
   readonly #send: SendCommand;
   readonly #schedule: Schedule;

@@ -2,7 +2,7 @@ import type { Configuration, NodeId } from '@seaworthy/core';
 
 import type { SimulatedNode } from './simulated-node.ts';
 
-/** A configuration that somebody goes by, or went by at last. */
+/** The configuration that a node uses, or used last. */
 export interface KnownConfiguration {
   readonly configuration: Configuration;
   readonly index: number;
@@ -10,8 +10,8 @@ export interface KnownConfiguration {
 }
 
 /**
- * Whether a majority of the voters would still have their disks if `losing` lost theirs: as many as a cluster needs that goes on.
- * Counts by every configuration that may be, or come to be, in effect; `founders` vote where nobody knows one yet.
+ * Whether a majority of the voters would keep intact disks if `losing` lost theirs. Checks every
+ * configuration that is or may come into effect; `founders` are the voters while no node has a configuration.
  */
 export function canLose(
   nodes: readonly SimulatedNode[],

@@ -3,28 +3,28 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 
 import type { Scheduler } from './scheduler.ts';
 
-/** Something that waits for a paused process, and what it came from: a peer, a client, the disk, its own timers. */
+/** A task of a paused process, and its source: a peer, a client, the disk, or its timers. */
 interface QueuedTask {
   readonly source: string;
   readonly run: () => void;
 }
 
 /**
- * What stands between a process and everything that happens to it: while the process is paused, nothing gets through,
- * and after its end nothing ever does.
+ * The event loop of a simulated process; every event reaches the process through it. Events are queued while
+ * the process is paused, and dropped after it has ended.
  */
 export class EventLoop {
-  /** The one whose process runs now, with all that follows from what got through last. */
+  /** The loop of the running process: the last one entered, including the promise callbacks that follow. */
   static current: EventLoop | null = null;
   readonly #scheduler: Scheduler;
   readonly #afterTask: () => void;
   #queued: QueuedTask[] | null = null;
   #closed = false;
 
-  /** `onPass` is called after everything that got through. */
-  constructor(scheduler: Scheduler, onPass: () => void = () => undefined) {
+  /** `afterTask` is called after each task that ran. */
+  constructor(scheduler: Scheduler, afterTask: () => void = () => undefined) {
     this.#scheduler = scheduler;
-    this.#afterTask = onPass;
+    this.#afterTask = afterTask;
   }
 
   get isClosed(): boolean {
@@ -46,7 +46,7 @@ export class EventLoop {
     this.#afterTask();
   }
 
-  /** What is begun from here on is the doing of this process. */
+  /** Attributes the code that runs next to this process. */
   enter(): void {
     EventLoop.current = this;
   }
@@ -73,8 +73,8 @@ export class EventLoop {
   }
 
   /**
-   * Everything that was held happens now: what came from one source in its order, but which source comes first is
-   * chance, as with a process that finds all its timers due and all its sockets readable.
+   * Runs the queued tasks, in order within each source, but the sources in random order, like a process that
+   * wakes with all timers due and all sockets readable.
    */
   resume(random: SeededRandom): void {
     let held = this.#queued ?? [];

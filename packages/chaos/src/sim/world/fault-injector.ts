@@ -10,12 +10,12 @@ import type { SimulatedNode } from './simulated-node.ts';
 import { findNodes } from './targets.ts';
 import type { World } from './world.ts';
 
-/** After so long a damaged computer loses its power, and after as long again it is back. */
+/** A node loses power so long after its disk is damaged, and restarts after the same time again. */
 const RECRASH_MS = 500;
 
 const UPGRADE_MS = 100;
 
-/** What can keep the others from seeing that something is wrong with a node. */
+/** Faults that can keep peers from detecting a stale or copied disk. */
 const DISTURBING: ReadonlySet<Fault['type']> = new Set([
   'partition',
   'crash',
@@ -35,10 +35,10 @@ const DISTURBING: ReadonlySet<Fault['type']> = new Set([
   'upgrade',
 ]);
 
-/** Does to the world what a plan says, at its times. */
+/** The simulator's nemesis: injects the faults of a plan at their times. */
 export class FaultInjector {
   readonly #world: World;
-  /** Which directions between nodes each partition that lasts has cut. */
+  /** For each directed link, the number of active partitions that cut it. */
   readonly #cuts = new Map<string, number>();
   readonly #operators: Operators | null;
 
@@ -69,12 +69,12 @@ export class FaultInjector {
     });
   }
 
-  /** What is wrong with the members after people have had time to see to them, or null. */
+  /** Why the membership is not yet what the operators intend, or null. */
   whyUnsettled(): string | null {
     return this.#operators?.whyUnsettled() ?? null;
   }
 
-  /** Ends everything that lasts, and starts everybody who can be started. */
+  /** Heals all faults, and starts every node that can be started. */
   healAll(): void {
     const { network, nodes, triggers } = this.#world;
     triggers.clear();
@@ -94,7 +94,7 @@ export class FaultInjector {
     this.#world.note('everything is healed');
   }
 
-  /** `here`: where that came which the fault waited for. */
+  /** `here`: the node that reached the fault's trigger point, if any. */
   #begin(fault: Fault, here: SimulatedNode | null): void {
     const world = this.#world;
     if (this.#operators?.staleDisks.isPending === true && DISTURBING.has(fault.type)) return;
@@ -236,7 +236,7 @@ export class FaultInjector {
     });
   }
 
-  /** Several partitions may cut the same way; it is mended when the last of them ends. */
+  /** Several partitions may cut the same link; it heals when the last of them ends. */
   #cut(from: SimulatedNode, to: SimulatedNode, change: 1 | -1): void {
     const key = `${from.host} ${to.host}`;
     const before = this.#cuts.get(key) ?? 0;
@@ -284,8 +284,8 @@ export class FaultInjector {
   }
 
   /**
-   * Damages what lies on the disk, or the next thing that is written, and makes the process read it again. Of a member
-   * of the minority that may be hit nothing more is asked than that it does not take what is wrong for right.
+   * Corrupts stored data or the next write, then restarts the node so that it reads the disk again. The
+   * damaged node, always a minority, is only required not to treat corrupt data as valid.
    */
   #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write'): void {
     const world = this.#world;
@@ -321,10 +321,10 @@ export class FaultInjector {
         changes.push({ type, id: node.id });
     };
     const { voters, learners } = raft.status();
-    // The last member of a cluster that release 0.1.0 began gives it an identity, which data of those who left before lack.
+    // The sole remaining member of a 0.1.0 cluster gives it an identity, which nodes that left earlier lack.
     const { identity = '' } = leader.facts;
     const isRenamed = world.plan.isOld === true && identity !== '';
-    // A node that waits knows those who began the cluster, and hears nobody once none of them is a member.
+    // A waiting node knows only the founders, and accepts no peer once none of them is a member.
     const isKnown = world.founders.some((id) => voters.includes(id) || learners.includes(id));
     const fits = ({ host, facts }: SimulatedNode): boolean =>
       isKnown && (!isRenamed || !world.founders.includes(host) || facts['identity'] === identity);
@@ -341,13 +341,14 @@ export class FaultInjector {
       if (node !== undefined && (voters.includes(node.id) || learners.includes(node.id)))
         change('remove', node);
     }
-    const told = (outcome: string): void => world.note(`${leader.id} change of the members: ${outcome}`);
+    const noteOutcome = (outcome: string): void =>
+      world.note(`${leader.id} change of the members: ${outcome}`);
     leader.loop.dispatch(
       'operator',
       () =>
         void raft.changeMembership(changes).then(
-          () => told('done'),
-          (error: unknown) => told(String(error)),
+          () => noteOutcome('done'),
+          (error: unknown) => noteOutcome(String(error)),
         ),
     );
   }

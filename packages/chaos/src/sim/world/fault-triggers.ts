@@ -2,7 +2,7 @@ import type { Moment } from '../plan.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
-/** What a fault waits for may not come in this run; then it happens at some time or other. */
+/** A trigger point may never be reached in a run; the fault then begins after this time anyway. */
 const MAX_WAIT_MS = 5_000;
 
 interface PendingTrigger {
@@ -10,7 +10,7 @@ interface PendingTrigger {
   readonly begin: (here: SimulatedNode | null) => void;
 }
 
-/** Faults that wait until something is under way. */
+/** Faults that wait until a node reaches a trigger point. */
 export class FaultTriggers {
   readonly #scheduler: Scheduler;
   #waiting: PendingTrigger[] = [];
@@ -19,7 +19,7 @@ export class FaultTriggers {
     this.#scheduler = scheduler;
   }
 
-  /** Calls `begin` when `moment` comes, within what happens then. */
+  /** Calls `begin` synchronously when a node reaches `moment`, or with null after the timeout. */
   wait(moment: Moment, begin: PendingTrigger['begin']): void {
     const waiting = { moment, begin };
     this.#waiting.push(waiting);
@@ -28,13 +28,13 @@ export class FaultTriggers {
     });
   }
 
-  /** It is under way on `node`. Of several faults that wait for it, one happens. */
+  /** `node` has reached `moment`. Starts the first fault that waits for it. */
   fire(moment: Moment, node: SimulatedNode): void {
     if (this.#waiting.length === 0) return;
     this.#take((one) => one.moment === moment)?.begin(node);
   }
 
-  /** Nothing more happens. */
+  /** Drops all waiting faults. */
   clear(): void {
     this.#waiting = [];
   }

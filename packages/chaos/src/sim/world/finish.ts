@@ -9,8 +9,8 @@ const RECOVERY_TIMEOUTS = 20;
 const CATCH_UP_TIMEOUTS = 60;
 
 /**
- * Ends all faults and demands that the cluster goes on: a leader, a write by somebody new, the same state on every
- * member, and every key readable.
+ * The liveness phase: heals all faults, then requires a leader, a write by a new client, the same state on
+ * every member, and every key to be readable.
  */
 export async function finish(world: World, faults: FaultInjector, clients: Clients): Promise<void> {
   const { electionTimeoutMs } = world.plan;
@@ -27,14 +27,17 @@ export async function finish(world: World, faults: FaultInjector, clients: Clien
   clients.readAll(() => (read = true));
   if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => read)))
     return world.violate('liveness', 'not every key could be read after healing');
-  let rests = false;
-  clients.drain(() => (rests = true));
-  if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => rests)))
+  let isDrained = false;
+  clients.drain(() => (isDrained = true));
+  if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => isDrained)))
     return world.violate('liveness', 'leases did not end, or a watch did not catch up, after healing');
   await converge(world, () => faults.whyUnsettled());
 }
 
-/** Demands that all members catch up and hold the same state. `whyUnsettled` tells what else is wrong with them, or null. */
+/**
+ * Requires all members to catch up and hold the same state. `whyUnsettled` returns any further reason to
+ * wait, or null.
+ */
 export async function converge(world: World, whyUnsettled: () => string | null): Promise<void> {
   const { electionTimeoutMs } = world.plan;
   const settled = (): boolean => haveCaughtUp(world) && whyUnsettled() === null;

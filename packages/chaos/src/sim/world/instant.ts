@@ -1,6 +1,8 @@
 import type { Fault } from '../plan.ts';
 
-/** What can happen within a call of a node: it changes only what is around the node, or ends it. */
+/**
+ * Faults that can be injected in the middle of a node's call: they change only its environment, or kill it.
+ */
 export const INSTANT: ReadonlySet<Fault['type']> = new Set([
   'partition',
   'crash',

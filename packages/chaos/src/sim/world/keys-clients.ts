@@ -10,7 +10,10 @@ import type { KeysLoad } from '../plan.ts';
 import type { EventLoop } from './event-loop.ts';
 import type { World } from './world.ts';
 
-/** What each does; those at odd places talk to one node, leader or not, and the others use the client library. */
+/**
+ * The workload of each client. Clients at odd positions talk to one node, leader or not; the others use the
+ * client library.
+ */
 const ROLES: readonly KeysWorkloadName[] = [
   'watch',
   'txn',
@@ -23,9 +26,9 @@ const ROLES: readonly KeysWorkloadName[] = [
   'lock',
   'lease',
 ];
-/** The numbers of their processes begin here. */
+/** The first process number of these clients. */
 const FIRST = 10_000;
-/** Between two looks whether everything has come to rest. */
+/** The pause between rounds of `drain`. */
 const DRAIN_MS = 100;
 
 interface Process {
@@ -82,7 +85,7 @@ export class KeysClients {
     }
   }
 
-  /** Begins nothing new. */
+  /** Starts no new operations. */
   stop(): void {
     this.#stopped = true;
   }
@@ -125,7 +128,7 @@ export class KeysClients {
   }
 }
 
-/** A source of chance that does not depend on what other clients draw. */
+/** A random source for one client, independent of what other clients draw. */
 export function randomFor(seed: number, number: number): SeededRandom {
   return new SeededRandom((seed ^ 0x6b65) + number);
 }

@@ -3,24 +3,25 @@ import { INITIAL_SETTINGS, type Address, type KvServerOptions } from '@seaworthy
 
 import type { Limits, Plan } from '../plan.ts';
 
-/** What a server is told of its cluster when it is started. Every node listens at a host of its name. */
+/** The bootstrap flags with which a server is started. A node's host name is its name. */
 export type LaunchMode =
-  /** `--cluster` names these. */
+  /** `--cluster` with this member list. */
   | { readonly type: 'listed'; readonly members: readonly NodeId[] }
-  /** Nothing. */
+  /** No flags: a single-node cluster. */
   | { readonly type: 'alone' }
-  /** `--cluster NAME --expect N`: the name leads to these. */
+  /** `--cluster NAME --expect N`, where the name resolves to `at`. */
   | { readonly type: 'found'; readonly expect: number; readonly at: readonly NodeId[] }
   /** `--join` names members; without any, it is `--wait-to-be-added`. */
   | { readonly type: 'joins'; readonly by: readonly NodeId[]; readonly as: 'voter' | 'learner' }
-  /** A program will add it by `changeMembership`. */
+  /** A program will add the node by `changeMembership`. */
   | { readonly type: 'waits'; readonly members: readonly NodeId[] };
 
 const PORT = 1;
 
 /**
- * The `--expect` of operators whose DNS name leads to more nodes than that, as after growing: a minority of the nodes, so that as
- * many disks can be emptied without losing the cluster. Null where a plan has no such name.
+ * The `--expect` of a cluster whose DNS name resolves to more nodes than that, as after growing. It is a
+ * minority of the nodes, so that as many disks can be emptied without losing the cluster. Null if the plan
+ * has no such name.
  */
 export function outgrownExpect({ size, changedBy, byName, isOld }: Plan): number | null {
   const hasName = changedBy === 'operators' && byName === true && isOld !== true;
@@ -48,7 +49,7 @@ export function launchOptions(launch: LaunchMode, name: NodeId): Partial<KvServe
   }
 }
 
-/** Whom a server is told of. */
+/** The hosts that the flags name. */
 export function hostsIn(launch: LaunchMode): readonly NodeId[] {
   if ('members' in launch) return launch.members;
   if (launch.type === 'found') return launch.at;
@@ -63,7 +64,7 @@ export function hostsTo(count: number): readonly NodeId[] {
   return Array.from({ length: count }, (_, position) => nodeId(`n${position + 1}`));
 }
 
-/** The limits of a plan, as a server is told them. */
+/** The limits of a plan as server options. */
 export function limitOptions({ spareBytes, chunkBytes, ...limits }: Limits): Partial<KvServerOptions> {
   const { segmentBytes: _segmentBytes, ...settings } = limits;
   return {

@@ -2,9 +2,9 @@ import type { Cancel } from '@seaworthy/core';
 
 import type { Scheduler } from './scheduler.ts';
 
-/** Clients are stirred so long before a fault, so that it meets calls at every stage. */
+/** A burst starts so long before a fault, so that the fault hits calls at every stage. */
 export const LEAD_MS = 100;
-/** How long they stay at their full rate. */
+/** How long clients stay at their full rate. */
 const BURST_MS = 250;
 
 interface IdleClient {
@@ -13,8 +13,8 @@ interface IdleClient {
 }
 
 /**
- * Lets clients rest while nothing happens to the cluster. Calls take most of the time of a run, and those that meet no fault
- * and no change of leaders all go the same way.
+ * Slows clients down except in bursts around faults and leader changes. Calls take most of a run's CPU time,
+ * and in a healthy cluster they all take the same code path.
  */
 export class LoadThrottle {
   readonly #scheduler: Scheduler;
@@ -23,18 +23,18 @@ export class LoadThrottle {
   #burstEndMs = 0;
   #bursts = 0;
 
-  /** `slowdown`: how many times as long a client waits in a lull; with 1 there is none. */
+  /** `slowdown`: the factor by which clients wait longer between bursts; 1 turns throttling off. */
   constructor(scheduler: Scheduler, slowdown: number) {
     this.#scheduler = scheduler;
     this.#slowdown = slowdown;
   }
 
-  /** The number of the rush that is going on, from 1; null in a lull. */
+  /** The number of the current burst, from 1; null between bursts. */
   get burst(): number | null {
     return this.#scheduler.nowMs < this.#burstEndMs ? this.#bursts : null;
   }
 
-  /** Something happens, or is about to. */
+  /** Starts or extends a burst, and wakes idle clients. */
   startBurst(): void {
     if (this.burst === null) this.#bursts++;
     this.#burstEndMs = this.#scheduler.nowMs + BURST_MS;
@@ -45,7 +45,10 @@ export class LoadThrottle {
     this.#idle.clear();
   }
 
-  /** Calls `run` after `waitMs`; where that is in a lull, much later or in the next rush. */
+  /**
+   * Calls `run` after `waitMs` if that is within a burst; otherwise after the slowed wait, or in the next
+   * burst.
+   */
   after(waitMs: number, run: () => void): void {
     const scheduler = this.#scheduler;
     if (this.#slowdown === 1 || scheduler.nowMs + waitMs < this.#burstEndMs) {
@@ -62,7 +65,7 @@ export class LoadThrottle {
     this.#idle.add(idle);
   }
 
-  /** Calls `run` when clients are stirred the next time. */
+  /** Calls `run` at the next `startBurst`. */
   onNextBurst(run: () => void): void {
     this.#idle.add({ cancel: () => undefined, wake: () => this.#scheduler.schedule(0, run) });
   }

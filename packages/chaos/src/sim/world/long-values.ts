@@ -1,10 +1,10 @@
 import type { StoreOperation } from '../../clients/client.ts';
 
-/** Tokens of the workload are letters and digits, each `+` begins another one. */
+/** The padding. Workload tokens consist of letters and digits, and each `+` begins a new token. */
 const FILLING = '.';
 const EVERY = 8;
 
-/** Makes every eighth token of a value `bytes` long; the same one always. */
+/** Pads about every eighth token of a value to `bytes`. A given token is always padded or never. */
 function lengthen(value: string, bytes: number): string {
   const tokens = value.split(/(?=\+)/);
   return tokens
@@ -12,7 +12,7 @@ function lengthen(value: string, bytes: number): string {
     .join('');
 }
 
-/** The operation with long values for short ones. */
+/** The operation with its values padded. */
 export function withLongValues(operation: StoreOperation, bytes: number): StoreOperation {
   switch (operation.f) {
     case 'get':
@@ -29,12 +29,12 @@ export function withLongValues(operation: StoreOperation, bytes: number): StoreO
   }
 }
 
-/** The value as the workload knows it. */
+/** Removes the padding from a stored value. */
 export function shorten(stored: string | null): string | null {
   return stored?.replaceAll(FILLING, '') ?? null;
 }
 
-/** The token that was written last into a stored value, as the workload knows it. */
+/** The last token of a stored value, without padding. */
 export function lastToken(stored: Uint8Array): string {
   const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.length);
   const start = Math.max(0, bytes.lastIndexOf('+'));

@@ -8,22 +8,28 @@ import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 import { WriteWatcher } from './write-watcher.ts';
 
-/** How often a node tells how far it has come where nothing changes. */
+/** How often a node reports progress to an idle watch. */
 const WAIT_MS = 1_000;
 
 interface NodeWatcher {
   readonly node: SimulatedNode;
   incarnation: number;
   isOpen: boolean;
-  /** The first revision that it has not told. */
+  /** The first revision that the watch has not reported. */
   next: number;
   watch: { readonly told: number | null } | null;
-  /** Up to here nothing else changed: the node would have said so at its next mark, but may end before. */
+  /**
+   * No further change happened up to this revision. The next progress notification would say so, but the node
+   * may die first.
+   */
   quietThrough: number;
   log: (WatchLog & { readonly parts: WatchBatch[] }) | null;
 }
 
-/** Somebody on every node, past all doors, who is told of all changes of ordered keys as soon as they are applied there. */
+/**
+ * Keeps an internal watch on every node, bypassing the network APIs, and logs each change of ordered keys as
+ * the node applies it.
+ */
 export class NodeWatchers {
   readonly #world: World;
   readonly #recorder: Recorder;
@@ -54,7 +60,7 @@ export class NodeWatchers {
     };
   }
 
-  /** The run is over before the next marks have come. */
+  /** Records the final progress of each watch, since the run ends before the next notification. */
   end(): void {
     for (const watcher of this.#watchers) {
       const through = watcher.watch?.told ?? -1;
@@ -84,7 +90,7 @@ export class NodeWatchers {
     const onReply = (reply: Reply, continues: boolean): void => {
       if (watcher.incarnation !== incarnation || node.loop.isClosed) return;
       watcher.isOpen = continues;
-      // What comes next may be forgotten soon.
+      // Reopen at once: the next revisions may soon be compacted.
       if (this.#onReply(watcher, reply) && !continues)
         this.#world.scheduler.defer(() => this.#refresh(watcher));
     };
@@ -96,7 +102,7 @@ export class NodeWatchers {
     });
   }
 
-  /** Keeps what was told; says whether there may be more at once. */
+  /** Records a watch reply. Returns whether more changes may be available at once. */
   #onReply(watcher: NodeWatcher, reply: Reply): boolean {
     if (!reply.ok) {
       const { since } = reply.refusal;
@@ -110,7 +116,7 @@ export class NodeWatchers {
 
   #record(watcher: NodeWatcher, { told, through }: Pick<WatchBatch, 'told' | 'through'>): boolean {
     const { nowMs } = this.#world.scheduler;
-    // Whatever is recorded from now on comes later.
+    // Orders this batch after all recorded events and before all later ones.
     const at = this.#recorder.events.length - 0.5;
     if (watcher.log === null) {
       const watch = { id: watcher.node.host, of: { prefix: SCOPE }, since: watcher.next, previous: true };
@@ -118,7 +124,7 @@ export class NodeWatchers {
       this.watchLogs.push(watcher.log);
     }
     watcher.log.parts.push({ told, through, at, time: nowMs * 1e6 });
-    // A server that is wrong may tell the same for ever.
+    // A buggy server could return the same revision for ever.
     const continues = through >= watcher.next;
     watcher.next = Math.max(watcher.next, through + 1);
     return continues;

@@ -4,8 +4,8 @@ import type { Observation } from '../plan.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
 /**
- * Looks at a node; null if it does not run. Most of what happens to a node shows nowhere: then this is `before`, what the
- * last look saw, and nothing new is made.
+ * The current state of a node; null if it is not running. Most steps change nothing observable: then
+ * `before`, the previous observation, is returned and nothing is allocated.
  */
 export function observe(node: SimulatedNode, before: Observation | undefined): Observation | null {
   const inspection = node.server?.node?.inspect();
@@ -20,7 +20,7 @@ export function observe(node: SimulatedNode, before: Observation | undefined): O
     role: view.role,
     term: view.term,
     votedFor: view.votedFor,
-    snapshot: hasSameLog(inspection),
+    snapshot: snapshotIndexOf(inspection),
     applied,
     commit: view.commit,
     durable: view.durable,
@@ -44,8 +44,11 @@ export function describe(observation: Observation): string {
   return `${id} ${role} term=${term} snapshot=${snapshot} applied=${applied} commit=${commit} durable=${durable} last=${last}`;
 }
 
-/** While a received snapshot is being restored, the state still stands on what was applied before. */
-function hasSameLog({ view, applied }: NodeInspection): number {
+/**
+ * The snapshot index. While a received snapshot is being restored, the state machine is still at its old
+ * applied index.
+ */
+function snapshotIndexOf({ view, applied }: NodeInspection): number {
   return Math.min(view.snapshot, applied);
 }
 
@@ -55,7 +58,7 @@ function shows(observation: Observation, inspection: NodeInspection): boolean {
     observation.role === view.role &&
     observation.term === view.term &&
     observation.votedFor === view.votedFor &&
-    observation.snapshot === hasSameLog(inspection) &&
+    observation.snapshot === snapshotIndexOf(inspection) &&
     observation.applied === applied &&
     observation.commit === view.commit &&
     observation.durable === view.durable &&

@@ -11,33 +11,35 @@ import type { SimulatedNode } from './simulated-node.ts';
 import { StaleDisks, type OperatorActions } from './stale-disks.ts';
 import type { World } from './world.ts';
 
-/** People read what a server said before they do anything. */
+/** The time that an operator takes to react to a server's error message. */
 const REACTION_MS = 1_000;
 const STARTING_MS = 100;
 const RESPONSE_TIMEOUT_MS = 20_000;
 
 type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
 
-/** What people know of one computer. */
+/** The operators' intention for one host. */
 interface HostPlan {
-  /** How its server is started when nobody makes a mistake. */
+  /** The correct bootstrap flags of its server. */
   readonly usual: LaunchMode;
-  /** Whether it shall be a member. */
+  /** Whether the node is meant to be a member. */
   readonly wanted: boolean;
-  /** Whether somebody asked for its removal, which may be heard of late. */
+  /** Whether its removal was requested; the node may learn of that late. */
   readonly removable: boolean;
 }
 
-/** What helps a server that refused to go on: the right command, or another disk; or it is to stay away. */
+/**
+ * The remedy for a server that refused to run: the right command, another disk, or none as it is to stay out.
+ */
 type Remedy = 'command' | 'disk' | 'none';
 
 /**
- * The people who run the cluster: they add and remove nodes while it storms, make mistakes, and then do what the server tells them.
- * No mistake takes more disks than a majority of the voters can spare.
+ * Simulated operators: they add and remove nodes during faults, make mistakes, and then follow the server's
+ * error messages. No mistake leaves the voters without a majority of intact disks.
  */
 export class Operators implements OperatorActions {
   readonly #world: World;
-  /** What they do with copies of disks. */
+  /** Their mistakes with copies of disks. */
   readonly staleDisks: StaleDisks;
   readonly #transport: MemoryTransport;
   readonly #hostPlans = new Map<SimulatedNode, HostPlan>();
@@ -55,11 +57,11 @@ export class Operators implements OperatorActions {
     }
   }
 
-  /** Disks are emptied, as many of these as can be spared, and the servers started with the same command. */
+  /** Wipes as many of these disks as the quorum can spare, and restarts the servers with the same command. */
   empty({ nodes, forMs }: FaultOf<'emptied-disk'>): void {
     const chosen = new Set<SimulatedNode>();
     for (const node of nodes.flatMap((target) => this.#world.find(target) ?? [])) {
-      // One of release 0.1.0 would not notice, and vote as if nothing had happened.
+      // A node of release 0.1.0 would not detect the wipe, and would vote as if nothing had happened.
       const isMember = this.#hostPlan(node).wanted && node.state !== 'refused' && !node.isOldRelease;
       if (isMember && this.#canLose(node, chosen)) chosen.add(node);
     }
@@ -70,11 +72,11 @@ export class Operators implements OperatorActions {
     }
   }
 
-  /** A server is started anew with another list of members than it had. */
+  /** Restarts a server with a wrong member list. */
   relist({ node: target, list, forMs }: FaultOf<'wrong-list'>): void {
     const world = this.#world;
     const node = world.find(target);
-    // Without data, a list is all that a node knows.
+    // Only for nodes with data: an empty node has nothing but the list, and cannot detect the mistake.
     if (node === undefined || !this.isMember(node)) return;
     const members = world.founders;
     this.recordMistake(
@@ -99,7 +101,7 @@ export class Operators implements OperatorActions {
     });
   }
 
-  /** A computer that belongs to no cluster gets a server that is to join this one. */
+  /** Starts a server on an unused host, to join the cluster. */
   join({ node: number, as, replaces, invited }: FaultOf<'join'>): void {
     const world = this.#world;
     const node = world.nodes[number - 1];
@@ -113,13 +115,13 @@ export class Operators implements OperatorActions {
     this.#renew(node, STARTING_MS, replaced);
   }
 
-  /** Tells a member to add a node that waits, until it is one. */
+  /** Requests that a waiting node be added, and retries until it is a member. */
   #inviteLater(node: SimulatedNode, as: 'voter' | 'learner', replaced?: SimulatedNode): void {
     const { disk } = node;
     this.#world.scheduler.schedule(REACTION_MS, () => {
       if (node.disk !== disk || !this.#hostPlan(node).wanted || node.configuration !== null) return;
       const change = { type: 'add', address: addressOf(node.host), role: as, replaces: replaced?.id ?? null };
-      // Whom it was to replace may be gone.
+      // The retry replaces no member, since that member may be gone.
       this.#requestChange(change, `add ${node.host}`, () => this.#inviteLater(node, as));
     });
   }
@@ -139,11 +141,11 @@ export class Operators implements OperatorActions {
     }
   }
 
-  /** Asks any server for a change, as the command line does. */
+  /** Sends a membership change to a random server, as the command line does. */
   #requestChange(change: object, what: string, then: () => void = () => undefined): void {
     const world = this.#world;
-    const asked = world.find('random');
-    if (asked === undefined) return then();
+    const contact = world.find('random');
+    if (contact === undefined) return then();
     const report = (outcome: string): void => {
       world.note(`operators ${what}: ${outcome}`);
       then();
@@ -152,7 +154,7 @@ export class Operators implements OperatorActions {
       .open()
       .then(() =>
         this.#transport.ask(
-          addressOf(asked.host),
+          addressOf(contact.host),
           { ask: 'change', relayed: false, change },
           RESPONSE_TIMEOUT_MS,
         ),
@@ -163,7 +165,7 @@ export class Operators implements OperatorActions {
       );
   }
 
-  /** A server ended and said why, or was removed (null). People do what it says. */
+  /** A server exited with a membership error, or was removed (null). The operators follow its message. */
   refused(node: SimulatedNode, error: MembershipError | null): void {
     const world = this.#world;
     world.exercised.refusals++;
@@ -178,7 +180,7 @@ export class Operators implements OperatorActions {
     world.scheduler.schedule(REACTION_MS, () => this.#applyRemedy(node, remedy));
   }
 
-  /** What people have to do after a refusal; null if it does not follow from anything that they did. */
+  /** The remedy for a refusal; null if no operator action explains the refusal. */
   #remedyFor(node: SimulatedNode, error: MembershipError | null): Remedy | null {
     const { removable, usual } = this.#hostPlan(node);
     switch (error?.code) {
@@ -191,7 +193,7 @@ export class Operators implements OperatorActions {
         if (listsUnknownMember(node.launched)) return 'command';
         return removable ? 'none' : null;
       case 'member_not_found':
-        // Whom it was to replace left before.
+        // The member that it was to replace has already left.
         return isInvited(usual) ? 'command' : null;
       default:
         return null;
@@ -205,7 +207,7 @@ export class Operators implements OperatorActions {
       node.start();
       return;
     }
-    // Its copy, if there is one, will be noticed.
+    // A second server that runs on a copy of its disk is dealt with later, by `StaleDisks`.
     if (this.staleDisks.hasCopy(node)) return;
     const newest = this.staleDisks.takeNewest(node);
     if (newest === null) return this.#renew(node, 0);
@@ -213,19 +215,19 @@ export class Operators implements OperatorActions {
     node.start();
   }
 
-  /** A disk is beyond repair: the server begins anew on an empty one. */
+  /** A disk is beyond repair: restarts the server on an empty one. */
   lost(node: SimulatedNode): void {
     this.#world.scheduler.schedule(REACTION_MS, () => {
       if (node.state === 'lost') this.#renew(node, 0);
     });
   }
 
-  /** Somebody heard the node, whose disk is doubtful, and did not refuse it. */
+  /** The peers accepted a node whose disk may be stale. */
   admitted(node: SimulatedNode): void {
     this.staleDisks.admitted(node);
   }
 
-  /** Everything that people began comes to its end. */
+  /** Completes all operator actions and corrects all mistakes, for the final checks. */
   settle(): void {
     this.staleDisks.settle();
     for (const [node, { usual, wanted }] of this.#hostPlans) {
@@ -236,14 +238,17 @@ export class Operators implements OperatorActions {
     this.removeLeftovers();
   }
 
-  /** Removes members whose computers are to have none any more: a node that was emptied before its removal leaves one behind. */
+  /**
+   * Periodically removes members that no host is meant to run. A node that was wiped before its removal
+   * leaves such a member behind.
+   */
   removeLeftovers(): void {
     this.#world.scheduler.schedule(REACTION_MS, () => this.removeLeftovers());
     const members = this.#world.leader?.configuration?.configuration;
     if (members === undefined) return;
     const wanted = [...this.#hostPlans].filter(([, hostPlan]) => hostPlan.wanted);
     for (const [node] of wanted) this.#repointJoin(node);
-    // Whoever votes takes the place of those who had its name.
+    // A node that joins as a voter replaces earlier members of its name by itself.
     const left = membersOf(members).find((id) =>
       wanted.every(([node, { usual }]) => node.id !== id && !(id.startsWith(node.host) && votes(usual))),
     );
@@ -251,7 +256,10 @@ export class Operators implements OperatorActions {
       this.#requestChange({ type: 'remove', id: left }, `remove ${left}, which is left over`);
   }
 
-  /** A node without data waits for ever, and says so, if all whom it was told of have left. People name another member then. */
+  /**
+   * An empty node waits for ever, with a warning, if all members that its flags name have left. The operators
+   * then point it at the leader.
+   */
   #repointJoin(node: SimulatedNode): void {
     const { nodes, leader } = this.#world;
     const { usual } = this.#hostPlan(node);
@@ -267,7 +275,7 @@ export class Operators implements OperatorActions {
     node.start();
   }
 
-  /** Whom the cluster lacks, or has too many: null when everybody who should be a member is one. */
+  /** Describes a missing or surplus member; null if the membership is as intended. */
   whyUnsettled(): string | null {
     const configuration = this.#world.leader?.server?.node?.status().configuration;
     if (configuration === undefined) return 'nobody leads';
@@ -296,14 +304,14 @@ export class Operators implements OperatorActions {
 
   /** Starts the server on an empty disk. */
   #renew(node: SimulatedNode, afterMs: number, replaced?: SimulatedNode): void {
-    // Who began the cluster alone would begin another one.
+    // A sole founder, restarted with its original flags, would bootstrap a second cluster.
     if (this.#world.founders.join() === node.host && this.#hostPlan(node).usual.type !== 'joins')
       this.#updatePlan(node, {
         usual: { type: 'joins', by: this.#world.nodes.slice(1).map(({ host }) => host), as: 'voter' },
       });
     const { usual } = this.#hostPlan(node);
     node.replaceDisk(null);
-    // People take the newest release for a new node.
+    // A new node gets the current release.
     node.isOldRelease = false;
     node.launch = usual;
     this.#world.scheduler.schedule(afterMs, () => node.start());

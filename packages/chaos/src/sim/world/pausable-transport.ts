@@ -7,11 +7,11 @@ import type { EventLoop } from './event-loop.ts';
 
 export interface PausableTransportOptions {
   readonly id: NodeId;
-  /** Where the computer is in the network. */
+  /** The host's name in the simulated network. */
   readonly host: NodeId;
   readonly address: string;
   readonly hooks: PeerHooks | null;
-  /** Whom it takes for peers from the start on. */
+  /** The peers that the node knows at startup. */
   readonly peers: readonly NodeId[];
   readonly network: MemoryNetwork;
   readonly loop: EventLoop;
@@ -19,7 +19,7 @@ export interface PausableTransportOptions {
   readonly onMoment: (moment: Moment) => void;
 }
 
-/** What messages say to be under way. */
+/** The trigger point that sending each message type reaches. */
 const MOMENT_OF: Readonly<Partial<Record<Message['type'], Moment>>> = {
   'append-request': 'append',
   'vote-response': 'vote',
@@ -27,7 +27,10 @@ const MOMENT_OF: Readonly<Partial<Record<Message['type'], Moment>>> = {
   'entries-request': 'repair',
 };
 
-/** A transport through which everything reaches only a process that runs. */
+/**
+ * Routes all incoming traffic through the process's event loop, so that a paused or dead process receives
+ * nothing.
+ */
 export class PausableTransport {
   readonly #transport: MemoryTransport;
   readonly #hooks: PeerHooks | null;
@@ -40,7 +43,7 @@ export class PausableTransport {
     this.#hooks = hooks;
     this.#transport = network.transport(host, {
       address,
-      // As over sockets, whom nobody has told of is refused.
+      // As with the socket transport, unknown peers are refused.
       knows: peers,
       isAwake: () => !loop.isPaused,
       ...(hooks === null ? {} : this.#guard(hooks)),
@@ -65,7 +68,7 @@ export class PausableTransport {
     return this.#transport.id;
   }
 
-  /** What the server tells its peers of itself. */
+  /** The facts that the server advertises to its peers. */
   get facts(): PeerFacts {
     return this.#hooks?.facts() ?? {};
   }
@@ -98,12 +101,12 @@ export class PausableTransport {
   }
 
   async ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown> {
-    const asked = this.#transport.ask(address, question, timeoutMs);
-    await new Promise<void>((heard) => {
-      const onReply = (): void => this.#loop.dispatch(address, heard);
-      asked.then(onReply, onReply);
+    const response = this.#transport.ask(address, question, timeoutMs);
+    await new Promise<void>((resolve) => {
+      const onReply = (): void => this.#loop.dispatch(address, resolve);
+      response.then(onReply, onReply);
     });
-    return await asked;
+    return await response;
   }
 
   readonly send: MemoryTransport['send'] = (to, message) => {
@@ -131,7 +134,7 @@ export class PausableTransport {
     return this.#transport.close();
   }
 
-  /** What of it a server of release 0.1.0 had: it neither asked nor answered questions, and knew whom it was told of. */
+  /** The subset of the transport that release 0.1.0 had: no peer requests, and only configured peers. */
   get released(): Transport {
     return {
       start: (handler) => this.start(handler),

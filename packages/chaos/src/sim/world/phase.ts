@@ -2,12 +2,12 @@ import type { RaftView } from '@seaworthy/core';
 
 import type { SimulatedNode } from './simulated-node.ts';
 
-/** What a cluster can be in the middle of; the rarest first. */
+/** The phases of the protocol that a fault can strike in, the rarest first. */
 export const PHASES = ['repair', 'joint', 'transfer', 'snapshot', 'election', 'catching up', 'calm'] as const;
 
 export type Phase = (typeof PHASES)[number];
 
-/** What the cluster is in the middle of. */
+/** The rarest phase that the cluster is in now. */
 export function phaseOf(nodes: readonly SimulatedNode[]): Phase {
   const views = nodes.flatMap((node) => node.server?.node?.inspect().view ?? []);
   const leader = views.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];

@@ -7,17 +7,17 @@ interface Event {
 }
 
 /**
- * Times are multiples of a 1024th of a millisecond, later rather than earlier: what waits for a moment by the difference
- * of two clock readings would otherwise be called a rounding error too soon, and wait for nothing, for ever.
+ * Times are rounded up to multiples of 1/1024 ms. Otherwise a timer set from the difference of two clock
+ * readings could fire a rounding error early, and be rescheduled with no delay for ever.
  */
 const GRID = 1_024;
 
 /**
- * Virtual time: events happen in the order of their time, then of their making, and in no other. What was deferred
- * happens right after the event that deferred it.
+ * Discrete-event scheduler in virtual time. Events run in the order of their times, ties in the order of
+ * scheduling, which makes runs deterministic. Deferred tasks run right after the event that deferred them.
  */
 export class Scheduler {
-  /** A binary heap: no event is earlier than the one at half its place. */
+  /** A binary min-heap. */
   readonly #heap: Event[] = [];
   #deferred: (() => void)[] = [];
   #made = 0;
@@ -50,7 +50,7 @@ export class Scheduler {
     }
   }
 
-  /** Makes the next event happen, if there is one until `endMs`. */
+  /** Runs the next event, if one is due by `endMs`. */
   step(endMs: number): boolean {
     for (;;) {
       const [next] = this.#heap;
@@ -100,15 +100,15 @@ function isBefore(one: Event, other: Event): boolean {
 }
 
 /**
- * Lets every promise chain run to its end: none of them waits for anything but events. Node calls what `nextTick` was
- * given only when no promise has anything left to run, and does so without a turn of the event loop. That holds where
- * the caller itself was called by a promise.
+ * Drains the microtask queue; promise chains in a simulation wait only for scheduler events. Node runs a
+ * `nextTick` callback after all pending microtasks and without an event loop tick, provided that the caller
+ * itself runs in a promise callback.
  */
 export function settlePromises(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
 
-/** Gives the event loop a turn, for signals and the like. */
+/** Yields to Node's event loop, for signals and the like. */
 export function yieldToNode(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

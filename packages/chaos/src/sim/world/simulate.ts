@@ -15,21 +15,24 @@ import { yieldToNode } from './scheduler.ts';
 import { World, type InvariantChecker } from './world.ts';
 
 export interface SimulateOptions {
-  /** Hears every line of the trace. */
+  /** Called with every line of the trace. */
   readonly trace?: (line: string) => void;
   readonly watch?: InvariantChecker;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: () => void;
 }
 
-/** So many looks at its clock the checker may take; then it does not know. A measure of effort, not of time. */
+/**
+ * The checker's budget, in readings of its clock, after which the verdict is unknown. It measures effort, not
+ * time.
+ */
 const CHECKER_EFFORT = 20_000;
 const CHECKER_BYTES = 256 * 1024 * 1024;
 
 /** Runs a plan to its end or to its first violation. */
 export async function simulate(plan: Plan, options: SimulateOptions = {}): Promise<RunResult> {
   const { watch = new SafetyChecker(), trace, onProgress } = options;
-  // Refusals are errors, thousands in a run; nobody reads where they come from.
+  // A run creates thousands of expected errors, whose stack traces are costly and never read.
   const { stackTraceLimit } = Error;
   if (trace === undefined) Error.stackTraceLimit = 0;
   try {
@@ -46,7 +49,7 @@ async function play(world: World): Promise<RunResult> {
   const clients = new Clients(world, recorder);
   const faults = new FaultInjector(world);
   const watchers = new NodeWatchers(world, recorder);
-  const leave = world.connections?.install();
+  const uninstall = world.connections?.install();
   try {
     for (const node of world.nodes) node.start();
     clients.start();
@@ -60,7 +63,7 @@ async function play(world: World): Promise<RunResult> {
     world.endTrace();
     clients.close();
     await yieldToNode();
-    await leave?.();
+    await uninstall?.();
   }
 }
 
@@ -68,7 +71,7 @@ async function playFeatures(world: World, features: Features): Promise<RunResult
   const run = new FeatureRun(world, features, () => world.replaceChecker(new SafetyChecker()));
   const faults = new FaultInjector(world);
   const restoreScrypt = installInstantScrypt();
-  const leave = world.connections?.install();
+  const uninstall = world.connections?.install();
   try {
     for (const node of world.nodes) node.start();
     run.start();
@@ -80,7 +83,7 @@ async function playFeatures(world: World, features: Features): Promise<RunResult
     world.endTrace();
     run.close();
     await yieldToNode();
-    await leave?.();
+    await uninstall?.();
     restoreScrypt();
   }
 }
@@ -104,7 +107,7 @@ function resultOf(world: World, unknown: string | null): RunResult {
 function judge(world: World, recorder: Recorder, watchers: NodeWatchers): string | null {
   const why = checkOrderedKeys(world, recorder, watchers);
   if (world.violation !== null) return null;
-  let looks = 0;
+  let clockReadings = 0;
   const history = readHistory(
     recorder.events.filter((event) => !isOfKeys(event)),
     kv,
@@ -113,7 +116,7 @@ function judge(world: World, recorder: Recorder, watchers: NodeWatchers): string
     timeLimit: CHECKER_EFFORT,
     explainTimeLimit: CHECKER_EFFORT,
     memoryLimit: CHECKER_BYTES,
-    now: () => looks++,
+    now: () => clockReadings++,
   });
   if (result.verdict === 'invalid') {
     const sentences = result.partitions.flatMap(({ explanation }) => explanation?.sentence ?? []);

@@ -1,7 +1,7 @@
 import { Agent } from 'node:http';
 import net, { type NetConnectOpts, type Socket } from 'node:net';
 
-/** Connects by whatever takes the place of the network; an agent of Node's own remembers the real one. */
+/** Connects through the patched `net.connect`; Node's own agent keeps a reference to the real one. */
 class SimulatedAgent extends Agent {
   override createConnection(options: NetConnectOpts): Socket {
     return net.connect(options);

@@ -23,25 +23,25 @@ import type { Scheduler } from './scheduler.ts';
 const SEGMENT_BYTES = 32 * 1024;
 /** Where the server listens for clients, if it listens. */
 export const CLIENT_PORT = 2;
-/** What the disk does when it is asked, as far as faults wait for it. */
+/** The trigger point that each disk operation reaches. */
 const MOMENT_OF: Readonly<Record<string, Moment>> = { write: 'write', datasync: 'sync', rename: 'rename' };
 export const DIRECTORY = '/data';
 /** How long a supervisor waits before it starts a process again that ended by itself. */
 const SUPERVISOR_MS = 1_000;
 
 /**
- * `lost`: the disk is damaged beyond what the server can repair. `refused`: the server ended and told people what to do, or the
- * cluster has removed it.
+ * `lost`: the disk is damaged beyond what the server can repair. `refused`: the server exited with a
+ * membership error, or the cluster has removed it.
  */
 export type NodeState = 'down' | 'starting' | 'up' | 'stopping' | 'lost' | 'refused';
 
 export interface SimulatedNodeOptions {
   readonly number: number;
   readonly host: NodeId;
-  /** What its server is called. Default: as the computer. */
+  /** The server's node name. Default: the host name. */
   readonly name?: NodeId;
   readonly launch: LaunchMode | null;
-  /** Whether there may be others to get from what a damaged disk lost. */
+  /** Whether the server may repair a damaged disk from its peers. */
   readonly repair: boolean;
   /** Whether the server ends when its cluster removes it, as the daemon does. */
   readonly endsWhenRemoved: boolean;
@@ -56,30 +56,33 @@ export interface SimulatedNodeOptions {
   readonly maxLogMemoryBytes: number;
   readonly maxClockDrift: number | null;
   readonly forwardProposals: boolean;
-  /** Whether the server opens its own doors, and its own connections. */
+  /** Whether the server opens its real listeners and peer connections, over simulated TCP. */
   readonly hasConnections: boolean;
   /** Null for the usual ones. */
   readonly limits: Limits | null;
-  /** Called when something is under way that a fault may have waited for. */
+  /** Called when the node reaches a trigger point that a fault may wait for. */
   readonly onMoment: (node: SimulatedNode, moment: Moment) => void;
-  /** The node did what it must not. */
+  /** Called when the node violates a property. */
   readonly onViolation: (property: string, message: string) => void;
   /** Called after everything that happened to the node. */
   readonly onStep: (node: SimulatedNode) => void;
   readonly onEvent: (node: SimulatedNode, event: NodeEvent) => void;
-  /** What the server tells people. */
+  /** Called with the server's warnings. */
   readonly onWarning: (node: SimulatedNode, message: string) => void;
-  /** The process ended, or did not start, for a reason that nobody gave it. */
+  /** The process failed, or did not start, although no injected fault explains it. */
   readonly onUnexpected: (node: SimulatedNode, error: Error) => void;
-  /** The server ended, as it cannot take its place; null: its cluster has removed it. */
+  /** The server exited with a membership error; null: the cluster has removed it. */
   readonly onRefused: (node: SimulatedNode, error: MembershipError | null) => void;
-  /** What is on the disk is beyond repair. */
+  /** The disk is damaged beyond repair. */
   readonly onLost: (node: SimulatedNode) => void;
-  /** Its end may come in the middle of a step, after others were told of it. */
+  /**
+   * Called right before the process ends, which may be in the middle of a step whose messages were already
+   * sent.
+   */
   readonly onEnding: (node: SimulatedNode) => void;
   /** Connections of clients end with the process. */
   readonly onDown: (node: SimulatedNode) => void;
-  /** It goes on without what a damaged disk no longer held. */
+  /** The server started without the data that its damaged disk lost. */
   readonly onRepaired: (node: SimulatedNode) => void;
 }
 
@@ -88,9 +91,9 @@ export class SimulatedNode {
   readonly number: number;
   readonly host: NodeId;
   readonly computer: ComputerClock;
-  /** The command line with which the server is started the next time; null as long as nobody wants to start it. */
+  /** The bootstrap flags for the next start; null while the node is not to be started. */
   launch: LaunchMode | null;
-  /** The one with which it was started last. */
+  /** The bootstrap flags of the latest start. */
   #launched: LaunchMode | null = null;
   readonly #name: NodeId;
   #disk: SimulatedFileSystem;
@@ -106,11 +109,11 @@ export class SimulatedNode {
   diskFactor = 1;
   /** Whether the disk was damaged, so that the server may refuse to start. */
   damaged = false;
-  /** Whether other processes may have used what is on the disk, or the server a later state of it: others may refuse it. */
+  /** Whether the disk was copied or is an old copy, so that peers may reject the node. */
   isSuspect = false;
   /** Whether its server is of release 0.1.0, which kept nothing of its members beside the log. */
   isOldRelease = false;
-  /** Whether its disk is doubtful, and nobody has talked to it since. */
+  /** Whether the disk is suspect and no leader has accepted the node since. */
   awaitsAdmission = false;
   /** Whether a sync was made to fail, so that the server must end. */
   #expectsFailure = false;
@@ -138,20 +141,20 @@ export class SimulatedNode {
     this.#loop.close();
   }
 
-  /** The member of the cluster whose data the disk holds, as far as anybody has heard. */
+  /** The id of the member whose data is on the disk, as last reported. */
   get id(): NodeId {
-    // A server goes by its name until it has read which member it is.
+    // A server uses its name as its id until it has read its member id from disk.
     const reported = this.#transport?.id ?? this.#server?.node?.id ?? this.#name;
     return reported === this.#name ? this.#id : reported;
   }
 
-  /** Whether the disk holds what the member has promised. */
+  /** Whether the disk holds everything that the member has acknowledged. */
   get hasIntactDisk(): boolean {
     const hasData = !this.#isEmptied || this.configuration !== null;
     return hasData && !this.damaged && !this.isSuspect && this.#state !== 'lost';
   }
 
-  /** What the member goes by, or went by at last. */
+  /** The configuration that the member uses, or used last. */
   get configuration(): KnownConfiguration | null {
     const view = this.#server?.node?.inspect().view;
     if (view === undefined) return this.#configuration;
@@ -167,7 +170,7 @@ export class SimulatedNode {
     return this.#disk;
   }
 
-  /** What the server tells its peers of itself. */
+  /** The facts that the server advertises to its peers. */
   get facts(): PeerFacts {
     return this.#transport?.facts ?? {};
   }
@@ -202,7 +205,8 @@ export class SimulatedNode {
     if (this.#state !== 'down' || launch === null) return;
     this.#state = 'starting';
     this.#launched = launch;
-    // What a process held that ended by itself is free only now, as it may still have been about to close it.
+    // Releases the locks and files of a process that exited by itself only now, as it may still have been
+    // closing them.
     if (this.#hasEnded) this.disk.restart();
     this.#hasEnded = false;
     this.#incarnation++;
@@ -213,7 +217,8 @@ export class SimulatedNode {
     const clock = new ProcessClock(this.computer, loop);
     const chance = new SeededRandom(random.uint32());
     const begin = (): Promise<KvServer> => this.#startServer(launch, loop, clock, chance);
-    // What listens belongs to whoever runs then: several nodes may be started at once.
+    // A listener belongs to the current event loop, and several nodes may start at once: each starts in a
+    // task of its own loop.
     const started = this.#options.hasConnections
       ? new Promise<void>((resolve) => loop.schedule('start', 0, resolve)).then(begin)
       : begin();
@@ -268,7 +273,7 @@ export class SimulatedNode {
       ...(options.hasConnections
         ? { listenClients: { host, port: CLIENT_PORT } }
         : this.#inMemoryListeners(name, loop)),
-      // It may have ended within the step that this comes from.
+      // The process may have ended within the step that emitted this event.
       onEvent: (event) => {
         if (!loop.isClosed) options.onEvent(this, event);
       },
@@ -282,7 +287,7 @@ export class SimulatedNode {
     });
   }
 
-  /** Messages in the place of connections. */
+  /** Options that replace the server's sockets by in-memory messages. */
   #inMemoryListeners(name: NodeId, loop: EventLoop): Pick<KvServerOptions, 'createTransport' | 'openApis'> {
     const { network, onMoment } = this.#options;
     const { host } = this;
@@ -332,7 +337,7 @@ export class SimulatedNode {
     });
   }
 
-  /** Every step of the protocol must be one that Raft has. */
+  /** Checks every step of the Raft core against a model of the allowed transitions. */
   #follow(begin: NodeInspection): StepWatch {
     const { maxClockDrift, onViolation } = this.#options;
     const model = new StepModel({ ...begin, hasLeases: maxClockDrift !== null });
@@ -346,8 +351,8 @@ export class SimulatedNode {
   }
 
   /**
-   * The format cannot tell a damaged last write from one that a power cut tore: the log then ends before what was
-   * acknowledged, and a node that does not know it would vote as if it never had.
+   * The log format cannot distinguish a corrupted last write from one torn by a power loss. The log then ends
+   * before entries that were acknowledged, and the node would vote as if it had never had them.
    */
   #hasLostLogTail(): boolean {
     const { last = 0, term = 0 } = this.#server?.node?.status() ?? {};
@@ -359,13 +364,13 @@ export class SimulatedNode {
     this.#options.onLost(this);
   }
 
-  /** People have done what the server told them; it can be started again. */
+  /** The operators have corrected the cause of a refusal; the node can be started again. */
   correct(launch: LaunchMode | null = this.launch): void {
     this.launch = launch;
     if (this.#state === 'refused') this.#state = 'down';
   }
 
-  /** Another disk takes the place of the one there was; an empty one if none is given. The server must not run. */
+  /** Replaces the disk by a copy of `disk`, or by an empty one for null. The server must not be running. */
   replaceDisk(disk: SimulatedFileSystem | null): void {
     if (!this.#loop.isClosed) throw new Error(`${this.host} still runs`);
     this.#disk = disk?.copy({ before: (operation) => this.#delay(operation) }) ?? this.#emptyDisk();
@@ -386,7 +391,10 @@ export class SimulatedNode {
     return disk;
   }
 
-  /** The process ends at once. With `survival`, so does the computer: of what was not synced, that chance survives. */
+  /**
+   * Kills the process. With `survival` the host loses power too, and each unsynced write survives with that
+   * chance.
+   */
   crash(survival: { readonly random: SeededRandom; readonly chance: number } | null): void {
     if (this.#state === 'lost' || this.#state === 'refused') return;
     this.#before = this.#server?.node?.inspect().view ?? this.#before;
@@ -400,7 +408,7 @@ export class SimulatedNode {
     const server = this.server;
     const loop = this.#loop;
     if (server === null || this.#isPaused || this.#state === 'stopping') return;
-    // It does not wait for a slow disk for ever, and may end with its lock held.
+    // A shutdown does not wait for a slow disk for ever, and may end with the lock still held.
     this.#hasEnded = true;
     this.#state = 'stopping';
     void server.stop().then(() => {
@@ -424,14 +432,14 @@ export class SimulatedNode {
     this.disk.fail({ operation: 'datasync', code: 'EIO' });
   }
 
-  /** Where a full disk stands in the way, the process may end; it is started again. */
+  /** A full disk may make the process exit; it is then restarted. */
   limitDisk(capacityBytes: number): void {
     this.#expectsFailure ||= capacityBytes !== Infinity;
     this.disk.capacityBytes = capacityBytes;
   }
 
   #end(becomes: 'down' | 'lost' | 'refused' = 'down'): void {
-    // What is left on a disk that is beyond repair is not held against the node.
+    // A disk that is beyond repair is not checked any more.
     if (becomes !== 'lost') this.#options.onEnding(this);
     this.#isPaused = false;
     this.#loop.close();
@@ -461,7 +469,7 @@ export class SimulatedNode {
 
   #onFailure(error: Error): void {
     this.#hasEnded = true;
-    // A damaged disk may have lost the last entry that it acknowledged, which only the leader can tell.
+    // A damaged disk may have lost the last acknowledged entry, which only the leader can detect.
     if (error instanceof MembershipError)
       return error.code === 'outdated' && this.damaged && !this.isSuspect
         ? this.#markLost()
@@ -480,7 +488,7 @@ export class SimulatedNode {
     this.#options.scheduler.schedule(SUPERVISOR_MS, () => this.start());
   }
 
-  /** A process that has ended never comes back from a call. */
+  /** Simulates the latency of a disk operation. Never resolves for a process that has ended. */
   #delay(operation: string): Promise<void> {
     const loop = this.#loop;
     const moment = MOMENT_OF[operation];

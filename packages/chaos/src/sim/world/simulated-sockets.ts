@@ -3,7 +3,7 @@ import type { ClientSocket, ClientSocketHandlers } from '@seaworthy/kv-server';
 
 import type { EventLoop } from './event-loop.ts';
 
-/** How what clients and servers say to each other fares. */
+/** Latency and reachability between clients and servers. */
 export interface ClientNetwork {
   delayMs(): number;
   /** Whether client `client` and node `node` can reach each other now. */
@@ -73,7 +73,7 @@ export class Connection {
     };
   }
 
-  /** The node is gone, or the way to it: the client hears of it after a while. */
+  /** Breaks the connection, as when the node or the link fails. The client notices after a network delay. */
   break(reason: string): void {
     this.#serverHandlers = null;
     this.#near.schedule(this.#server, this.#network.delayMs(), () => this.#endClient(new Error(reason)));

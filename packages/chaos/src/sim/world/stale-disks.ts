@@ -7,9 +7,9 @@ import type { World } from './world.ts';
 
 type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
 
-/** What operators know and do. */
+/** The methods of `Operators` that {@link StaleDisks} uses. */
 export interface OperatorActions {
-  /** Whether it is a member, on the disk that it always had. */
+  /** Whether the node is a member with an intact disk. */
   isMember(node: SimulatedNode): boolean;
   /** Whether a majority of the voters would still have their disks without that of `node`. */
   canSpare(node: SimulatedNode): boolean;
@@ -17,19 +17,20 @@ export interface OperatorActions {
   kill(node: SimulatedNode): void;
 }
 
-/** What the others know of a node whose disk is to be examined. */
+/** What its peers know about a node that restarts from an old copy of its disk. */
 interface PeerKnowledge {
-  /** The newest start that they saw. */
+  /** The latest incarnation of the node that they saw. */
   readonly start: string;
-  /** Up to where its leader knows it to have had what is committed. */
+  /** The highest committed index that the leader knows the node to have had. */
   readonly committed: number;
-  /** The disk that was there before. */
+  /** The disk that the old copy replaced. */
   readonly newest: SimulatedFileSystem;
 }
 
 /**
- * Old copies of disks that are put back, and second servers on copies. Nobody can notice what nobody saw: they come when all
- * members hear each other, and nothing else goes wrong until they have been judged.
+ * Two operator mistakes: restoring an old copy of a disk, and starting a second server on a copy. Peers can
+ * detect only a rollback of state that they saw. So these mistakes happen only while all members are
+ * connected, and disruptive faults are skipped until the node is accepted or rejected.
  */
 export class StaleDisks {
   readonly #world: World;
@@ -37,9 +38,9 @@ export class StaleDisks {
   readonly #hasCuts: () => boolean;
   /** Second servers, each with the node whose disk was copied. */
   readonly #copies = new Map<SimulatedNode, SimulatedNode>();
-  /** Who came back with an older disk and has not been judged yet. */
+  /** Nodes that restarted from an old copy and are not yet accepted or rejected. */
   readonly #examined = new Map<SimulatedNode, PeerKnowledge>();
-  /** The disks that older ones took the place of. */
+  /** The disks that were replaced by old copies. */
   readonly #newest = new Map<SimulatedNode, SimulatedFileSystem>();
 
   constructor(world: World, operators: OperatorActions, hasCuts: () => boolean) {
@@ -96,7 +97,7 @@ export class StaleDisks {
     node.start();
   }
 
-  /** Others talk to a node whose disk is doubtful: they must not know of anything that it lacks. */
+  /** The peers accepted a node with a suspect disk: a violation if they knew of state that the disk lacks. */
   admitted(node: SimulatedNode): void {
     const knowledge = this.#examined.get(node);
     this.#examined.delete(node);
@@ -114,14 +115,17 @@ export class StaleDisks {
     this.#copies.delete(node);
   }
 
-  /** The disk that was there before an older one took its place; once, as the others may have got used to that one. */
+  /**
+   * Returns the disk that an old copy replaced, only once, since peers may later have seen newer state on the
+   * copy.
+   */
   takeNewest(node: SimulatedNode): SimulatedFileSystem | null {
     const disk = this.#newest.get(node) ?? null;
     this.#newest.delete(node);
     return disk;
   }
 
-  /** Starts a second server on a copy of a disk; people find out later. */
+  /** Starts a second server on a copy of a disk; the operators notice after `forMs`. */
   copy({ node: target, forMs }: FaultOf<'copied-disk'>): void {
     const world = this.#world;
     const node = world.find(target);
@@ -147,17 +151,17 @@ export class StaleDisks {
     this.#operators.kill(copy);
     this.#copies.delete(copy);
     if (node.state !== 'refused') return;
-    // The others know the copy as the newest.
+    // The peers know the copy as the latest incarnation.
     node.replaceDisk(copy.disk);
     node.start();
   }
 
-  /** People look after everything that they began. */
+  /** Stops all servers that run on copies. */
   settle(): void {
     for (const copy of [...this.#copies.keys()]) this.#find(copy);
   }
 
-  /** Whether all members but `away` are there and hear each other. */
+  /** Whether all members but `away` are running, connected, and follow the same leader. */
   #isFullyConnected(away?: SimulatedNode): boolean {
     const { leader, nodes } = this.#world;
     const configuration = leader?.configuration;

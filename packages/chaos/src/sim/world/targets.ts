@@ -3,15 +3,15 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import type { Target } from '../plan.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
-/** Whom there is to choose from. */
+/** The state from which a target is resolved. */
 interface TargetContext {
   readonly nodes: readonly SimulatedNode[];
   readonly random: SeededRandom;
-  /** Where that is under way for which the fault at hand has waited. */
+  /** The node that reached the current fault's trigger point. */
   readonly triggerNode: SimulatedNode | null;
 }
 
-/** Whoever `target` means now. */
+/** Resolves `target` to a node. */
 export function findNode(
   target: Target,
   { nodes, random, triggerNode }: TargetContext,
@@ -39,12 +39,12 @@ export function findNode(
   }
 }
 
-/** All whom `target` means now. */
+/** Resolves `target` to nodes; only `newcomers` can mean several. */
 export function findNodes(target: Target, context: TargetContext): readonly SimulatedNode[] {
   return target === 'newcomers' ? addedNodesOf(context.nodes) : [findNode(target, context) ?? []].flat();
 }
 
-/** Those whom a change of the members that is under way makes voters. */
+/** The nodes that a pending joint configuration makes voters. */
 function addedNodesOf(nodes: readonly SimulatedNode[]): readonly SimulatedNode[] {
   const known = nodes.flatMap(({ configuration }) => configuration ?? []);
   const [newest] = known.sort((a, b) => b.index - a.index);

@@ -23,13 +23,13 @@ import { findNode } from './targets.ts';
 
 /** What is checked after every step. */
 export interface InvariantChecker {
-  /** Looks at the nodes that something just happened to. Throws at the first thing that must not be. */
+  /** Checks the nodes that the step touched. Throws a {@link ViolationError} at the first violation. */
   observe(nodes: readonly Observation[]): void;
   /** A node's vote became durable. */
   voted(id: string, term: number, candidate: string): void;
-  /** A node begins anew without some of what was durable on it: its disk was damaged, and it knows. */
+  /** A node restarted without some of its durable data, having detected disk damage. */
   lost(id: string): void;
-  /** A node takes part with data that may be older than those it had. */
+  /** A node rejoined with a disk that may be an older copy. */
   returned(node: Observation): void;
 }
 
@@ -52,7 +52,7 @@ export interface WorldOptions {
   readonly onProgress?: (() => void) | undefined;
 }
 
-/** The event loop of the process gets a turn every so many steps. */
+/** The simulation yields to Node's event loop every so many steps. */
 const YIELD_EVERY_STEPS = 5_000;
 /** So much of the trace goes into its hash at a time: a call for every line would cost more than the line. */
 const HASHED_CHARACTERS = 16 * 1024;
@@ -62,38 +62,41 @@ interface OpenConnection {
   readonly connection: Connection;
 }
 
-/** People who hear what becomes of a node. */
+/** Receives the node events that operators react to. */
 export interface NodeListener {
-  /** It cannot take its place, or was removed (null). */
+  /** The server exited with a membership error, or was removed (null). */
   refused(node: SimulatedNode, error: MembershipError | null): void;
-  /** Its disk is damaged beyond repair. */
+  /** The node's disk is damaged beyond repair. */
   lost(node: SimulatedNode): void;
-  /** Others talk to it, although its disk is doubtful. */
+  /** The peers accepted the node, although its disk is suspect. */
   admitted(node: SimulatedNode): void;
 }
 
-/** A cluster with its network, disks and clocks, in virtual time. Nothing happens but by its scheduler, in its order. */
+/**
+ * Deterministic simulation of a cluster with its network, disks and clocks, in virtual time. Every event goes
+ * through one scheduler, and all randomness comes from the seed, so a plan replays exactly.
+ */
 export class World {
   readonly plan: Plan;
   readonly scheduler = new Scheduler();
   readonly random: SeededRandom;
   readonly network: MemoryNetwork;
   readonly nodes: readonly SimulatedNode[];
-  /** Those that begin the cluster. */
+  /** The nodes that bootstrap the cluster. */
   readonly founders: readonly NodeId[];
-  /** Who sees to nodes that ended by themselves. */
+  /** The operators, if the plan has any. */
   nodeListener: NodeListener | null = null;
-  /** Called when a node looks different after a step. */
+  /** Called when a step has changed a node's observable state. */
   onChanged: (node: SimulatedNode) => void = () => undefined;
   /** The chance that an answer to a client is lost. */
   clientLoss: number;
   readonly triggers: FaultTriggers;
   readonly throttle: LoadThrottle;
-  /** Null where messages take the place of connections. */
+  /** Null if the plan uses in-memory messages instead of connections. */
   readonly connections: Connections | null;
-  /** Ways that a partition has cut, by the names of the computers. */
+  /** The directed links that a partition has cut, as pairs of host names. */
   readonly cuts = new Set<string>();
-  /** Where that is under way for which the fault at hand has waited. */
+  /** The node that reached the current fault's trigger point. */
   triggerNode: SimulatedNode | null = null;
   /** Each kind of fault with each phase of the protocol in which it came. */
   readonly faultPhases = new Set<string>();
@@ -106,11 +109,11 @@ export class World {
   /** The end of the trace, which is not in the hash yet. */
   #unhashed = '';
   readonly #connections = new Set<OpenConnection>();
-  /** What each node looked like at the last look. */
+  /** The latest observation of each node. */
   readonly #seen = new Map<SimulatedNode, Observation>();
-  /** What the trace said of each node last. */
+  /** The latest trace line of each node. */
   readonly #traced = new Map<SimulatedNode, string>();
-  /** Nodes that something happened to in the step at hand. */
+  /** The nodes that ran in the current step. */
   readonly #touched: SimulatedNode[] = [];
   #copies = 0;
   #violation: Violation | null = null;
@@ -149,11 +152,11 @@ export class World {
     this.nodes = hostsTo(plan.size + plan.spares).map((host, position) =>
       this.#makeNode({ number: position + 1, host, launch: this.#launchOf(host) }),
     );
-    // Whoever joins by the commands of this release is of this release.
+    // Spare nodes that join by the current release's commands run the current release.
     for (const node of this.nodes) node.isOldRelease = plan.isOld === true && node.launch !== null;
   }
 
-  /** Clients reach everybody. */
+  /** Partitions cut only links between nodes; clients reach every node. */
   #connect(): Connections {
     const hostOf = (loop: EventLoop): string | undefined =>
       this.nodes.find((node) => node.loop === loop)?.host;
@@ -238,7 +241,7 @@ export class World {
     return this.#hash.copy().update(this.#unhashed).digest('hex');
   }
 
-  /** Writes down something that happened. */
+  /** Appends a line to the trace. */
   note(line: string): void {
     const stamped = `${this.scheduler.nowMs.toFixed(3)} ${line}`;
     this.#unhashed += `${stamped}\n`;
@@ -249,12 +252,12 @@ export class World {
     this.#trace?.(stamped);
   }
 
-  /** Another cluster takes the place of the one there was, and owes nothing to its log. */
+  /** Installs a fresh checker for a new cluster, whose log is unrelated to the old one. */
   replaceChecker(watch: InvariantChecker): void {
     this.#checker = watch;
   }
 
-  /** Clearing up is no part of the run. */
+  /** Stops tracing, since cleanup is not part of the run. */
   endTrace(): void {
     this.#trace = undefined;
   }
@@ -265,10 +268,10 @@ export class World {
     this.note(`VIOLATION ${property}: ${message}`);
   }
 
-  /** Lets everything happen that happens until `endMs`, or until something is violated or `condition` holds. */
+  /** Runs events until `endMs`, a violation, or until `condition` holds. */
   async run(endMs: number, condition: () => boolean = () => false): Promise<boolean> {
     const { scheduler } = this;
-    // From here on this runs among the promises, wherever it was called from.
+    // Continue in a promise callback, whatever the caller was; see `settlePromises`.
     await Promise.resolve();
     await this.#settle();
     while (this.#violation === null && !condition()) {
@@ -288,7 +291,7 @@ export class World {
     await yieldToNode();
   }
 
-  /** Streams wait for one another in ways that only a turn of the event loop ends. */
+  /** Node's streams need a real event loop tick to settle; promises alone do not. */
   #settleAll(): Promise<void> {
     return this.connections === null ? settlePromises() : yieldToNode();
   }
@@ -300,7 +303,7 @@ export class World {
     } while (this.scheduler.hasDeferred);
   }
 
-  /** Whoever `target` means now. */
+  /** Resolves `target` to a node. */
   find(target: Target): SimulatedNode | undefined {
     return findNode(target, this);
   }
@@ -335,7 +338,7 @@ export class World {
     return connection;
   }
 
-  /** Brings one command to a node, past its doors. */
+  /** Sends commands straight to a node's service, bypassing its network APIs. */
   senderTo(node: SimulatedNode): SendCommand {
     return (command, settle) => {
       this.scheduler.schedule(this.#clientDelayMs(), () => {
@@ -362,7 +365,7 @@ export class World {
     return 0.1 + this.random.fraction();
   }
 
-  /** Now and then, a connection of a client breaks in the middle of things. */
+  /** Randomly breaks a client's connection. Returns whether it is broken. */
   #breaks(entry: OpenConnection): boolean {
     if (!this.#connections.has(entry)) return true;
     if (!this.random.chance(this.clientLoss / 10)) return false;
@@ -371,7 +374,7 @@ export class World {
     return true;
   }
 
-  /** Programs make no mistakes. */
+  /** Without operators there are no mistakes, so every refusal is a violation. */
   #onRefused(node: SimulatedNode, error: MembershipError | null): void {
     if (this.nodeListener !== null) this.nodeListener.refused(node, error);
     else this.violate('false-refusal', `${node.id} ended without anybody's mistake: ${String(error)}`);
@@ -386,7 +389,7 @@ export class World {
     }
   }
 
-  /** Looks at whoever the step touched, once all that follows from it has happened. */
+  /** Observes the nodes that ran in this step, after its promises have settled. */
   #observeTouched(): void {
     for (const node of this.#touched) this.#observe(node);
     while (this.#touched.length > 0) this.#touched.pop();
@@ -407,7 +410,7 @@ export class World {
     this.#check(() => this.#checker.observe([observation]));
   }
 
-  /** Whoever may have lost what others count on is to be refused. It is one of them as soon as it has a leader. */
+  /** A node with a suspect disk counts as accepted, and is checked again, as soon as it has a leader. */
   #isAdmitted(node: SimulatedNode, observation: Observation): boolean {
     if ((node.server?.node?.status().leader ?? null) === null) return false;
     this.note(`${node.id} takes part with the disk that it has`);
@@ -436,7 +439,7 @@ export class World {
         return;
       case 'started':
         if (event.last > 0 || event.term > 0) this.exercised.recoveries++;
-        // It may have become durable right before the crash.
+        // The vote may have become durable right before the crash.
         if (event.votedFor !== null && !node.awaitsAdmission) this.#voted(node, event.term, event.votedFor);
         break;
       case 'role':
@@ -460,7 +463,7 @@ export class World {
         this.exercised.snapshotsInstalled++;
         break;
       case 'configuration':
-        // The leader also writes down where members are reached.
+        // Not counted: configuration entries that only record the addresses of members.
         if (!hasSameMembers(this.#seen.get(node)?.configuration, event.configuration))
           this.exercised.configurations++;
         if (event.configuration.outgoing.length > 0) this.triggers.fire('joint', node);

@@ -9,7 +9,7 @@ import { ViolationError, type World } from './world.ts';
 
 /** The keys of `KvWorkload`. */
 const RANGE = { key: Buffer.from('k'), end: Buffer.from('l') };
-/** Marks of progress are of no use here, and each is a step of the simulation. */
+/** Long, because progress notifications are of no use here and each costs a simulation step. */
 const WAIT_MS = 30_000;
 
 /** A watch on one process. */
@@ -20,13 +20,13 @@ interface LeaderWatch {
 }
 
 /**
- * Tells {@link ExactlyOnceCheck} of every write to the keys of the workload. It watches on the newest leader only: that the other nodes
- * apply the same is checked elsewhere.
+ * Reports every write of the workload's keys to {@link ExactlyOnceCheck}. It watches only the newest leader:
+ * other checks ensure that all nodes apply the same entries.
  */
 export class WriteWatcher {
   readonly #world: World;
   readonly #exactlyOnce = new ExactlyOnceCheck();
-  /** The first revision that was not told yet. */
+  /** The first revision that has not been reported yet. */
   #next = 1;
   #watch: LeaderWatch | null = null;
 
@@ -57,14 +57,14 @@ export class WriteWatcher {
     });
   }
 
-  /** Compares what was written with what the clients were told. */
+  /** Compares the applied writes with the responses that clients received. */
   end(history: readonly HistoryEvent[]): void {
     this.#check(() => this.#exactlyOnce.compare(history));
   }
 
   #onReply(reply: Reply): void {
     if (!reply.ok) {
-      // What the store has forgotten stays unchecked.
+      // Compacted revisions stay unchecked.
       this.#next = Math.max(this.#next, reply.refusal.since ?? 0);
       return;
     }
