@@ -1,4 +1,4 @@
-// Bundles the page of reports and the live one; with `--check`, only looks whether the bundle is fresh.
+// Bundles the report page and the live page; with `--check`, only verifies that the bundles are up to date.
 import { fileURLToPath } from 'node:url';
 
 import { bundlePage } from '../../tools/bundle-page.mjs';

@@ -1,4 +1,4 @@
-// Changes the sources by rule, one place at a time, and prints which changes the simulator or a unit test notices.
+// Mutation testing: applies one small change at a time, and prints which the simulator or a unit test catches.
 // `node mutants.mjs --help` lists the options. Exits with 1 if too many go unnoticed.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

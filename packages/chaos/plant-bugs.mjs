@@ -1,5 +1,5 @@
 // Plants every known bug in turn, lets the simulator hunt for it, and prints when and by which check each was caught.
-// `node plant-bugs.mjs [ID …]` tries only some. Exits with 1 if one is not caught, or the sound system raises an alarm.
+// `node plant-bugs.mjs [ID …]` tries only some. Exits with 1 if a bug is missed, or the unmodified code fails.
 //   --generated   uses the plans of the seeds as they are, without any bug's schedule or settings; a miss is then no failure
 //   --seeds N     tries N seeds for each bug
 //   --from N      begins with seed N
@@ -54,7 +54,7 @@ try {
   const seconds = (ms) => `${((ms ?? 0) / 1_000).toFixed(1)} s`;
   console.log(
     `${caught.length} of ${bugs.length} caught${options.generated ? ' by generated plans alone' : ''}, median ${seconds(walls[Math.floor(walls.length / 2)])}, worst ${seconds(walls.at(-1))}; ` +
-      `${alarms.length} false alarms of the sound system over the same seeds`,
+      `${alarms.length} false alarms of the unmodified code over the same seeds`,
   );
   if (!options.generated) {
     const unaided = caught.filter(({ bug }) => bug.overrides?.faults === undefined);

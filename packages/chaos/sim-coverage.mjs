@@ -37,7 +37,7 @@ async function measure(args) {
   if (!Number.isInteger(count) || count < 1) throw new RangeError('expected a number of seeds from 1');
   const workers = Math.min(count, availableParallelism());
   const reports = await Promise.all(
-    Array.from({ length: workers }, (_, place) => report({ from: place + 1, to: count, step: workers })),
+    Array.from({ length: workers }, (_, index) => report({ from: index + 1, to: count, step: workers })),
   );
   const files = new Map();
   for (const { url, functions } of reports.flatMap(({ scripts }) => scripts))
@@ -70,10 +70,10 @@ async function measure(args) {
     console.log(
       `${name.padEnd(13)} ${share(reached, lines)} of ${lines} lines, ${share(taken, branches)} of ${branches} branches`,
     );
-  tellRuns(reports.flatMap(({ runs }) => runs));
+  printRuns(reports.flatMap(({ runs }) => runs));
 }
 
-function tellRuns(runs) {
+function printRuns(runs) {
   const pairs = new Set(runs.flatMap(({ met }) => met));
   const faults = new Set([...pairs].map((pair) => pair.split(' × ')[0]));
   console.log(`and ${pairs.size} of ${faults.size * PHASES.length} pairs of a fault and a phase`);
@@ -98,7 +98,7 @@ function report(seeds) {
   });
 }
 
-/** For each character, 1 if any run came to it. Inner ranges come after those around them. */
+/** For each character, 1 if any run executed it. Inner ranges come after the ranges around them. */
 function reachedIn(text, runs) {
   const reached = new Uint8Array(text.length + 1);
   for (const functions of runs) {

@@ -10,7 +10,7 @@ import { PLANTED_BUGS } from './catalog.ts';
 const PACKAGES = fileURLToPath(new URL('../../..', import.meta.url));
 
 describe('the bugs that can be planted', () => {
-  it.each(PLANTED_BUGS)('$id still has its place', ({ id, edits }) => {
+  it.each(PLANTED_BUGS)('$id still matches the source', ({ id, edits }) => {
     for (const file of new Set(edits.map((edit) => edit.file))) {
       const source = readFileSync(join(PACKAGES, file), 'utf8');
       const here = edits.filter((edit) => edit.file === file);
@@ -18,7 +18,7 @@ describe('the bugs that can be planted', () => {
     }
   });
 
-  it('have names of their own', () => {
+  it('have unique ids', () => {
     const ids = PLANTED_BUGS.map(({ id }) => id);
     expect(new Set(ids).size).toBe(ids.length);
   });

@@ -26,7 +26,7 @@ const SLOW_CANDIDATES: Partial<Plan> = {
   ]).flat(),
 };
 
-/** Leaders that speak and do not hear for a while, with clocks too slow to notice soon. */
+/** Leaders are partitioned for a while, with clocks too slow to notice soon. */
 const DEAF_LEADERS: Partial<Plan> = {
   size: 3,
   spares: 0,
@@ -142,7 +142,7 @@ export const ELECTION_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'votes-for-several',
-    what: 'a node votes for whoever asks, as often as it is asked',
+    what: 'a node votes for every candidate that requests it',
     precedent: 'Raft figure 2',
     edits: [
       {
@@ -154,7 +154,7 @@ export const ELECTION_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'no-step-down',
-    what: 'a leader that hears of a newer term stays leader',
+    what: 'a leader that sees a newer term stays leader',
     precedent: 'DaosRaft 1',
     edits: [
       {

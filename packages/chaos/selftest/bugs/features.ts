@@ -144,7 +144,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
   },
   {
     id: 'rights-judged-on-arrival',
-    what: 'a write is judged when it arrives, and not again when it is applied',
+    what: 'a write is authorized when it arrives, and not again when it is applied',
     edits: [
       {
         file: 'kv-server/src/machine/access/admit.ts',
@@ -229,7 +229,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
   },
   {
     id: 'status-not-passed-on',
-    what: 'the status of a member is asked for at its own address only',
+    what: 'the status of a member is requested at its own address only',
     edits: [
       {
         file: 'client/src/admin/members/membership.ts',

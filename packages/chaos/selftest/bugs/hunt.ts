@@ -3,7 +3,7 @@ import type { Plan } from '../../src/sim/plan.ts';
 import { chooseOrdinaryPlan } from '../../src/sim/world/choose-plan.ts';
 import { simulate } from '../../src/sim/world/simulate.ts';
 
-/** What a hunting process is told, as JSON in its first argument. */
+/** The job of a hunting process, passed as JSON in its first argument. */
 export interface Hunt {
   readonly overrides: Partial<Plan>;
   /** Whether only the seeds are run whose plans have features. Otherwise every seed gets a plan without. */
@@ -12,7 +12,7 @@ export interface Hunt {
   readonly to: number;
 }
 
-/** What it prints: the first run that was not as it should be, or null. */
+/** The process's output: the first run that violated a property, or null. */
 export interface Catch {
   readonly seed: number;
   readonly property: string;

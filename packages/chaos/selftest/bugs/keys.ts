@@ -29,7 +29,7 @@ const DEPOSED: Partial<Plan> = {
     { type: 'partition', atMs, forMs: 3_000, isolate: ['leader'], direction: 'both' } as const,
   ]),
 };
-/** So far apart that much happens between a read and a write. */
+/** Latency so high that much happens between a read and a write. */
 const FAR_APART: Partial<Plan> = {
   ...BUSY,
   link: { minDelayMs: 20, maxDelayMs: 40, loss: 0, duplication: 0, reordering: 0 },
@@ -102,7 +102,7 @@ const TRANSACTION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'rollback-leaves-changes',
-    'those who watch are told of what was taken back',
+    'watches receive changes that were rolled back',
     'etcd 3.4, phantom watch events',
     edit('store', '      this.#journal.undo();', ''),
   ),
@@ -140,7 +140,7 @@ const TRANSACTION_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'blind-transactions',
-    'a transaction of the client library does not look whether what it read has changed',
+    'a transaction of the client library does not check whether its reads have changed',
     'lost updates',
     edit(
       'draft',
@@ -254,7 +254,7 @@ const WATCH_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'watch-wakes-late',
-    'the first change after a look wakes nobody',
+    'the first change after a scan of the journal wakes no watch',
     'lost wake-ups',
     edit('watches', 'journal.find(this.#seen + 1)', 'journal.find(this.#seen + 2)'),
   ),
@@ -268,7 +268,7 @@ const WATCH_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'progress-ahead',
-    'who waits in vain is told of progress that there was not',
+    'an idle watch is sent a progress revision that was not reached',
     'etcd 3.5.5, progress notifications ahead of events',
     edit(
       'watches',
@@ -278,7 +278,7 @@ const WATCH_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'deletions-for-all',
-    'who wants to hear of puts alone also hears of deletions',
+    'a watch that filters for puts also receives deletions',
     'etcd, event filters',
     edit(
       'changes',
@@ -307,13 +307,13 @@ const WATCH_BUGS: readonly PlantedBug[] = [
 const LOCK_BUGS: readonly PlantedBug[] = [
   bug(
     'lock-for-all',
-    'whoever waits for a lock gets it at once',
+    'every waiter for a lock gets it at once',
     'Jepsen on etcd 3.4.3, locks',
     edit('lock', '    if (before === undefined) return;', '    if (before?.version !== 0) return;'),
   ),
   bug(
     'lock-overtakes',
-    'whoever came right before in the line for a lock is overlooked',
+    'a waiter for a lock overlooks its immediate predecessor',
     'ZooKeeper recipes, wrong predecessor',
     edit('lock', 'each.createRevision < own && ', 'each.createRevision < own - 5 && '),
   ),

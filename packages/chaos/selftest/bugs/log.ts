@@ -3,12 +3,12 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const FOLLOWER = 'core/src/raft/follower.ts';
 const LEADER = 'core/src/raft/leader.ts';
-/** Links on which much is late, twice, or out of order. */
+/** Links that often delay, duplicate and reorder messages. */
 const ROUGH = { minDelayMs: 0.5, maxDelayMs: 120, loss: 0.1, duplication: 0.1, reordering: 1 };
 
 /**
- * Leaders are cut off for as long as they take to notice, while clients go on asking them, and whoever succeeds them
- * crashes as they return: their tails are long, and of an earlier term.
+ * Leaders are partitioned for about as long as they take to notice, while clients keep writing to them, and
+ * their successors crash as they return. So logs have long uncommitted tails from earlier terms.
  */
 export const LONG_TAILS: Partial<Plan> = {
   size: 3,
@@ -33,7 +33,10 @@ export const LONG_TAILS: Partial<Plan> = {
   ]).flat(),
 };
 
-/** Leaders that no longer hear how far they were heard, and then are cut off with a tail behind that, return. */
+/**
+ * Leaders first lose their followers' acknowledgements, then are partitioned with an unreplicated tail, and
+ * return.
+ */
 const UNHEARD_ANSWERS: Partial<Plan> = {
   ...LONG_TAILS,
   clients: 32,
@@ -55,7 +58,9 @@ const UNHEARD_ANSWERS: Partial<Plan> = {
   ]).flat(),
 };
 
-/** A follower is cut off while so much is written that all the leader may have on its way to it is lost. */
+/**
+ * A follower is partitioned under so many writes that the leader's whole window of in-flight appends is lost.
+ */
 const FULL_WINDOWS: Partial<Plan> = {
   ...LONG_TAILS,
   operationsPerSecond: 1_000,
@@ -83,7 +88,7 @@ const SLOW_TAILS: Partial<Plan> = {
 export const LOG_BUGS: readonly PlantedBug[] = [
   {
     id: 'commits-earlier-terms',
-    what: 'entries of earlier terms commit by counting who holds them',
+    what: 'entries of earlier terms commit by counting replicas',
     precedent: 'LogCabin 44, Raft figure 8',
     edits: [
       {
@@ -206,7 +211,7 @@ export const LOG_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'heartbeat-commits-unbounded',
-    what: 'a heartbeat tells the commit index, whatever the follower is known to hold',
+    what: 'a heartbeat carries the commit index, whatever the follower is known to hold',
     precedent: 'PySyncObj 166',
     edits: [
       {

@@ -2,17 +2,17 @@ import type { Fault, Plan } from '../../src/sim/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const CHANGES = 'kv-server/src/members/member-changes.ts';
-const CHORES = 'kv-server/src/members/member-reconciler.ts';
+const RECONCILER = 'kv-server/src/members/member-reconciler.ts';
 const MEMBERSHIP = 'kv-server/src/members/membership.ts';
-const SEARCH = 'kv-server/src/members/bootstrap.ts';
+const BOOTSTRAP = 'kv-server/src/members/bootstrap.ts';
 
-/** Every 6 s, what `chosen` gives for that moment. */
+/** Repeats the faults of `chosen` every 6 s. */
 function every6s(chosen: (atMs: number, round: number) => readonly Fault[]): readonly Fault[] {
   return Array.from({ length: 8 }, (_, round) => chosen(3_000 + 6_000 * round, round)).flat();
 }
 
 /** Nodes come and go by the commands of the server. */
-const COMING: Partial<Plan> = {
+const JOINS_AND_REMOVALS: Partial<Plan> = {
   size: 3,
   spares: 2,
   changedBy: 'operators',
@@ -42,7 +42,9 @@ const COPIED: Partial<Plan> = {
   ]),
 };
 
-/** One disk is emptied while the others are upgraded, whose data do not say yet that they have a place. */
+/**
+ * One disk is wiped while the other nodes are upgraded, whose data does not record their member identity yet.
+ */
 const UPGRADED: Partial<Plan> = {
   size: 3,
   spares: 0,
@@ -57,15 +59,15 @@ const UPGRADED: Partial<Plan> = {
   ],
 };
 
-/** Bugs in how nodes find, keep and lose their place in a cluster. */
+/** Bugs in bootstrap, joining and member identity. */
 export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
   {
     id: 'emptied-node-keeps-its-id',
-    what: 'a founder whose disk was emptied takes its old place again, known by its name alone',
+    what: 'a founder whose disk was wiped gets its old member id again, recognized by its name alone',
     precedent: 'etcd: a member that lost its data directory',
     edits: [
       {
-        file: SEARCH,
+        file: BOOTSTRAP,
         find: '.find((it) => it?.founders[name] === directoryId);',
         replace: '.find((it) => it?.founders[name] !== undefined);',
       },
@@ -73,7 +75,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'id-used-twice',
-    what: 'a newcomer gets its plain name as its id, whoever had it before',
+    what: 'a new member gets its plain name as its id, even if an earlier member had that id',
     precedent: 'found by this simulation',
     edits: [
       {
@@ -82,20 +84,20 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         replace: 'unstarted === null ? name',
       },
     ],
-    overrides: COMING,
+    overrides: JOINS_AND_REMOVALS,
   },
   {
     id: 'birth-without-all',
-    what: 'a node begins a cluster without those of its list that do not answer',
+    what: 'a node bootstraps a cluster without the listed members that do not respond',
     precedent: 'Consul: bootstrap without bootstrap_expect',
     edits: [
       {
-        file: SEARCH,
+        file: BOOTSTRAP,
         find: '    if (silent.length > 0)\n      return this.#wait(',
         replace: '    if (silent.length > members.size)\n      return this.#wait(',
       },
       {
-        file: SEARCH,
+        file: BOOTSTRAP,
         find: '    const wrong = [...members].find(',
         replace: '    const wrong = [...members].slice(members.size).find(',
       },
@@ -107,7 +109,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     precedent: 'this server, grown from three nodes to five, after three volumes were lost',
     edits: [
       {
-        file: SEARCH,
+        file: BOOTSTRAP,
         find: '    if (silent.length > 0)\n      return (\n',
         replace: '    if (silent.length < 0)\n      return (\n',
       },
@@ -117,7 +119,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
     id: 'no-birth-beyond-expected',
     what: 'empty nodes that are more than expected wait for ever',
     precedent: 'this server, with five replicas and --expect 3',
-    edits: [{ file: SEARCH, find: 'if (names.length < count)', replace: 'if (names.length !== count)' }],
+    edits: [{ file: BOOTSTRAP, find: 'if (names.length < count)', replace: 'if (names.length !== count)' }],
   },
   {
     id: 'unborn-while-reading',
@@ -140,7 +142,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'lineage-not-looked-at',
-    what: 'others do not look whether the data of a node descend from those that they saw',
+    what: 'peers do not check whether the data of a node descends from the incarnation that they saw',
     precedent: 'a virtual machine put back to an earlier state',
     edits: [
       {
@@ -177,11 +179,11 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
         replace: 'leadership.catchUps.get(voter) !== undefined,',
       },
     ],
-    overrides: COMING,
+    overrides: JOINS_AND_REMOVALS,
   },
   {
     id: 'predecessor-stays',
-    what: 'who comes back with an empty disk votes beside the member that it was',
+    what: 'a node that returns with an empty disk becomes a voter beside its former member id',
     precedent: 'etcd: a member that is never removed',
     edits: [
       {
@@ -203,7 +205,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
       },
     ],
     overrides: {
-      ...COMING,
+      ...JOINS_AND_REMOVALS,
       size: 1,
       faults: every6s((atMs, round) => [
         { type: 'join', atMs, node: 2 + (round % 2), as: 'learner', invited: false, replaces: null },
@@ -213,11 +215,11 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'no-news-of-members',
-    what: 'who was away while all others were replaced does not ask who they are now',
+    what: 'a node that was down while all other members were replaced does not learn their addresses',
     precedent: 'found by this simulation',
     edits: [
       {
-        file: CHORES,
+        file: RECONCILER,
         find: 'if (id !== node.id && address !== null) setPeerAddress(network, id as NodeId, address);',
         replace: 'if (id === node.id && address === null) network.setPeer?.(id as NodeId, address ?? id);',
       },
@@ -239,7 +241,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'wrong-list-believed',
-    what: 'a list that names a stranger is no reason not to start, and its names are members from then on',
+    what: 'a member list with an unknown name is accepted at startup, and its names become the members',
     precedent: 'what this server did before its members belonged to the data',
     edits: [
       {

@@ -116,7 +116,7 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'island',
-    what: 'an isolated leader may remove everybody it does not hear',
+    what: 'an isolated leader may remove all members that it cannot reach',
     precedent: 'Redis-Raft 17',
     edits: [
       {

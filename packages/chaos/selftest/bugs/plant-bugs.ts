@@ -11,10 +11,13 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const HUNT = 'chaos/selftest/bugs/hunt.ts';
 const MAX_SEEDS = 60;
-/** About as many of these have plans with features. */
+/** About `MAX_SEEDS` of so many seeds have plans with features. */
 const MAX_FEATURE_SEEDS = 480;
 
-/** What came of one bug: when and by what it was caught, and whether the sound system raised an alarm over the same seeds. */
+/**
+ * The result for one bug: when and by which check it was caught, and any violation of the unmodified code on
+ * the same seeds.
+ */
 export interface Outcome {
   readonly bug: PlantedBug;
   readonly caught: Catch | null;
@@ -23,7 +26,7 @@ export interface Outcome {
 }
 
 export interface HuntOptions {
-  /** Whether the plans are exactly those of the seeds: what a bug prescribes for them is ignored. Default false. */
+  /** Whether the generated plans are used unchanged, without the bug's overrides. Default false. */
   readonly generated?: boolean | undefined;
   /** The first seed that is tried. Default 1. */
   readonly from?: number | undefined;
@@ -33,7 +36,7 @@ export interface HuntOptions {
   readonly workers?: number | undefined;
 }
 
-/** The first alarm of the sound system over the seeds from the first one to `to`. */
+/** The control run: the first violation of the unmodified code in the seeds up to `to`. */
 type Control = (plans: Omit<Hunt, 'from' | 'to'>, to: number) => Promise<Catch | null>;
 
 /** Plants each bug in turn and lets seeds run until it is caught. `packages` is the directory of all packages. */
@@ -64,7 +67,7 @@ export async function plantBugs(
   }
 }
 
-/** Many bugs are hunted with the same plans, which the sound system needs to run only once. */
+/** Caches control runs: many bugs use the same plans, which the unmodified code needs to run only once. */
 function controlWith(baseline: string, from: number): Control {
   const done = new Map<string, { readonly to: number; readonly alarm: Promise<Catch | null> }>();
   return async (plans, to) => {

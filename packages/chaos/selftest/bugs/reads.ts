@@ -3,7 +3,7 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const READ_INDEX = 'core/src/raft/read-index.ts';
 
-/** A leader that is cut off again and again, and is slow to notice, while everybody reads. */
+/** A leader that is partitioned repeatedly, and is slow to notice, while all clients read. */
 const DEPOSED: Partial<Plan> = {
   size: 3,
   spares: 0,
@@ -24,7 +24,10 @@ const DEPOSED: Partial<Plan> = {
   ]).flat(),
 };
 
-/** Everybody's clock is as fast as it may be, so that elections come early; leases, and reads all the time. */
+/**
+ * Lease reads at a high rate. With `FAST_CLOCKS`, all clocks run as fast as allowed, so that elections come
+ * early.
+ */
 const LEASES: Partial<Plan> = { ...DEPOSED, leaseDrift: 0.1, operationsPerSecond: 400, keys: 4 };
 const FAST_CLOCKS = [1, 2, 3].map(
   (node) => ({ type: 'clock-rate', atMs: 1_000, forMs: 60_000, node, rate: 1.09 }) as const,
@@ -61,7 +64,7 @@ const SET_BACK: Partial<Plan> = {
   ],
 };
 
-/** Leaders stop for so long that others lead by the time they go on, while many who ask seldom begin to read from them. */
+/** Leaders pause until a successor is elected, while many low-rate clients send them reads. */
 const PAUSED_LEADER: Partial<Plan> = {
   ...LEASES,
   clients: 64,
@@ -75,7 +78,7 @@ const PAUSED_LEADER: Partial<Plan> = {
   })),
 };
 
-/** A leader is cut off as soon as it has asked another to campaign, before it hears what comes of it. */
+/** A leader is partitioned right after it starts a leadership transfer, before it learns the outcome. */
 const TRANSFERS: Partial<Plan> = {
   ...LEASES,
   link: { minDelayMs: 20, maxDelayMs: 25, loss: 0, duplication: 0, reordering: 0 },
@@ -94,7 +97,7 @@ const TRANSFERS: Partial<Plan> = {
 export const READ_BUGS: readonly PlantedBug[] = [
   {
     id: 'reads-from-local-state',
-    what: 'a leader answers reads without asking anybody',
+    what: 'a leader answers reads without confirming its leadership',
     precedent: 'etcd 0.4.1, Redis-Raft 19',
     edits: [
       {
@@ -182,7 +185,8 @@ export const READ_BUGS: readonly PlantedBug[] = [
       operationsPerSecond: 60,
       keys: 2,
       clients: 12,
-      // Without a roll call, a node is back while answers to its last life are still on their way.
+      // Without the stale data check, a node restarts while responses to its previous incarnation are in
+      // flight.
       isOld: true,
       link: { minDelayMs: 1, maxDelayMs: 600, loss: 0, duplication: 0.1, reordering: 1 },
       faults: Array.from({ length: 60 }, (_, round) => ({

@@ -119,7 +119,7 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'forwarded-twice',
-    what: 'a write that was passed on to the leader is taken as often as it arrives',
+    what: 'a write that was forwarded to the leader is appended as often as it arrives',
     precedent: 'Redis-Raft, proxy mode',
     edits: [
       {

@@ -1,7 +1,7 @@
 import type { Plan } from '../../src/sim/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Followers fall behind again and again and get snapshots, and everybody restarts now and then. */
+/** Followers fall behind repeatedly and get snapshots, and every node restarts now and then. */
 const SNAPSHOTS: Partial<Plan> = {
   size: 3,
   spares: 0,

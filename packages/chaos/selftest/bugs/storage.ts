@@ -1,7 +1,7 @@
 import type { Plan } from '../../src/sim/plan.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Everybody loses power, at once or one after the other, and part of what was not synced. */
+/** Nodes lose power, all at once or two at a time, and with it some of their unsynced writes. */
 const POWER_CUTS: Partial<Plan> = {
   size: 3,
   spares: 0,
@@ -90,7 +90,7 @@ export const STORAGE_BUGS: readonly PlantedBug[] = [
     overrides: {
       ...POWER_CUTS,
       operationsPerSecond: 200,
-      // Nothing but the checksum tells of a wrong bit in a value.
+      // Only the checksum can reveal a flipped bit in a value.
       load: { pipeline: 1, impatience: 0, valueBytes: 6_000, operationsPerKey: 12 },
       snapshotEveryEntries: 100_000,
       durationMs: 20_000,

@@ -45,7 +45,7 @@ export interface Setting {
 
 /** Twice as long as the lease of a store that forgets. */
 const FAULT_MS = 1000;
-/** Ends what hangs, never what is slow. */
+/** A timeout for hangs, long enough for any slow machine. */
 const TIMEOUT_MS = 120_000;
 
 /** Runs a scenario to its verdict. Every step waits for a condition, so that a busy machine gives the same result. */
@@ -67,14 +67,17 @@ export async function runScenario(
   });
   const serving = nodes.length - (launch === 'hangs' || launch === 'exits' ? 1 : 0);
 
-  /** The environment's `start` also waits for the nodes that can serve, so that a short patience hits only the others. */
+  /**
+   * The environment's `start` also waits for the nodes that can serve, so that a short timeout hits only the
+   * others.
+   */
   const awaitingNodes = (environment: Environment): Environment => {
     const start = environment.start.bind(environment);
     environment.start = async () => {
       await start();
       for (const { id, clientUrl } of environment.nodes.slice(0, serving))
         await until(
-          `${id} to hear its peers`,
+          `${id} to be reached by its peers`,
           async () => {
             const { heard } = await system.status(clientUrl, AbortSignal.timeout(TIMEOUT_MS));
             return heard === serving - 1;

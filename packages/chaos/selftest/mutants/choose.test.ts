@@ -40,7 +40,7 @@ describe('the choice of mutants', () => {
     expect(choose(4, {}, fewer)).toEqual(chosen);
   });
 
-  it('lets another one take the place of what is refused', () => {
+  it('replaces a rejected mutant by another', () => {
     const refused = choose(4)[0];
     const chosen = choose(4, { accepts: (mutant) => mutant !== refused });
     expect(chosen).toHaveLength(4);

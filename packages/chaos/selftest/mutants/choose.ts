@@ -4,17 +4,17 @@ import { RULES, type Mutant, type Rule } from './mutant.ts';
 
 export interface Choice {
   readonly seed: number;
-  /** How many are wanted. */
+  /** The number of mutants to choose. */
   readonly count: number;
-  /** The rule that begins: where the number cannot be divided, those that come first have one more. */
+  /** The index of the first rule. If `count` does not divide evenly, the first rules get one more. */
   readonly firstRule: number;
-  /** Asked of each that is drawn; another one takes the place of what is refused. */
+  /** Called for each drawn mutant; a rejected one is replaced by another. */
   readonly accepts: (mutant: Mutant) => boolean;
 }
 
 /**
- * Draws mutants, as many by each rule and no two in one function. What is drawn depends on the names of the mutants, not on
- * their number: most of the choice stays the same as the code changes.
+ * Draws mutants, equally many per rule and at most one per function. The order depends on the hash of each
+ * mutant's id, so most of the choice stays the same as the code changes.
  */
 export function chooseMutants(mutants: readonly Mutant[], choice: Choice): readonly Mutant[] {
   const { seed, count, firstRule, accepts } = choice;

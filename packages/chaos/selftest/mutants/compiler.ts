@@ -2,13 +2,16 @@ import { dirname, join } from 'node:path';
 
 import ts from 'typescript';
 
-/** Tells what `tsc` would refuse, one file at a time. */
+/** Type-checks mutants, one file at a time. */
 export class Compiler {
   readonly #packages: string;
   readonly #options: ts.CompilerOptions;
   readonly #host: ts.CompilerHost;
   readonly #files = new Map<string, ts.SourceFile | undefined>();
-  /** What is said of files as they are: private members of other packages are seen here, which their declarations hide. */
+  /**
+   * The errors of unmodified files: this program sees private members of other packages, which their
+   * declarations hide.
+   */
   readonly #known = new Map<string, ReadonlySet<string>>();
   #changed: { readonly path: string; readonly text: string } | null = null;
   #program: ts.Program | undefined;
@@ -29,7 +32,7 @@ export class Compiler {
       noEmit: true,
       // The sources of other packages stand for what is built from them.
       customConditions: ['@seaworthy/source'],
-      // Whoever forgets a step forgets what only that step needed.
+      // A mutant that removes a statement may leave a variable unused.
       noUnusedLocals: false,
       noUnusedParameters: false,
     };
@@ -45,7 +48,9 @@ export class Compiler {
     };
   }
 
-  /** Says why `text` cannot take the place of a file, below the packages; null if it can. */
+  /**
+   * The first new compiler error if `file`, below the packages, is replaced by `text`; null if there is none.
+   */
   refuses(file: string, text: string): string | null {
     const path = join(this.#packages, ...file.split('/'));
     const known = this.#known.get(path) ?? new Set(this.#check(path));

@@ -16,7 +16,7 @@ export class Copy {
     this.packages = join(root, 'packages');
   }
 
-  /** Its packages find each other in the copy, and all other packages where the repository has them. */
+  /** The copy's packages resolve each other within the copy, and all dependencies in the repository. */
   static async of(repository: string): Promise<Copy> {
     const copy = new Copy(await realpath(await mkdtemp(join(tmpdir(), 'seaworthy-mutants-'))));
     try {

@@ -6,7 +6,7 @@ import { applyChange, RULES, type Mutant } from './mutant.ts';
 import type { MutantOptions } from './options.ts';
 import { PACKAGES, readSources } from './sources.ts';
 
-/** A mutant, and its file without it and with it. */
+/** A mutant, with its file's original (`sound`) and mutated text. */
 export interface Drawn {
   readonly mutant: Mutant;
   readonly sound: string;
@@ -15,7 +15,7 @@ export interface Drawn {
 
 export interface Draw {
   readonly drawn: readonly Drawn[];
-  /** Names of those that the compiler refused, and which others took the place of. */
+  /** The ids of mutants that did not compile and were replaced by others. */
   readonly refused: readonly string[];
 }
 

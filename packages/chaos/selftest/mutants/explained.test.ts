@@ -17,6 +17,6 @@ it('explains mutants that exist, each once', () => {
     .filter(({ file }) => files.has(shortName(file)))
     .flatMap(findMutants)
     .map(({ id }) => id);
-  // Whoever changes the code around one of them has to look at it again.
+  // A change to the code around an explained mutant changes its id, so the explanation must be reviewed.
   expect(names.filter((id) => !existing.includes(id))).toEqual([]);
 });

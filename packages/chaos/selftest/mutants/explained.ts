@@ -1,4 +1,4 @@
-/** A mutant that changes nothing that anybody could observe, and why that is so. */
+/** An equivalent mutant, which changes no observable behaviour, and the reason. */
 export interface Explained {
   readonly id: string;
   readonly why: string;
@@ -7,11 +7,11 @@ export interface Explained {
 export const EXPLAINED: readonly Explained[] = [
   {
     id: 'core/raft/state:order:dca295b9',
-    why: 'An effect is added to a list that is read after the step; what is durable is noted elsewhere, and neither looks at the other.',
+    why: 'An effect is added to a list that is read after the step; what is durable is noted elsewhere, and neither reads the other.',
   },
   {
     id: 'core/raft/state:order:b2649303',
-    why: 'The commit index is stored, and durability begins anew; neither looks at the other.',
+    why: 'The commit index is stored, and durability is reset; neither reads the other.',
   },
   {
     id: 'storage-fs/shortage:order:ec55fdbe',
@@ -23,7 +23,7 @@ export const EXPLAINED: readonly Explained[] = [
   },
   {
     id: 'kv-server/machine/kv-state-machine:order:71a2e973',
-    why: 'Those who hear of a change look at it in a later turn.',
+    why: 'The listeners of a change read it in a later tick.',
   },
   {
     id: 'client/wire/byte-writer:bound:22cf2550',
@@ -31,11 +31,11 @@ export const EXPLAINED: readonly Explained[] = [
   },
   {
     id: 'transport-ws/connection/connection:order:112e18d6',
-    why: 'A reason is stored, and a timer is stopped; neither looks at the other.',
+    why: 'A reason is stored, and a timer is stopped; neither reads the other.',
   },
   {
     id: 'storage-fs/wal/segment-allocator:bound:cf82e5ed',
-    why: 'The additional round writes no bytes, and neither syncs nor rests.',
+    why: 'The additional round writes no bytes, and neither syncs nor pauses.',
   },
   {
     id: 'kv-server/api/shared/encode-in-steps:order:72446485',
@@ -47,7 +47,7 @@ export const EXPLAINED: readonly Explained[] = [
   },
   {
     id: 'client/connection/channel:order:7eaab4c9',
-    why: 'Leaving a link does not look at those that drain, and listeners hear of it in a later turn.',
+    why: 'Leaving a link does not read the draining links, and listeners are notified in a later tick.',
   },
   {
     id: 'transport-ws/codec/checksum:bound:03cc9e1b',

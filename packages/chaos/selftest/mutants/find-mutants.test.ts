@@ -6,7 +6,7 @@ import type { Source } from './sources.ts';
 
 const source = (text: string): Source => ({ package: 'core', file: 'core/src/raft/a.ts', text });
 
-/** What can become of the body of a function. */
+/** The mutated versions of a function body. */
 function changed(body: string): string[] {
   const text = `function f() {${body}}`;
   return findMutants(source(text)).map(

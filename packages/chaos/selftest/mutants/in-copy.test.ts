@@ -65,7 +65,7 @@ describe('a program', () => {
     signal = new AbortController().signal,
   ): Promise<unknown> => await runProgram(['-e', code], { cwd: repository, quietMs, signal });
 
-  it('is heard out', async () => {
+  it('is run to its end, and its output is kept', async () => {
     expect(await run('console.log("a"); process.exitCode = 3', 600_000)).toEqual({
       type: 'ended',
       exitCode: 3,
@@ -73,7 +73,7 @@ describe('a program', () => {
     });
   });
 
-  it('is ended when it is quiet for too long, or nobody waits for it', async () => {
+  it('is killed when it is silent for too long, or on abort', async () => {
     expect(await run('for (;;);', 100)).toMatchObject({ type: 'quiet', exitCode: null });
     await expect(run('for (;;);', 600_000, AbortSignal.timeout(100))).rejects.toThrow(/timeout/);
   });

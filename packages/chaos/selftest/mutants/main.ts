@@ -57,7 +57,7 @@ async function runInCopy(
       const outcome = explain(each, isNamed) ?? (await hunt(each, copy, hunters));
       outcomes.push(outcome);
       print(`${String(outcomes.length).padStart(3)}/${drawn.length} ${lineOf(outcome)}`);
-      // What was found until now outlasts an interruption.
+      // Written after each mutant, so that the results survive an interruption.
       await keep(options, outcomes, refused, simulator);
     }
     const summary = summarize(outcomes);
@@ -71,7 +71,7 @@ async function runInCopy(
   }
 }
 
-/** Those that take seconds come before those that take minutes. */
+/** Orders the hunters by cost: those that take seconds before those that take minutes. */
 function huntersFor(options: MutantOptions, simulator: Simulator, tests: UnitTests): readonly Hunter[] {
   const ifWanted = (hunter: Hunter): Hunter[] => (options.tests ? [hunter] : []);
   const first = [...ifWanted((changed) => tests.huntNearby(changed)), () => simulator.hunt(1, FIRST_SEEDS)];
@@ -79,7 +79,7 @@ function huntersFor(options: MutantOptions, simulator: Simulator, tests: UnitTes
   return [...first, ...ifWanted((changed) => tests.hunt(changed)), () => simulator.hunt(FIRST_SEEDS + 1)];
 }
 
-/** Those that are named are tried even so. */
+/** Skips an explained mutant, unless it was named with `--only`. */
 function explain({ mutant }: Drawn, isNamed: boolean): Outcome | null {
   const explained = EXPLAINED.find(({ id }) => id === mutant.id);
   if (explained === undefined || isNamed) return null;

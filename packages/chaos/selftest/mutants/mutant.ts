@@ -11,9 +11,9 @@ export interface Change {
   readonly start: number;
   readonly end: number;
   readonly text: string;
-  /** In a few words. */
+  /** A short description of the change. */
   readonly what: string;
-  /** The method or function of a module in which it is. */
+  /** The enclosing method or function. */
   readonly place: string;
 }
 
@@ -26,7 +26,7 @@ export interface Mutant extends Change {
   readonly line: number;
 }
 
-/** Names changes of one source by what they change. */
+/** Gives each change an id that hashes the changed code. */
 export function nameChanges({ package: owner, file, text }: Source, changes: readonly Change[]): Mutant[] {
   const twins = new Map<string, number>();
   return changes.map((change) => {

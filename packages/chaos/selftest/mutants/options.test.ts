@@ -58,7 +58,7 @@ describe('the options', () => {
     expect(() => readOptions(args)).toThrow(message);
   });
 
-  it('are explained, and mistakes told, before anything is done', async () => {
+  it('are explained, and mistakes reported, before anything is done', async () => {
     const lines: string[] = [];
     const run = async (arg: string): Promise<number> =>
       await runMutants([arg], '/nowhere', new AbortController().signal, (line) => lines.push(line));

@@ -5,7 +5,7 @@ import { PACKAGES } from './sources.ts';
 
 export const USAGE = `Usage: node mutants.mjs [options]
 
-Changes the sources by rule, one place at a time, and tells whether the simulator or a unit test notices.
+Mutation testing: applies one small change at a time, and reports whether the simulator or a unit test catches it.
 
   --seed N        which mutants are drawn (default 1)
   --each N        how many in each package (default 10)

@@ -2,10 +2,10 @@ import type { Mutant } from './mutant.ts';
 import type { TestCatch } from './run-tests.ts';
 import type { SimulatorCatch } from './simulator.ts';
 
-/** What came of one mutant. */
+/** The result for one mutant. */
 export interface Outcome {
   readonly mutant: Mutant;
-  /** Why nobody can notice it, if it was explained and therefore not tried. */
+  /** Why the mutant is equivalent, if it was explained and therefore not tried. */
   readonly explained: string | null;
   readonly caught: SimulatorCatch | TestCatch | null;
   /** From the beginning of the hunt to the catch, or to its end. */
@@ -18,13 +18,13 @@ export interface Summary {
   readonly byTests: number;
   readonly explained: number;
   readonly missed: number;
-  /** Of those that are not explained, how many were caught, from 0 to 1. */
+  /** The mutation score: the share of unexplained mutants that were caught, from 0 to 1. */
   readonly share: number;
   readonly medianMs: number;
   readonly worstMs: number;
 }
 
-/** So many of those that are not explained are to be caught. */
+/** The lowest mutation score that passes. */
 export const ENOUGH = 0.95;
 
 export function summarize(outcomes: readonly Outcome[]): Summary {

@@ -79,7 +79,7 @@ function changeOrder(statements: readonly ts.Statement[]): Edit[] {
   });
 }
 
-/** Whether a node is an `if` that only keeps what follows from being done. */
+/** Whether a node is a guard clause: an `if` without `else` that returns, throws or continues. */
 function isGuard(node: ts.Node): node is ts.IfStatement {
   if (!ts.isIfStatement(node) || node.elseStatement !== undefined) return false;
   const { thenStatement: then } = node;

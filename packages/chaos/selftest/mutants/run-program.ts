@@ -11,7 +11,7 @@ export interface RunOptions {
 export interface Ended {
   readonly type: 'ended' | 'quiet';
   readonly exitCode: number | null;
-  /** The end of what it said. */
+  /** The end of its output. */
   readonly outputTail: string;
 }
 
@@ -31,14 +31,14 @@ export async function runProgram(
   });
   const end = (): void => endGroup(child.pid);
   let type: Ended['type'] = 'ended';
-  let lastWords = '';
+  let outputTail = '';
   const timer = setTimeout(() => {
     type = 'quiet';
     end();
   }, quietMs);
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => {
-      lastWords = (lastWords + text).slice(-OUTPUT_TAIL_LENGTH);
+      outputTail = (outputTail + text).slice(-OUTPUT_TAIL_LENGTH);
       timer.refresh();
     });
   signal.addEventListener('abort', end);
@@ -48,7 +48,7 @@ export async function runProgram(
       child.on('exit', resolve);
     });
     signal.throwIfAborted();
-    return { type, exitCode, outputTail: lastWords };
+    return { type, exitCode, outputTail };
   } finally {
     clearTimeout(timer);
     signal.removeEventListener('abort', end);
@@ -61,6 +61,6 @@ function endGroup(pid: number | undefined): void {
   try {
     process.kill(HAS_GROUPS ? -pid : pid, 'SIGKILL');
   } catch {
-    // Nobody of them is left.
+    // The process group is already gone.
   }
 }

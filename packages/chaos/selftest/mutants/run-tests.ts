@@ -4,9 +4,9 @@ import { join, relative } from 'node:path';
 import type { Copy } from './copy.ts';
 import { runProgram } from './run-program.ts';
 
-/** A test that waits this long waits for what will not happen. */
+/** A test that takes this long counts as hanging. */
 const TEST_MS = 120_000;
-/** No test ends for so long: one of them never will, and cannot be told that its time is up. */
+/** If no test ends for so long, one is in a synchronous loop that its timeout cannot interrupt. */
 const QUIET_MS = 300_000;
 
 /** The first test that failed. */
@@ -31,7 +31,7 @@ export interface TestRun {
   readonly signal: AbortSignal;
 }
 
-/** What of a report of vitest is read. */
+/** The fields of vitest's JSON report that are read. */
 interface Report {
   readonly testResults: readonly FileResult[];
 }
@@ -60,8 +60,8 @@ export async function runTests(copy: Copy, run: TestRun): Promise<TestCatch | nu
     ...['--reporter=verbose', '--reporter=json', `--outputFile.json=${report}`],
     ...leaveOut.map((file) => `--exclude=${file}`),
   ];
-  const { type, exitCode, outputTail: lastWords } = await runProgram(args, { cwd, quietMs, signal });
-  const failed = { by: 'test', package: owner, file: null, message: lastWords } as const;
+  const { type, exitCode, outputTail } = await runProgram(args, { cwd, quietMs, signal });
+  const failed = { by: 'test', package: owner, file: null, message: outputTail } as const;
   if (type === 'quiet') return { ...failed, test: 'the tests do not end' };
   if (exitCode === 0) return null;
   const text = await readFile(report, 'utf8').catch(() => null);

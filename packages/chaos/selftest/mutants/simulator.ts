@@ -8,10 +8,13 @@ import type { Copy } from './copy.ts';
 
 const WORKER = 'chaos/src/sim/pool/worker.ts';
 const PROCESSES = 2;
-/** Minutes for a run of a second: it still gets somewhere, or the pool would have ended it, but not to its end. */
+/**
+ * The limit for a run that normally takes a second. It catches runs that make progress, which satisfies the
+ * pool, but never end.
+ */
 const RUN_MS = 300_000;
 
-/** The first run that was not as it should be. */
+/** The first run that failed. */
 export interface SimulatorCatch {
   readonly by: 'simulator';
   readonly seed: number;
@@ -21,7 +24,7 @@ export interface SimulatorCatch {
   readonly virtualMs: number;
 }
 
-/** Runs the seeds that everybody runs, with a mutant in the code. */
+/** Runs the standard seeds with a mutant in the code. */
 export class Simulator {
   readonly #copy: Copy;
   readonly #seeds: number;
@@ -29,7 +32,7 @@ export class Simulator {
   readonly #signal: AbortSignal;
   /** Seeds that fail without any mutant. */
   readonly alarms = new Map<number, string>();
-  readonly #quiet = new Set<number>();
+  readonly #passing = new Set<number>();
 
   private constructor(copy: Copy, seeds: number, baseline: string, signal: AbortSignal) {
     this.#copy = copy;
@@ -45,14 +48,17 @@ export class Simulator {
     return new Simulator(copy, seeds, baseline, signal);
   }
 
-  /** Hunts for what was changed in the copy, with seeds `from` and up `to`. Null if no seed fails, or none runs what was changed. */
+  /**
+   * Runs seeds `from` to `to` on the mutated copy. Null if no seed fails, or the mutant is not part of the
+   * simulator's bundle.
+   */
   async hunt(from = 1, to = Infinity): Promise<SimulatorCatch | null> {
     const program = join(this.#copy.root, 'mutant.mjs');
     await bundle({ packages: this.#copy.packages, entry: WORKER, outfile: program, bug: null });
     if ((await readFile(program)).equals(await readFile(this.#baseline))) return null;
     for (;;) {
       const caught = await this.#run(program, from, Math.min(to, this.#seeds));
-      if (caught === null || (await this.#isQuiet(caught.seed))) return caught;
+      if (caught === null || (await this.#passesUnmutated(caught.seed))) return caught;
     }
   }
 
@@ -81,13 +87,13 @@ export class Simulator {
     return { ...first, virtualMs: until.reduce((sum, [, virtualMs]) => sum + virtualMs, 0) };
   }
 
-  /** Whether a seed runs as it should without a mutant. */
-  async #isQuiet(seed: number): Promise<boolean> {
-    if (this.#quiet.has(seed)) return true;
+  /** Whether a seed passes without a mutant. */
+  async #passesUnmutated(seed: number): Promise<boolean> {
+    if (this.#passing.has(seed)) return true;
     const outcome = await withPool(this.#baseline, this.#signal, (pool) => runSeed(pool, seed));
     this.#signal.throwIfAborted();
     const wrong = whatIsWrong(outcome);
-    if (wrong === null) this.#quiet.add(seed);
+    if (wrong === null) this.#passing.add(seed);
     else this.alarms.set(seed, `${wrong.property}: ${wrong.message}`);
     return wrong === null;
   }

@@ -2,14 +2,14 @@ import ts from 'typescript';
 
 import { onlyLogs } from './words.ts';
 
-/** Calls that only look. */
-const LOOKS = /\.(slice|subarray|has|monotonicNow|max|min)$/;
+/** Calls without side effects. */
+const PURE_CALLS = /\.(slice|subarray|has|monotonicNow|max|min)$/;
 /** Calls that change a collection, and nothing else. */
 const UPDATES = new Set(['push', 'unshift', 'set', 'add', 'delete', 'clear']);
-/** Calls that put something at a certain place of a buffer. */
+/** Calls that write at a given offset of a buffer. */
 const PUTS = /^((\w+)\.)?write(UInt|Uint|Float|PositionAt|Text)\w*$/;
 
-/** Whether a statement is a step whose turn may matter: a call, or an assignment. */
+/** Whether a statement's order may matter: a call or an assignment. */
 export function acts(statement: ts.Statement): statement is ts.ExpressionStatement {
   if (!ts.isExpressionStatement(statement) || onlyLogs(statement)) return false;
   const { expression } = statement;
@@ -18,8 +18,8 @@ export function acts(statement: ts.Statement): statement is ts.ExpressionStateme
 }
 
 /**
- * Whether nobody can see which of two steps came first: both are assignments or updates of collections, and neither touches what the other changes; or both
- * write to different places of a buffer.
+ * Whether two statements commute: both are assignments or collection updates, and neither uses what the other
+ * changes; or both write to different offsets of a buffer.
  */
 export function areApart(first: ts.Expression, second: ts.Expression): boolean {
   if (puts(first) && puts(second)) return true;
@@ -50,11 +50,11 @@ function isStep(operator: ts.SyntaxKind): boolean {
   return operator === ts.SyntaxKind.PlusPlusToken || operator === ts.SyntaxKind.MinusMinusToken;
 }
 
-/** Whether an expression may do something besides making a value. */
+/** Whether an expression may have side effects. */
 function calls(node: ts.Node): boolean {
   if (ts.isFunctionLike(node)) return false;
   if (ts.isAwaitExpression(node)) return true;
-  if (ts.isCallExpression(node) && !LOOKS.test(node.expression.getText())) return true;
+  if (ts.isCallExpression(node) && !PURE_CALLS.test(node.expression.getText())) return true;
   return ts.forEachChild(node, calls) === true;
 }
 

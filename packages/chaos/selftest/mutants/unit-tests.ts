@@ -7,7 +7,9 @@ import { PACKAGES } from './sources.ts';
 /** Bundles all that a server consists of, for tests that start it as a process. */
 const SERVER = 'kv-server/bundle.mjs';
 
-/** Tests nearby are short. Where none ends for so long, it is quicker to see how long they take without the mutant than to wait. */
+/**
+ * Nearby tests are short. If none ends for so long, timing them without the mutant is quicker than waiting.
+ */
 const SUSPICIOUS_MS = 30_000;
 
 /** One file of the copy, as it is and with a mutant. */
@@ -17,7 +19,7 @@ export interface Changed {
   readonly text: string;
 }
 
-/** Runs the unit tests in a copy of the repository that lead to a changed file. */
+/** Runs, in a copy of the repository, the unit tests that import a changed file. */
 export class UnitTests {
   readonly #copy: Copy;
   readonly #signal: AbortSignal;
@@ -61,7 +63,7 @@ export class UnitTests {
     return ['related', join(this.#copy.packages, ...file.split('/'))];
   }
 
-  /** Runs tests of a package. What fails has to fail again, and to pass without the mutant. */
+  /** Runs tests of a package. A failure counts only if it repeats, and the test passes without the mutant. */
   async #huntIn(owner: string, all: TestRun['command'], changed: Changed): Promise<TestCatch | null> {
     const doubtful: string[] = [];
     for (;;) {
@@ -79,7 +81,7 @@ export class UnitTests {
     }
   }
 
-  /** Whether what failed passes without the mutant. */
+  /** Whether the failed test passes without the mutant. */
   async #passesUnmutated(caught: TestCatch, alone: TestRun['command'], changed: Changed): Promise<boolean> {
     if (caught.file !== null && this.#baseline.has(nameOf(caught))) return true;
     await this.#copy.write(changed.file, changed.sound);

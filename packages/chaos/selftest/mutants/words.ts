@@ -1,10 +1,10 @@
 import ts from 'typescript';
 
-/** What writes log lines; or checks what never fails where the code is right, so that nobody misses it. */
+/** Logging calls and assertions. Removing them is unobservable in correct code, so they are not mutated. */
 const LOGGING = /^#?(on)?(warn|warning|log|debug|info|trace|invariant)$/i;
 const DOCUMENTS = new Set(['description', 'summary', 'help']);
 
-/** Whether a place in the code only decides how something is put into words, or checks what cannot happen. */
+/** Whether a node only affects the wording of a message, or is an assertion. */
 export function onlyAffectsMessages(node: ts.Node): boolean {
   for (let inner = node; !ts.isSourceFile(inner); inner = inner.parent)
     if (isAboutMessages(inner)) return true;

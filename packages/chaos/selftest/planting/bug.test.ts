@@ -5,11 +5,11 @@ import { plant } from './bug.ts';
 describe('a planted bug', () => {
   const edit = { file: 'a.ts', find: 'x', replace: 'y' };
 
-  it('changes its place', () => {
+  it('replaces the text that it finds', () => {
     expect(plant('axb', 'bug', [edit])).toBe('ayb');
   });
 
-  it('does not get lost when its place is gone, or there are two of it', () => {
+  it('throws when its text is missing or occurs twice', () => {
     expect(() => plant('abc', 'bug', [edit])).toThrow(/exactly once, found it 0 times/);
     expect(() => plant('xx', 'bug', [edit])).toThrow(/found it 2 times/);
   });

@@ -30,7 +30,7 @@ function start(...args: string[]): TestProcess {
   return new TestProcess(process.execPath, [CLI, ...args]);
 }
 
-/** Where the nodes serve clients, by their own words. */
+/** The client addresses that the nodes report. */
 async function portsOf(run: string): Promise<number[]> {
   const ports: number[] = [];
   for (const node of ['n1', 'n2', 'n3']) {

@@ -8,7 +8,7 @@ import { PACKAGES } from './bundle-server.ts';
 import { MUTANTS } from './mutants.ts';
 
 describe('the planted bugs', () => {
-  it.each(Object.values(MUTANTS))('$id still has its place', async ({ id, edits }) => {
+  it.each(Object.values(MUTANTS))('$id still matches the source', async ({ id, edits }) => {
     for (const edit of edits) {
       const source = await readFile(join(PACKAGES, edit.file), 'utf8');
       expect(plant(source, id, [edit])).not.toBe(source);

@@ -3,7 +3,7 @@ import type { FaultRecord } from '../../src/history/event.ts';
 import type { Nemesis, NemesisContext } from '../../src/nemesis/nemesis.ts';
 import { pauseFor } from '../../src/util/pause-for.ts';
 
-/** The words in which scripts are written: faults at known moments, on nodes known by their role. */
+/** Helpers for scripted nemeses, which inject faults at known times into nodes chosen by role. */
 export class ScriptContext {
   readonly #context: NemesisContext;
   #faults = 0;
@@ -25,17 +25,17 @@ export class ScriptContext {
     await pauseFor(milliseconds, this.#context.signal);
   }
 
-  /** Waits until somebody leads who is not `except`. */
+  /** Waits for a leader other than `except`. */
   async leader(except?: string): Promise<string> {
     for (;;) {
       const leader = this.#context.leader();
       if (leader !== undefined && leader !== except) return leader;
-      if (this.#context.signal.aborted) throw new Error('nobody came to lead in time');
+      if (this.#context.signal.aborted) throw new Error('no leader was elected in time');
       await this.wait(20);
     }
   }
 
-  /** Records a fault around `hurt`, `during` and `heal`; whatever happens, it is healed. */
+  /** Records a fault around `inject`, `during` and `heal`. The fault is healed even if `during` throws. */
   async fault(
     kind: string,
     nodes: readonly string[],
@@ -87,8 +87,8 @@ export function script(names: readonly string[], ...acts: readonly ScriptStep[])
 }
 
 /**
- * The leader is cut off while its clocks all but stand still: it goes on believing in itself for seconds, while the
- * others have long elected another one.
+ * The leader is partitioned while its clocks nearly stand still, so it believes that it leads for seconds
+ * after a successor was elected.
  */
 export const isolateLeaderWithSlowClock: ScriptStep = async (stage) => {
   await stage.wait(1500);
@@ -130,7 +130,8 @@ export const isolateLeader: ScriptStep = async (stage) => {
 export const restartVoters: ScriptStep = async (stage) => {
   const leader = await stage.leader();
   await stage.wait(500);
-  // A leader of five needs the votes of two others: only among three is one of them for sure.
+  // A leader of five has the votes of two of its four followers, so any three followers include one of its
+  // voters.
   for (const follower of stage.others(leader).slice(0, 3)) {
     await stage.fault('kill', [follower], {
       inject: () => stage.environment.kill(follower),
