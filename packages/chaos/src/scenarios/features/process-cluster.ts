@@ -112,7 +112,10 @@ export class ProcessCluster {
     };
   }
 
-  /** On a busy machine a cluster would else be replaced before clients have used it, and `recover` leaves a single voter as it is. */
+  /**
+   * Waits until all nodes are voters. Otherwise a busy machine could replace a cluster before clients have
+   * used it, and `recover` leaves a single voter unchanged.
+   */
   async #untilAllVote(address: string, token: string | null): Promise<void> {
     await using client = createClient({ endpoints: address, token: token ?? undefined });
     const endsAt = performance.now() + COMMAND_MS;

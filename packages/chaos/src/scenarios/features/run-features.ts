@@ -22,7 +22,7 @@ export interface FeaturesOptions {
   /** For the data and logs of the servers, and the trace of the clients. */
   readonly directory: string;
   readonly signal: AbortSignal;
-  /** Hears what the operator does. */
+  /** Called with the trace line of each operator event. */
   readonly onEvent: (line: string) => void;
 }
 
@@ -37,22 +37,22 @@ function chooseEvents(random: SeededRandom): {
   readonly endMs: number;
 } {
   let endMs = 6_000;
-  const pass = (ms: number): number => (endMs += ms) - ms;
+  const reserve = (ms: number): number => (endMs += ms) - ms;
   const events: FeatureEvent[] = [
-    { type: 'backup', atMs: pass(2_000) },
-    { type: 'delete-locks', atMs: pass(2_000), share: 1 },
-    { type: 'revoke', atMs: pass(3_000) },
-    { type: 'grant', atMs: pass(1_000) },
+    { type: 'backup', atMs: reserve(2_000) },
+    { type: 'delete-locks', atMs: reserve(2_000), share: 1 },
+    { type: 'revoke', atMs: reserve(3_000) },
+    { type: 'grant', atMs: reserve(1_000) },
   ];
   for (const type of random.chance(0.5)
     ? (['restore', 'recover'] as const)
     : (['recover', 'restore'] as const)) {
     const node = 1 + random.below(3);
     for (const isRepeated of [false, true]) {
-      const event = { atMs: pass(10_000), forMs: 0, node };
+      const event = { atMs: reserve(10_000), forMs: 0, node };
       events.push(type === 'restore' ? { type, ...event } : { type, ...event, isRepeated });
     }
-    events.push({ type: 'delete-locks', atMs: pass(2_000), share: 1 });
+    events.push({ type: 'delete-locks', atMs: reserve(2_000), share: 1 });
   }
   return { events, endMs };
 }

@@ -31,7 +31,7 @@ class SlowStore implements Store {
   }
 }
 
-describe('the polite client', () => {
+describe('the baseline client', () => {
   let clock: VirtualClock;
   let store: SlowStore;
   let client: BaselineClient;
@@ -49,7 +49,7 @@ describe('the polite client', () => {
     await clock.advanceUntil(() => clock.monotonicNow() >= end, 60_000, 1);
   }
 
-  it('asks at its rate and notes how long the answers took', async () => {
+  it('sends at its rate and records the latencies', async () => {
     await pass(1_000);
     client.stop();
     await pass(10);
@@ -60,7 +60,7 @@ describe('the polite client', () => {
     expect(troubles).toEqual([]);
   });
 
-  it('goes on asking while nobody answers, and blames the time when it asked', async () => {
+  it('keeps sending while no response comes, and counts a latency in the interval of its request', async () => {
     await pass(100);
     const before = client.takeInterval();
     store.delayMs = 500;
@@ -74,7 +74,7 @@ describe('the polite client', () => {
     expect(waits.count).toBeGreaterThanOrEqual(9);
   });
 
-  it('tells requests that fail', async () => {
+  it('reports requests that fail', async () => {
     store.isBroken = true;
     await pass(50);
     client.stop();
@@ -84,7 +84,7 @@ describe('the polite client', () => {
     expect(troubles[0]).toBe('out of order');
   });
 
-  it('finds what it was told and is not there, or is something else', async () => {
+  it('finds acknowledged keys that are missing or have another value', async () => {
     await pass(500);
     client.stop();
     await pass(10);

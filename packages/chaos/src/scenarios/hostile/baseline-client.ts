@@ -4,16 +4,16 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 
 import { messageOf } from '../../errors.ts';
 
-/** What the polite client needs of a store; a client of `@seaworthy/client` has it. */
+/** The store methods that the baseline client uses; a client of `@seaworthy/client` has them. */
 export interface Store {
   put(key: string, value: string): Promise<unknown>;
   get(key: string): Promise<{ readonly text: string } | null>;
 }
 
-/** How the polite client fared for a while. */
+/** The baseline client's latencies and errors during one interval. */
 export interface Interval {
   readonly waits: Histogram;
-  /** Requests that failed for good, or were answered wrongly. */
+  /** Requests that failed after all retries, or returned a wrong result. */
   readonly troubles: string[];
 }
 
@@ -21,8 +21,9 @@ const VALUE = 'x'.repeat(100);
 const READ_BACK_AT_ONCE = 200;
 
 /**
- * Writes and reads at a modest, steady rate, whether or not the answers come, and notes how long each of them took. Each key is
- * written once, so that there is only one right answer to a read.
+ * The well-behaved client: an open-loop load that writes and reads at a low, steady rate without waiting for
+ * responses, which avoids coordinated omission, and records each latency. Each key is written once, so a read
+ * has only one right result.
  */
 export class BaselineClient {
   readonly #store: Store;
@@ -30,7 +31,7 @@ export class BaselineClient {
   readonly #random: SeededRandom;
   readonly #everyMs: number;
   readonly #open = new Set<Promise<void>>();
-  /** Keys whose puts were answered. */
+  /** Keys whose puts were acknowledged. */
   readonly #written: string[] = [];
   #interval: Interval = newInterval();
   #sent = 0;
@@ -43,7 +44,7 @@ export class BaselineClient {
     this.#everyMs = 1000 / requestsPerSecond;
   }
 
-  /** How many puts were answered. */
+  /** The number of acknowledged puts. */
   get written(): number {
     return this.#written.length;
   }
@@ -51,7 +52,7 @@ export class BaselineClient {
   start(): void {
     let dueAt = this.#clock.monotonicNow();
     const next = (): void => {
-      // After a pause of this very process, the load does not come all at once.
+      // After a pause of this process, missed requests are not sent in a burst.
       dueAt = Math.max(dueAt + this.#everyMs, this.#clock.monotonicNow() - this.#everyMs);
       this.#cancel = this.#clock.schedule(Math.max(0, dueAt - this.#clock.monotonicNow()), next);
       this.#send();
@@ -63,7 +64,7 @@ export class BaselineClient {
     this.#cancel();
   }
 
-  /** Begins another stretch, waits for the last answers of the one before, and tells how that went. */
+  /** Starts a new interval, and returns the previous one once its requests have ended. */
   async takeInterval(): Promise<Interval> {
     const interval = this.#interval;
     this.#interval = newInterval();
@@ -71,12 +72,12 @@ export class BaselineClient {
     return interval;
   }
 
-  /** Reads everything that was written; answers with what is not as it must be. */
+  /** Reads back every written key, and returns the errors. */
   async readBack(): Promise<string[]> {
     const { troubles } = (this.#interval = newInterval());
     for (let at = 0; at < this.#written.length; at += READ_BACK_AT_ONCE) {
       const keys = this.#written.slice(at, at + READ_BACK_AT_ONCE);
-      await Promise.all(keys.map((key) => this.#note(() => this.#read(key))));
+      await Promise.all(keys.map((key) => this.#measure(() => this.#read(key))));
     }
     return troubles;
   }
@@ -85,12 +86,12 @@ export class BaselineClient {
     const isPut = this.#sent % 2 === 0 || this.#written.length === 0;
     const key = isPut ? `polite/${this.#sent}` : this.#random.pick(this.#written);
     this.#sent++;
-    const asked = this.#note(() => (isPut ? this.#write(key) : this.#read(key)));
-    this.#open.add(asked);
-    void asked.then(() => this.#open.delete(asked));
+    const request = this.#measure(() => (isPut ? this.#write(key) : this.#read(key)));
+    this.#open.add(request);
+    void request.then(() => this.#open.delete(request));
   }
 
-  async #note(act: () => Promise<void>): Promise<void> {
+  async #measure(act: () => Promise<void>): Promise<void> {
     const { waits, troubles } = this.#interval;
     const since = this.#clock.monotonicNow();
     await act().catch((error: unknown) => troubles.push(messageOf(error)));

@@ -4,22 +4,22 @@ import { pauseFor } from '../../util/pause-for.ts';
 import type { Server } from './servers.ts';
 
 const EVERY_MS = 500;
-/** As orchestrators do unless told otherwise. */
+/** The default probe timeout of Kubernetes. */
 const TIMEOUT_MS = 1_000;
-/** After so many failures in a row, an orchestrator starts a server again. */
+/** After so many consecutive failures, an orchestrator restarts a server. */
 export const FATAL_FAILURES = 3;
 
-/** How servers answered those who look after them. */
+/** The results of liveness probes. */
 export interface Health {
   readonly asked: number;
   readonly failed: number;
-  /** How often in a row, at most. */
+  /** The longest run of consecutive failures. */
   readonly inARow: number;
   /** What the last failure was; null if there was none. */
   readonly why: string | null;
 }
 
-/** Asks a server whether it lives as an orchestrator does: again and again, each time over another connection. */
+/** Probes a server's liveness as an orchestrator does: periodically, each time over a new connection. */
 export class HealthProbe {
   readonly #server: Server;
   #probes = 0;
@@ -32,7 +32,7 @@ export class HealthProbe {
     this.#server = server;
   }
 
-  /** What was found out since it was taken last. */
+  /** Returns the results since the previous call. */
   take(): Health {
     const health = { asked: this.#probes, failed: this.#failed, inARow: this.#mostInARow, why: this.#why };
     this.#probes = this.#failed = 0;
@@ -45,31 +45,31 @@ export class HealthProbe {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const failure = await this.#probe();
-      const incarnations = failure === null;
-      if (!incarnations) this.#why = `${this.#server.id}: ${failure}`;
+      const isLive = failure === null;
+      if (!isLive) this.#why = `${this.#server.id}: ${failure}`;
       this.#probes++;
-      this.#failed += Number(!incarnations);
-      this.#inARow = incarnations ? 0 : this.#inARow + 1;
+      this.#failed += Number(!isLive);
+      this.#inARow = isLive ? 0 : this.#inARow + 1;
       this.#mostInARow = Math.max(this.#mostInARow, this.#inARow);
       await pauseFor(EVERY_MS, signal);
     }
   }
 
-  /** Null if it lives, or else what is wrong. */
+  /** Null if the server is live; otherwise the failure. */
   #probe(): Promise<string | null> {
     return new Promise((resolve) => {
       const signal = AbortSignal.timeout(TIMEOUT_MS);
-      const asked = get(`http://${this.#server.health}/livez`, { agent: false, signal }, (response) => {
+      const request = get(`http://${this.#server.health}/livez`, { agent: false, signal }, (response) => {
         response.resume();
         const { statusCode } = response;
         response.on('close', () => resolve(statusCode === 200 ? null : `status ${statusCode}`));
       });
-      asked.on('error', (error) => resolve(signal.aborted ? 'no answer' : error.message));
+      request.on('error', (error) => resolve(signal.aborted ? 'no answer' : error.message));
     });
   }
 }
 
-/** Of several servers, or several times. */
+/** Merges the results of several servers or intervals. */
 export function mergeHealth(parts: readonly Health[]): Health {
   return {
     asked: parts.reduce((sum, { asked }) => sum + asked, 0),

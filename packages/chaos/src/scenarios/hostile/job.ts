@@ -2,7 +2,7 @@ import type { ServerPorts } from './kind.ts';
 import type { KindName } from './kinds/index.ts';
 import type { TallyCounts } from './tally.ts';
 
-/** What a process of careless clients is told to do. */
+/** The job of a worker process that runs misbehaving clients. */
 export interface HostileJob {
   readonly kind: KindName;
   readonly leader: ServerPorts;
@@ -11,11 +11,11 @@ export interface HostileJob {
   readonly forMs: number;
 }
 
-/** What came of it. */
+/** The worker's result. */
 export type HostileAnswer =
   | (TallyCounts & {
       /** The processor time that the clients took. */
       readonly cpuMs: number;
     })
-  /** The clients themselves failed, which is a mistake in them. */
+  /** The clients threw, which is a bug in them and not in the server. */
   | { readonly error: string };

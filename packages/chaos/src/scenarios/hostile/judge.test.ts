@@ -60,7 +60,7 @@ const heard = (what: string, longestMs: number): StepResult => ({
 });
 
 describe('the verdict', () => {
-  it('has nothing to say where the servers stood', () => {
+  it('finds no fault where the servers held up', () => {
     expect(judgeHostile(good)).toEqual([]);
   });
 
@@ -74,7 +74,7 @@ describe('the verdict', () => {
     ['a slow kind', { steps: [{ ...step, polite: waits(501) }] }, /large-puts: .* 501.0 ms, more than 500.0/],
     ['all of them slow', { beside: waits(251) }, /all kinds: .* 251.0 ms/],
     [
-      'a polite request that failed',
+      'a failed request of the baseline client',
       { steps: [{ ...step, troubles: ['gone'] }] },
       /1 requests of the well-behaved client failed: gone/,
     ],
@@ -118,7 +118,7 @@ describe('the verdict', () => {
     expect(reasons[0]).toMatch(reason);
   });
 
-  it('does not take few requests too seriously, nor a short run', () => {
+  it('is lenient with few requests, and with a short run', () => {
     expect(judgeHostile({ ...good, steps: [{ ...step, polite: waits(900, 100) }] })).toEqual([]);
     const together = { ...step, kinds: [...step.kinds, ...step.kinds] };
     const slow = { ...together, polite: waits(900, 300) };
@@ -128,7 +128,7 @@ describe('the verdict', () => {
     ]);
   });
 
-  it('does not judge times where others kept the computer busy', () => {
+  it('does not judge latencies where other programs kept the computer busy', () => {
     expect(judgeHostile({ ...good, beside: waits(500, 1_000, 0.5) })).toEqual([]);
     expect(judgeHostile({ ...good, alone: waits(1, 1_000, 0.5), beside: waits(500) })).toEqual([]);
   });
@@ -143,7 +143,7 @@ describe('what is printed', () => {
       `                              + ${kind}`,
       '                                2 of 20 health checks failed (n1: no answer)',
     ]);
-    expect(formatBaseline(good.alone)).toMatch(/^ {4}1\.0 ms {5}20 ms {5}40 ms {2}nobody else$/m);
+    expect(formatBaseline(good.alone)).toMatch(/^ {4}1\.0 ms {5}20 ms {5}40 ms {2}no other clients$/m);
   });
 
   it('ends with the verdict', () => {

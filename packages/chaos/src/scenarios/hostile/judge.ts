@@ -5,25 +5,30 @@ import { FATAL_FAILURES } from './health-probe.ts';
 
 const MIB = 1_048_576;
 
-/** What the polite client's 99th percentile may be, over all kinds together. */
+/** The limit for the baseline client's p99 latency, over all kinds together. */
 const MOST_MS = 250;
-/** Beside a single kind, and where there is no time for one after the other, it may wait longer by this factor. */
+/** The limit is higher by this factor for a single step, and in a short run. */
 const TOLERANCE = 2;
 /** With fewer requests, the 99th percentile is that of a handful. */
 const ENOUGH_REQUESTS = 500;
-/** Where others take more of the processors, nobody knows whom the polite client waited for. */
+/** If other programs use a larger share of the CPU, latencies cannot be attributed to the servers. */
 const MOST_OF_OTHERS = 0.25;
-/** What a server may hold more than before: what it stores, the log in memory, and what V8 and the allocator keep for the next time. */
+/**
+ * The allowed growth of resident memory: stored data, the log in memory, and what V8 and the allocator
+ * retain.
+ */
 const MORE_BYTES = 384 * MIB;
-/** What of that may be in use beside the store: the log in memory, sessions, and garbage that is not worth collecting. */
+/**
+ * The allowed growth of used memory outside the store: the log in memory, sessions, and uncollected garbage.
+ */
 const MORE_WORKING_BYTES = 80 * MIB;
 const MORE_DESCRIPTORS = 16;
-/** What a server may ever take. */
+/** The limit for a server's peak resident memory. */
 const PEAK_BYTES = 768 * MIB;
-/** A server must not say these, whatever it is asked. */
+/** Responses that no request may cause. */
 const FORBIDDEN_RESPONSES = ['internal', '500'];
 
-/** Why the servers did not stand; nothing if they did. */
+/** The reasons why the run failed; empty if it passed. */
 export function judgeHostile(results: HostileResults): string[] {
   const { alone, steps, servers, written, lost, equal, interrupted } = results;
   return [
@@ -39,14 +44,14 @@ export function judgeHostile(results: HostileResults): string[] {
   ];
 }
 
-/** Whether the computer was there for this run, so that times mean something. */
+/** Whether other programs left this run enough CPU for latencies to be meaningful. */
 export function isTimely({ others }: LatencyStats): boolean {
   return others <= MOST_OF_OTHERS;
 }
 
 /**
- * In a short run, servers meet several kinds at a time, all of them for the first time, and a single pause of the disk is more than
- * 1 % of the time. So what counts there is that it happens once at most.
+ * In a short run, cold servers meet several kinds at once, and a single disk stall is more than 1 % of the
+ * time. So the worst step is forgiven there, and the second worst is judged.
  */
 function judgeAll({ steps, beside, alone }: HostileResults): string[] {
   const isShort = steps.length > 0 && steps.every(({ kinds }) => kinds.length > 1);

@@ -8,21 +8,21 @@ export interface ServerPorts {
   readonly peers: number;
 }
 
-/** What the clients of one kind have to do with. */
+/** The environment of the clients of one kind. */
 export interface KindContext {
   readonly leader: ServerPorts;
   readonly followers: readonly ServerPorts[];
   readonly random: SeededRandom;
   readonly tally: Tally;
-  /** Aborted when nothing more is to begin. What was asked by then may still be answered. */
+  /** Aborted when the step ends: clients start nothing new, but may wait for pending responses. */
   readonly signal: AbortSignal;
 }
 
-/** One kind of careless or greedy clients. */
+/** One kind of misbehaving client. */
 export interface Kind {
-  /** What its clients are like, for people. */
+  /** What the clients do; for display. */
   readonly does: string;
-  /** Behaves like this until the scene is over. */
+  /** Runs the clients until the context's signal aborts. */
   readonly run: (context: KindContext) => Promise<void>;
 }
 
@@ -30,7 +30,7 @@ export function allServers({ leader, followers }: KindContext): readonly ServerP
   return [leader, ...followers];
 }
 
-/** So many clients at a time, each of which does the same again and again until the scene is over. */
+/** Runs `size` concurrent clients, each of which repeats `act` until the step ends. */
 export async function runClients(
   { signal }: KindContext,
   size: number,

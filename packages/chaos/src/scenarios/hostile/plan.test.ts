@@ -29,7 +29,7 @@ describe('the division of the time', () => {
     expect(planHostile(40_000, 7)).not.toEqual(planHostile(40_000, 8));
   });
 
-  it('takes only the kinds that were asked for', () => {
+  it('takes only the requested kinds', () => {
     expect(planHostile(MINUTE_MS, 1, ['sessions']).steps).toEqual([['sessions']]);
   });
 });

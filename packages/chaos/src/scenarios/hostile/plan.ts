@@ -2,7 +2,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 
 import { KIND_NAMES, type KindName } from './kinds/index.ts';
 
-/** About what it takes to start the servers, and to look at them in the end. */
+/** Estimates of the time to start the servers, and to check them at the end. */
 const STARTING_MS = 4_000;
 const ENDING_MS = 4_000;
 const LEAST_STEP_MS = 3_200;
@@ -11,9 +11,9 @@ const MIXED_STEPS = 3;
 const MIXED_KINDS = 4;
 
 export interface HostilePlan {
-  /** How long the polite client has the servers to itself. */
+  /** How long the baseline client runs alone. */
   readonly aloneMs: number;
-  /** When the last of them is to be over, since the start. */
+  /** When the last step is to end, counted from the start. */
   readonly stepsEndMs: number;
   /** Which kinds come at the same time. */
   readonly steps: readonly (readonly KindName[])[];
@@ -48,7 +48,7 @@ function inGroups<Item>(items: readonly Item[], size: number): Item[][] {
 
 function shuffled<Item>(items: readonly Item[], random: SeededRandom): Item[] {
   return items
-    .map((item) => ({ item, place: random.uint32() }))
-    .sort((a, b) => a.place - b.place)
+    .map((item) => ({ item, rank: random.uint32() }))
+    .sort((a, b) => a.rank - b.rank)
     .map(({ item }) => item);
 }

@@ -5,16 +5,16 @@ import { cpus } from 'node:os';
 const MS_PER_TICK = 10;
 const USER_TIME = 11;
 
-/** The processors of this computer at a moment. */
+/** A sample of this computer's CPU time. */
 export interface ProcessorTimes {
   readonly atMs: number;
-  /** What all processes together have used so far. */
+  /** The CPU time of all processes so far. */
   readonly allMs: number;
-  /** What those of this run have used so far. */
+  /** The CPU time of this run's processes so far. */
   readonly ownMs: number;
 }
 
-/** `ownMs`: what processes of this run have used that are over, or that tell it themselves. */
+/** `ownMs`: the CPU time of this run's processes that have exited or report it themselves. */
 export async function readProcessors(pids: readonly number[], ownMs: number): Promise<ProcessorTimes> {
   const used = await Promise.all(pids.map(usedBy));
   const { user, system } = process.cpuUsage();
@@ -25,7 +25,7 @@ export async function readProcessors(pids: readonly number[], ownMs: number): Pr
   };
 }
 
-/** Which part of the processors' time others took; the rest was for this run to have. */
+/** The share of all CPU time that other programs used between two samples. */
 export function shareOfOthers(
   begin: ProcessorTimes,
   end: ProcessorTimes,
@@ -35,7 +35,7 @@ export function shareOfOthers(
   return Math.min(1, Math.max(0, others / ((end.atMs - begin.atMs) * processors)));
 }
 
-/** 0 where the system does not tell. */
+/** The CPU time of a process in milliseconds; 0 without `/proc`. */
 async function usedBy(pid: number): Promise<number> {
   const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
   // The name of the program, in brackets, may have spaces.

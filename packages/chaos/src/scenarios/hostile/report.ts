@@ -9,15 +9,15 @@ const HEADER = ['median', 'p99', 'longest'].map((name) => name.padStart(COLUMN))
 
 const INDENT = ' '.repeat(HEADER.length);
 
-/** How the polite client fared alone, above a table of the kinds. */
+/** The header of the table, and the row of the baseline client alone. */
 export function formatBaseline(alone: LatencyStats): string {
   return [
     `${HEADER}  latency of the well-behaved client next to:`,
-    `${columns(alone)}  nobody else${othersOf(alone)}`,
+    `${columns(alone)}  no other clients${othersOf(alone)}`,
   ].join('\n');
 }
 
-/** A line for each kind: how the polite client fared meanwhile, what the clients did, and what they heard. */
+/** A row for each kind: the baseline client's latencies, the kind's requests, and their responses. */
 export function formatStep({ kinds, polite, health }: StepResult): string {
   const { asked, failed, why } = health;
   const [first = '', ...more] = kinds.map(({ name, answer }) => `${name}: ${formatAnswer(answer)}`);
@@ -36,7 +36,7 @@ function othersOf(stats: LatencyStats): string {
   return isTimely(stats) ? '' : `; other programs used ${Math.round(100 * stats.others)} % of the CPU time`;
 }
 
-/** The end of a run. `reasons`: why it failed. */
+/** The final summary. `reasons`: why the run failed. */
 export function formatSummary(results: HostileResults, reasons: readonly string[]): string {
   const { alone, beside, servers, written, lost } = results;
   return [

@@ -3,7 +3,7 @@ import type { HostileAnswer } from './job.ts';
 import type { KindName } from './kinds/index.ts';
 import type { ResourceUsage, LogFindings, CurrentLeader } from './server-probes.ts';
 
-/** How long the polite client waited for its answers, in milliseconds. */
+/** The baseline client's latencies, in milliseconds. */
 export interface Latencies {
   readonly requests: number;
   readonly medianMs: number;
@@ -11,31 +11,31 @@ export interface Latencies {
   readonly longestMs: number;
 }
 
-/** How the polite client fared for a while. */
+/** The baseline client's latencies during an interval, with the outside CPU load. */
 export interface LatencyStats {
   readonly waits: Latencies;
-  /** Which part of the processors' time went to processes that have nothing to do with this run. */
+  /** The share of CPU time that programs outside this run used. */
   readonly others: number;
 }
 
-/** What happened while some kinds were there. */
+/** The result of one step. `polite` holds the baseline client's latencies. */
 export interface StepResult {
   readonly kinds: readonly { readonly name: KindName; readonly answer: HostileAnswer }[];
   readonly polite: LatencyStats;
-  /** Requests of the polite client that failed for good. */
+  /** Requests of the baseline client that failed after all retries. */
   readonly troubles: readonly string[];
-  /** How often a server did not say within a second that it lives. */
+  /** The liveness probes during the step. */
   readonly health: Health;
-  /** Who led when it was over; null if nobody could tell. */
+  /** The leader and its term after the step; null if no server knew a leader. */
   readonly reign: CurrentLeader | null;
 }
 
 export interface ServerResult {
   readonly id: string;
-  /** With which code it ended; null if it did not. */
+  /** How the process exited; null if it still runs. */
   readonly ended: string | null;
   readonly ready: boolean;
-  /** While the polite client was alone, and after a rest in the end; null where the system does not tell. */
+  /** With the baseline client alone, and after the final cool-down; null without `/proc`. */
   readonly before: ResourceUsage | null;
   readonly after: ResourceUsage | null;
   readonly log: LogFindings;
@@ -47,13 +47,13 @@ export interface HostileResults {
   readonly alone: LatencyStats;
   readonly reign: CurrentLeader;
   readonly steps: readonly StepResult[];
-  /** The polite client, over all steps. */
+  /** The baseline client's latencies over all steps. */
   readonly beside: LatencyStats;
   readonly servers: readonly ServerResult[];
   readonly written: number;
-  /** What of that is not there in the end. */
+  /** The errors from reading back the written keys at the end. */
   readonly lost: readonly string[];
-  /** Whether all servers have applied the same and hold the same. */
+  /** Whether all servers have the same applied index and state hash. */
   readonly equal: boolean;
   readonly interrupted: boolean;
 }

@@ -24,7 +24,7 @@ describe('a run', () => {
     await rm(directory, { recursive: true });
   });
 
-  it('measures the polite client alone and beside others, and finds everything in the end', async () => {
+  it('measures the baseline client alone and beside others, and loses no key', async () => {
     const results = await runHostile(options);
     expect(results.alone.waits.requests).toBeGreaterThan(0);
     expect(results.steps.map(({ kinds }) => kinds.map(({ name }) => name))).toEqual(PLAN.steps);
@@ -39,7 +39,7 @@ describe('a run', () => {
     expect(await readdir(directory)).toEqual(['n1.log', 'n2.log', 'n3.log']);
   });
 
-  it('ends when it is told to', async () => {
+  it('ends when it is aborted', async () => {
     const plan: HostilePlan = { aloneMs: 0, stepsEndMs: 3_600_000, steps: [['sessions']] };
     const running = runHostile({ ...options, plan, onBaseline: () => end.abort() });
     expect(await running).toMatchObject({ interrupted: true });

@@ -26,13 +26,13 @@ import { ServerGroup, type Server } from './servers.ts';
 import { spawnClients } from './spawn-clients.ts';
 
 const BASELINE_RATE = 100;
-/** So long do servers have ordinary work first: later they shall not be slow because their code has not been compiled yet. */
+/** Servers first get ordinary load for so long, so that JIT warm-up does not distort the measurements. */
 const WARM_UP_MS = 2_000;
 const SETTLING_MS = 500;
 const LEADER_MS = 30_000;
 const POLL_MS = 100;
 const RESPONSE_TIMEOUT_MS = 5_000;
-/** Memory is given back once it has been quiet for a while. */
+/** Servers release memory only after being idle for a while. */
 const COOL_DOWN_MS = 7_000;
 const LEAST_STEP_MS = 2_000;
 
@@ -46,7 +46,10 @@ export interface HostileOptions {
   readonly onStep: (step: StepResult) => void;
 }
 
-/** Starts servers, lets careless clients loose on them one kind after the other, and measures. All processes end with it. */
+/**
+ * Overload test: starts servers, runs misbehaving clients against them one kind after the other, and measures
+ * a well-behaved client meanwhile. No process outlives the call.
+ */
 export async function runHostile(options: HostileOptions): Promise<HostileResults> {
   const group = await ServerGroup.start(options.directory);
   try {
@@ -62,7 +65,7 @@ class HostileRun {
   readonly #random: SeededRandom;
   readonly #underLoad = new Histogram();
   readonly #probes: readonly HealthProbe[];
-  /** What the crowds took that are over. */
+  /** The CPU time of the client processes that have finished. */
   #clientsCpuMs = 0;
   readonly #startedAt = performance.now();
 
@@ -101,9 +104,9 @@ class HostileRun {
       for (const kinds of plan.steps) {
         const since = performance.now();
         const restMs = this.#startedAt + plan.stepsEndMs - since;
-        // Where the computer is slow, processes take long to start and to end, and have less time in between.
+        // On a slow computer, starting and ending the client processes takes part of each step's time.
         const forMs = Math.max(LEAST_STEP_MS, restMs / (plan.steps.length - steps.length) - aroundMs);
-        const step = await this.#take(kinds, forMs, baseline);
+        const step = await this.#runStep(kinds, forMs, baseline);
         if (signal.aborted) break;
         steps.push(step);
         aroundMs = performance.now() - since - forMs;
@@ -149,7 +152,7 @@ class HostileRun {
     await spawnClients({ kind: 'hot-key', leader, followers, seed, forMs: WARM_UP_MS }, signal);
   }
 
-  async #take(kinds: readonly KindName[], forMs: number, baseline: BaselineClient): Promise<StepResult> {
+  async #runStep(kinds: readonly KindName[], forMs: number, baseline: BaselineClient): Promise<StepResult> {
     const { signal } = this.#options;
     const [first, ...followers] = await this.#leaderFirst();
     const begin = await this.#processors();
@@ -177,10 +180,10 @@ class HostileRun {
     return [first, ...followers];
   }
 
-  /** What those say that answer: the latest term. */
+  /** The leader of the highest term that a responding server reports. */
   async #leaderTerm(): Promise<CurrentLeader | null> {
-    const told = await Promise.all(this.#servers.map((server) => leaderSeenBy(server).catch(() => null)));
-    const known = told.filter((leaderTerm) => leaderTerm !== null).sort((a, b) => b.term - a.term);
+    const reported = await Promise.all(this.#servers.map((server) => leaderSeenBy(server).catch(() => null)));
+    const known = reported.filter((leaderTerm) => leaderTerm !== null).sort((a, b) => b.term - a.term);
     return known[0] === undefined ? null : { ...known[0], leader: nameOfMember(known[0].leader) };
   }
 

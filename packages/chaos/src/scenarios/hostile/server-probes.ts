@@ -5,17 +5,17 @@ import type { Server } from './servers.ts';
 
 const RESPONSE_TIMEOUT_MS = 5_000;
 
-/** What a server's process takes of its computer. */
+/** The resource usage of a server process. */
 export interface ResourceUsage {
   readonly residentBytes: number;
-  /** The most that it ever took. */
+  /** The peak resident memory. */
   readonly peakBytes: number;
-  /** Of its objects and buffers, without keys and values. The allocator keeps more for the next time. */
+  /** The memory used by objects and buffers, without keys and values. The allocator retains more. */
   readonly workingBytes: number;
   readonly descriptors: number;
 }
 
-/** Null where the system does not tell, as it has no `/proc`. */
+/** Null on a system without `/proc`. */
 export async function resourceUsageOf({ process: { pid }, health }: Server): Promise<ResourceUsage | null> {
   try {
     const status = await readFile(`/proc/${pid}/status`, 'utf8');
@@ -35,7 +35,7 @@ export async function resourceUsageOf({ process: { pid }, health }: Server): Pro
   }
 }
 
-/** Who leads, as a server sees it. */
+/** The leader as one server sees it. */
 export interface CurrentLeader {
   readonly term: number;
   readonly leader: string;
@@ -54,7 +54,7 @@ export async function isReady({ clientUrl }: Server): Promise<boolean> {
   return response.status === 200;
 }
 
-/** What of a server's log is an error, and how often it warned of what. */
+/** The error lines of a server's log, and the number of warnings by code. */
 export interface LogFindings {
   readonly errors: readonly string[];
   readonly warnings: Readonly<Record<string, number>>;
@@ -65,7 +65,7 @@ export async function readLog({ logFile }: Pick<Server, 'logFile'>): Promise<Log
   const warnings: Record<string, number> = {};
   for (const line of (await readFile(logFile, 'utf8')).split('\n')) {
     if (/"level":"(error|fatal)"/.test(line)) errors.push(line);
-    // What Node itself prints before it dies, among others.
+    // Lines that are not JSON, such as Node's own output before a crash.
     else if (line !== '' && !line.startsWith('{')) errors.push(line);
     else if (line.includes('"level":"warn"')) {
       const what = /"code":"(\w+)"/.exec(line)?.[1] ?? 'other';

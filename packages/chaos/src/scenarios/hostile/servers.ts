@@ -10,7 +10,7 @@ import type { ServerPorts } from './kind.ts';
 const IDS = ['n1', 'n2', 'n3'] as const;
 const MIB = 1_048_576;
 
-/** What each server may have, which is little. */
+/** Deliberately tight resource limits for each server. */
 export const LIMITS = { descriptors: 512, heapMib: 192 } as const;
 
 const FLAGS = [
@@ -76,7 +76,7 @@ export class ServerGroup {
   }
 }
 
-/** Node raises the limit of descriptors as far as it may, so both limits are set. */
+/** Node raises its soft limit of descriptors to the hard one, so both limits are set. */
 function limited({ argv, env }: NodeCommand): NodeCommand {
   return {
     argv: ['/bin/sh', '-c', 'ulimit -n "$0" && exec "$@"', String(LIMITS.descriptors), ...argv],

@@ -7,15 +7,15 @@ import type { HostileAnswer, HostileJob } from './job.ts';
 const WORKER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url),
 );
-/** Beyond its time, a crowd may wait for its last answers; each waits for ten seconds at most. */
+/** After their time, the clients may wait for pending responses, each for at most ten seconds. */
 const LAST_ANSWERS_MS = 20_000;
 
 /**
- * Lets the clients of one kind loose, in a process of their own. All of its connections end with it, as they do when a program
- * crashes. Whatever goes wrong is an answer too.
+ * Runs the clients of one kind in a separate process. All connections end with that process, as when a
+ * program crashes. Failures are returned, not thrown.
  */
 export async function spawnClients(job: HostileJob, signal: AbortSignal): Promise<HostileAnswer> {
-  // A signal that was given before is not heard any more.
+  // An already aborted signal fires no event.
   if (signal.aborted) return { error: 'it was interrupted' };
   const worker = new WorkerProcess<HostileJob, HostileAnswer>(WORKER, undefined, true);
   const end = (): void => worker.end('was no longer needed');

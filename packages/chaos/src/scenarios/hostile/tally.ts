@@ -1,16 +1,16 @@
-/** How often something was heard, and how long whoever heard it had waited at most. */
+/** How often a response occurred, and its longest latency. */
 export interface ResponseCount {
   readonly count: number;
   readonly longestMs: number;
 }
 
-/** What careless clients did and what they heard, by its name. */
+/** The counts of the clients' actions (`did`) and of their responses (`heard`), by label. */
 export interface TallyCounts {
   readonly did: Readonly<Record<string, number>>;
   readonly heard: Readonly<Record<string, ResponseCount>>;
 }
 
-/** Counts what the clients of one kind do and hear. */
+/** Counts the actions and responses of the clients of one kind. */
 export class Tally {
   readonly #actions = new Map<string, number>();
   readonly #responses = new Map<string, ResponseCount>();
@@ -19,7 +19,7 @@ export class Tally {
     this.#actions.set(what, (this.#actions.get(what) ?? 0) + times);
   }
 
-  /** `waitedMs`: since it was asked for. */
+  /** `waitedMs`: the time since the request was sent. */
   received(what: string, waitedMs: number): void {
     const { count, longestMs } = this.#responses.get(what) ?? { count: 0, longestMs: 0 };
     this.#responses.set(what, { count: count + 1, longestMs: Math.max(longestMs, waitedMs) });

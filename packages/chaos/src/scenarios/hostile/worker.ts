@@ -27,14 +27,14 @@ serveParent(async ({ kind, leader, followers, seed, forMs }: HostileJob): Promis
   }
 });
 
-/** These clients would have computers of their own: here, the servers and the polite client come first. */
+/** Real clients would run on other computers, so the servers and the baseline client get the CPU first. */
 function yieldToOthers(): void {
   const { PRIORITY_BELOW_NORMAL } = constants.priority;
   setPriority(PRIORITY_BELOW_NORMAL);
   try {
-    // Linux may share the processors among sessions; then the priority of this one counts.
+    // With autogroup scheduling, Linux shares the CPU among sessions; then the session's priority counts.
     writeFileSync('/proc/self/autogroup', String(PRIORITY_BELOW_NORMAL));
   } catch {
-    // It does not, or this is another system.
+    // No autogroups, or not Linux.
   }
 }

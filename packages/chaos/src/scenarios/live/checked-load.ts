@@ -10,24 +10,24 @@ import { StaleReadClient } from '../../systems/seaworthy/stale-read-client.ts';
 import { makeWorkload } from '../../workload/make-workload.ts';
 import type { Workload } from '../../workload/workload.ts';
 
-/** Answers that no single store could have given. */
+/** A key whose history is not linearizable. */
 export interface KeyViolation {
   readonly key: string;
   readonly why: string;
-  /** So many operations cannot all be right; 0: nobody knows which. */
+  /** The number of conflicting operations; 0 if the checker could not name them. */
   readonly operations: number;
 }
 
 export interface LiveVerdict {
-  /** When it began anew, in milliseconds since 1970; null: it began with the cluster. */
+  /** When the verdict was last reset, in milliseconds since 1970; null if never. */
   readonly since: number | null;
-  /** Since then. */
+  /** The operations since that reset. */
   readonly operations: number;
-  /** Keys whose answers no single store could have given, and why. */
+  /** The keys whose histories are not linearizable. */
   readonly invalid: readonly KeyViolation[];
-  /** Operations that have no verdict yet, as others are still open. */
+  /** Operations that cannot be checked until concurrent ones complete. */
   readonly open: number;
-  /** Of the last seconds. */
+  /** Successful operations per second, over the last few seconds. */
   readonly perSecond: number;
   readonly p99Ms: number | null;
 }
@@ -36,19 +36,19 @@ const WINDOW_MS = 5_000;
 const PROCESSES = 12;
 const TIMEOUT_MS = 2_000;
 
-/** Clients that use the cluster all the time, and a checker that follows what they are told. */
+/** A continuous client load, with a streaming linearizability checker that follows its history. */
 export class CheckedLoad {
   readonly #recorder = new Recorder(null, undefined, null, false);
   readonly #run: WorkloadRunner;
   readonly #seed: number;
   #checker: StreamChecker = createChecker(kv);
   #workload: Workload;
-  /** How often the verdict began, and when it did so last; null: with the cluster. */
+  /** How often the verdict was reset, and when last; null if never. */
   #resets = 0;
   #since: number | null = null;
-  /** What each process does: since when, and who judges it. */
+  /** For each process, when its current operation began and which checker it belongs to. */
   readonly #begun = new Map<number, { readonly at: number; readonly checker: StreamChecker }>();
-  /** Whether clients are content with what one node has, which may be old. */
+  /** Whether clients use serializable reads, which may be stale. */
   readsCopies = false;
   /** When operations succeeded, and how long they took. */
   #done: { readonly at: number; readonly ms: number }[] = [];
@@ -82,7 +82,7 @@ export class CheckedLoad {
     await this.#run.close();
   }
 
-  /** Judges what is asked from now on, and nothing of what was before: other keys are used, which nobody has written to. */
+  /** Starts a new history with a new checker, on keys that were never written. */
   resetVerdict(): void {
     this.#resets++;
     this.#since = Date.now();
@@ -106,7 +106,7 @@ export class CheckedLoad {
       open: waiting.reduce((sum, { held }) => sum + held, 0),
       invalid: invalid.map(({ key, explanation }) => ({
         key: String(key),
-        why: explanation?.sentence ?? 'no order of the operations explains what they were answered',
+        why: explanation?.sentence ?? 'no order of the operations explains their results',
         operations: explanation?.operations.length ?? 0,
       })),
       perSecond: Math.round((1_000 * times.length) / WINDOW_MS),
@@ -121,7 +121,7 @@ export class CheckedLoad {
     const begun = this.#begun.get(event.process);
     if (begun === undefined) return;
     if (event.type === 'ok') this.#done.push({ at: now, ms: now - begun.at });
-    // Nobody waits any longer for a verdict on what began before.
+    // Operations that began before a reset are not checked.
     if (begun.checker === this.#checker) this.#checker.add(event);
   }
 }

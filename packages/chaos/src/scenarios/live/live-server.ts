@@ -15,7 +15,7 @@ export interface LiveServerOptions {
   readonly feed: LiveFeed;
   readonly nemesis: ManualNemesis;
   readonly load: CheckedLoad;
-  /** Only the page knows it, so no other page can hurt the cluster. */
+  /** A CSRF token. Only the live page knows it, so no other page can inject faults. */
   readonly token: string;
 }
 
@@ -24,40 +24,44 @@ const MAX_BODY_BYTES = 65_536;
 const OF_NODE = /^\/node\/([^/]+)(\/.*)$/;
 const MAX_UNSENT_BYTES = 4 * 1_048_576;
 
-/** Serves the page with which a cluster can be watched and hurt, to browsers of this computer. */
+/** Serves the live page with its fault controls, to browsers on this computer only. */
 export function createLiveServer(options: LiveServerOptions): Server {
   const { token } = options;
   const page = livePage(
     { pageScript, pageScriptHash, pageStyle, pageStyleHash },
     `<meta name="storm" content="${token}">\n`,
   );
-  const server = createServer((asked, response) => {
-    answer(asked, response, options, page).catch((error: unknown) => {
+  const server = createServer((clientRequest, response) => {
+    answer(clientRequest, response, options, page).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
       else sendJson(response, 502, { error: messageOf(error) });
     });
   });
   const sockets = new LiveSockets(options.feed, systemClock);
-  server.on('upgrade', (asked, socket, head) => {
-    if (isLocalRequest(asked) && sockets.isFor(asked)) sockets.upgrade(asked, socket, head);
+  server.on('upgrade', (clientRequest, socket, head) => {
+    if (isLocalRequest(clientRequest) && sockets.isFor(clientRequest))
+      sockets.upgrade(clientRequest, socket, head);
     else socket.destroy();
   });
   return server;
 }
 
-/** A page of somebody else's, whose name resolves to this computer, is not to reach it. */
+/**
+ * Guards against DNS rebinding: a foreign page whose name resolves to this computer must not reach the
+ * server.
+ */
 function isLocalRequest({ headers: { host = '' } }: IncomingMessage): boolean {
   return /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/.test(host);
 }
 
 async function answer(
-  asked: IncomingMessage,
+  clientRequest: IncomingMessage,
   response: ServerResponse,
   options: LiveServerOptions,
   { html, headers }: ReturnType<typeof livePage>,
 ): Promise<void> {
-  const { url = '/', method } = asked;
-  if (!isLocalRequest(asked))
+  const { url = '/', method } = clientRequest;
+  if (!isLocalRequest(clientRequest))
     return sendJson(response, 403, { error: 'this server only accepts requests for localhost' });
   if (url === '/') {
     options.feed.prepare();
@@ -66,9 +70,9 @@ async function answer(
   if (url === '/v1/live') return stream(response, options.feed);
   if (url === '/storm' && method === 'GET')
     return sendJson(response, 200, { ...options.nemesis.state, verdict: options.load.verdict });
-  if (url === '/storm') return await injectFault(asked, response, options);
+  if (url === '/storm') return await injectFault(clientRequest, response, options);
   const [, name, path] = OF_NODE.exec(url) ?? [];
-  proxy(asked, response, nodeFor(options, name), path ?? url);
+  proxy(clientRequest, response, nodeFor(options, name), path ?? url);
 }
 
 function stream(response: ServerResponse, feed: LiveFeed): void {
@@ -88,29 +92,29 @@ function stream(response: ServerResponse, feed: LiveFeed): void {
 }
 
 async function injectFault(
-  asked: IncomingMessage,
+  clientRequest: IncomingMessage,
   response: ServerResponse,
   { nemesis, token }: LiveServerOptions,
 ): Promise<void> {
-  const given = Buffer.from(String(asked.headers['x-storm-token'] ?? ''));
+  const given = Buffer.from(String(clientRequest.headers['x-storm-token'] ?? ''));
   const known = Buffer.from(token);
   if (given.length !== known.length || !timingSafeEqual(given, known))
-    return sendJson(response, 403, { error: 'this is for the live page alone' });
+    return sendJson(response, 403, { error: 'only the live page may inject faults' });
   const pieces: Buffer[] = [];
   let bytes = 0;
-  for await (const piece of asked as AsyncIterable<Buffer>) {
+  for await (const piece of clientRequest as AsyncIterable<Buffer>) {
     bytes += piece.length;
     if (bytes > MAX_BODY_BYTES) return sendJson(response, 413, { error: 'the body is too long' });
     pieces.push(piece);
   }
   const parsed = faultCommandSchema.safeParse(JSON.parse(Buffer.concat(pieces).toString()));
   if (!parsed.success)
-    return sendJson(response, 400, { error: parsed.error.issues[0]?.message ?? 'an unknown deed' });
+    return sendJson(response, 400, { error: parsed.error.issues[0]?.message ?? 'an unknown fault command' });
   await nemesis.apply(parsed.data);
   sendJson(response, 200, nemesis.state);
 }
 
-/** The one that is named, or one that is not known to be hurt. */
+/** The client URL of the named node, or else of the running node with the fewest cut links. */
 function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | undefined): string {
   const { stopped, frozen, cut } = nemesis.state;
   const isDown = (id: string): boolean => stopped.includes(id) || frozen.includes(id);
@@ -118,17 +122,17 @@ function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | und
   const [best] = [...environment.nodes]
     .filter(({ id }) => (name === undefined ? !isDown(id) : id === name))
     .sort((a, b) => cutFrom(a.id) - cutFrom(b.id));
-  if (best === undefined) throw new Error('no node can be asked');
+  if (best === undefined) throw new Error('no node is available');
   return best.clientUrl;
 }
 
-/** Hands a request to a node, and its answer back. */
-function proxy(asked: IncomingMessage, response: ServerResponse, node: string, path: string): void {
+/** Forwards a request to a node, and its response back. */
+function proxy(clientRequest: IncomingMessage, response: ServerResponse, node: string, path: string): void {
   // The path is an option, not resolved as a link: `//host/x` would lead to another host.
   const target = new URL(node);
   const outgoing = request(
     target,
-    { path, method: asked.method, headers: { ...asked.headers, host: target.host } },
+    { path, method: clientRequest.method, headers: { ...clientRequest.headers, host: target.host } },
     (incoming) => {
       response.writeHead(incoming.statusCode ?? 502, incoming.headers);
       incoming.pipe(response);
@@ -139,7 +143,7 @@ function proxy(asked: IncomingMessage, response: ServerResponse, node: string, p
     else sendJson(response, 502, { error: `the node does not answer: ${error.message}` });
   });
   response.on('close', () => outgoing.destroy());
-  asked.pipe(outgoing);
+  clientRequest.pipe(outgoing);
 }
 
 function sendJson(response: ServerResponse, status: number, body: unknown): void {

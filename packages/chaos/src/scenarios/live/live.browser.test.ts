@@ -12,7 +12,7 @@ const executablePath = process.env['CHROMIUM_PATH'] ?? '/usr/bin/chromium';
 const isThere = existsSync(executablePath);
 
 describe.skipIf(!isThere)(
-  `the storm in a browser${isThere ? '' : ` (skipped: no ${executablePath}; set CHROMIUM_PATH)`}`,
+  `the live page with faults, in a browser${isThere ? '' : ` (skipped: no ${executablePath}; set CHROMIUM_PATH)`}`,
   () => {
     const end = new AbortController();
     let browser: Browser;
@@ -54,7 +54,7 @@ describe.skipIf(!isThere)(
 
     it('teaches why a minority refuses, on a real cluster', async () => {
       await page.getByText(/leads term \d+\. All 5 nodes up; 2 more may fail/).waitFor();
-      // Another one may lead by the time that the answer is given.
+      // The leader may change before the answer is given.
       const answer = async (): Promise<boolean> => {
         const [leader = ''] = (await page.textContent('h1'))?.split(' ') ?? [];
         if (/^n\d$/.test(leader)) await press(leader);
@@ -79,26 +79,26 @@ describe.skipIf(!isThere)(
       await learned();
       const clash = page.locator('.lesson').getByText(/read .* returned .*, but .* had (finished|found)/);
       expect(await clash.count()).toBe(1);
-      await page.getByText(/The answers for \d+ keys? cannot all be right: see Storm/).waitFor();
+      await page.getByText(/Not linearizable for \d+ keys?: see Faults/).waitFor();
       await press('Next');
       await page.getByLabel('Because…').fill('two of five are no majority');
       await press('Compare with ours');
       await page.getByText(/Only a majority may promise/).waitFor();
-      await press('Heal all and begin again, the verdict too');
-      await page.getByText(/[1-9]\d* operations since the verdict began anew at .*, all explained/).waitFor();
+      await press('Heal all and reset the verdict');
+      await page.getByText(/[1-9]\d* operations since the reset at .*, linearizable/).waitFor();
       expect(await clash.count()).toBe(0);
       // There may be no leader yet.
       const colour = async () => (await (await fetch(`${url}/v1/kv/colour`)).json()) as { value?: unknown };
       await until('the value red', colour, { accept: ({ value }) => value === 'red', retryOnError: true });
     }, 240_000);
 
-    it('stops, freezes, cuts off and heals nodes, and says that all promises were kept', async () => {
-      await press('Storm');
+    it('pauses, partitions and heals nodes, and finds the history linearizable', async () => {
+      await press('Faults');
       await press('Heal all');
       await page.getByText(/All 5 nodes up; 2 more may fail/).waitFor();
-      await press('Cut off the leader');
+      await press('Isolate the leader');
       await page.getByText(/leads term \d+\. All 5 nodes up, n\d cut off; 1 more may fail/).waitFor();
-      await press('Freeze');
+      await press('Pause process');
       await page.getByText(/4 of 5 nodes up/).waitFor();
       await press('Heal all');
       await page.getByText(/All 5 nodes up; 2 more may fail/).waitFor();
@@ -127,19 +127,19 @@ describe.skipIf(!isThere)(
         .locator('.logs')
         .getByRole('row', { name: /^n1 .* behind/ })
         .waitFor();
-      await press('Automatic storm');
-      await page.getByRole('log').getByText('faults come by themselves').waitFor();
-      await press('Automatic storm');
+      await press('Random faults');
+      await page.getByRole('log').getByText('random faults started').waitFor();
+      await press('Random faults');
       await press('Heal all');
       await page.getByText(/All 5 nodes up; 2 more may fail/).waitFor();
       await page
         .getByLabel('Verdict')
-        .getByText(/operations since .*, all explained/)
+        .getByText(/operations since .*, linearizable/)
         .waitFor();
       expect(trouble).toEqual([]);
     }, 240_000);
 
-    it('takes orders from nobody but the page', async () => {
+    it('accepts fault commands only from its own page', async () => {
       const order = { method: 'POST', body: '{"do": "heal"}' };
       expect((await fetch(`${url}/storm`, order)).status).toBe(403);
       const require = createRequire(import.meta.url);

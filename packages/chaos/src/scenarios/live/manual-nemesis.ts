@@ -6,21 +6,21 @@ import type { CheckedLoad } from './checked-load.ts';
 
 const node = z.string().min(1).max(64);
 
-/** What somebody wants done to the cluster. */
+/** A command from the page: inject a fault, or heal. */
 export const faultCommandSchema = z.discriminatedUnion('do', [
   z.strictObject({ do: z.enum(['stop', 'start', 'freeze', 'thaw']), node }),
-  /** The nodes lose sight of all others, and not of each other. */
+  /** Partitions these nodes from all others. */
   z.strictObject({ do: z.literal('cut-off'), nodes: z.array(node).min(1) }),
-  /** What `from` sends does not reach `to`, nor the other way round if `both`. */
+  /** Drops the traffic from `from` to `to`, and in the other direction too if `both`. */
   z.strictObject({ do: z.literal('cut'), from: node, to: node, both: z.boolean().optional() }),
   z.strictObject({ do: z.literal('clock'), node, offsetMs: z.number().min(-86_400_000).max(86_400_000) }),
   z.strictObject({ do: z.literal('disk'), node, fault: z.enum(['slow', 'full']) }),
-  /** Lets clients read from the own copy of any node, which may be old. */
+  /** Switches clients to serializable reads, which may be stale. */
   z.strictObject({ do: z.literal('read-copies'), on: z.boolean() }),
   z.strictObject({ do: z.literal('heal') }),
-  /** Heals everything, and judges only what comes then. */
+  /** Heals all faults and resets the verdict. */
   z.strictObject({ do: z.literal('begin-anew') }),
-  /** Hurts the cluster by chance and heals it, until it is told to end. */
+  /** Turns random faults on or off. */
   z.strictObject({ do: z.literal('blow'), on: z.boolean() }),
 ]);
 export type FaultCommand = z.infer<typeof faultCommandSchema>;
@@ -30,11 +30,11 @@ export interface FaultState {
   readonly frozen: readonly string[];
   readonly cut: readonly Link[];
   readonly clocks: readonly string[];
-  /** Nodes with a slow or a full disk; null where disks cannot be hurt. */
+  /** Nodes with a slow or a full disk; null if the environment has no disk faults. */
   readonly disks: readonly string[] | null;
-  /** Whether clients read from the own copy of any node. */
+  /** Whether clients use serializable reads. */
   readonly readsCopies: boolean;
-  /** Whether faults come by themselves. */
+  /** Whether random faults are on. */
   readonly blows: boolean;
 }
 
@@ -43,18 +43,20 @@ export interface ManualNemesisOptions {
   readonly load: Pick<CheckedLoad, 'readsCopies' | 'resetVerdict'>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Hears in words what was done. */
+  /** Called with a description of each applied command. */
   readonly onApplied: (text: string) => void;
 }
 
-/** How long a fault of the automatic storm lasts, and the calm after it. */
+/** How long a random fault lasts, and the pause after it. */
 const FAULT_MS = 5_000;
 const QUIET_MS = 4_000;
 const SKEW_MS = 60_000;
 /** So much longer each write to a slow disk takes. */
 const SLOW_MS = 150;
 
-/** Hurts a cluster as it is told, and remembers what is to be mended. */
+/**
+ * A nemesis that the user controls: injects faults on command, and tracks them so that they can be healed.
+ */
 export class ManualNemesis {
   readonly #environment: Environment;
   readonly #stopped = new Set<string>();
@@ -62,9 +64,9 @@ export class ManualNemesis {
   readonly #clocks = new Set<string>();
   readonly #disks = new Set<string>();
   #cut: readonly Link[] = [];
-  /** One after the other, as they come. */
+  /** The latest command; commands run one at a time, in order. */
   #last: Promise<void> = Promise.resolve();
-  /** Set while faults come by themselves. */
+  /** Set while random faults are on. */
   #cancel: Cancel | null = null;
   readonly #options: ManualNemesisOptions;
 
@@ -85,13 +87,13 @@ export class ManualNemesis {
     };
   }
 
-  /** No more faults come by themselves. */
+  /** Stops injecting random faults. */
   end(): void {
     this.#cancel?.();
     this.#cancel = null;
   }
 
-  /** Resolves when it is done. */
+  /** Resolves when the command has been applied. */
   async apply(wanted: FaultCommand): Promise<void> {
     const done = this.#last.then(async () => {
       await this.#apply(wanted);
@@ -137,7 +139,7 @@ export class ManualNemesis {
         return;
       case 'disk':
         if (environment.setDisk === undefined)
-          throw new Error(`the disks of ${environment.name} nodes cannot be hurt`);
+          throw new Error(`the ${environment.name} environment has no disk faults`);
         await environment.setDisk(
           wanted.node,
           wanted.fault === 'full' ? { isFull: true } : { delayMs: SLOW_MS },
@@ -159,7 +161,7 @@ export class ManualNemesis {
     }
   }
 
-  /** After a while hurts a minority, or heals all. */
+  /** After `afterMs`, heals the active fault or injects a new one, and schedules the next step. */
   #scheduleRandomFault(afterMs: number, isFaultActive: boolean): void {
     this.#cancel = this.#options.clock.schedule(afterMs, () => {
       const next: FaultCommand = isFaultActive ? { do: 'heal' } : this.#draw();
@@ -167,12 +169,12 @@ export class ManualNemesis {
         if (this.#cancel !== null)
           this.#scheduleRandomFault(isFaultActive ? QUIET_MS : FAULT_MS, !isFaultActive);
       };
-      // What could not be done is healed all the same.
+      // A fault that failed to apply is healed all the same.
       void this.apply(next).then(goOn, goOn);
     });
   }
 
-  /** A fault that a cluster must bear. */
+  /** A random fault that the cluster must tolerate. */
   #draw(): FaultCommand {
     const names = this.#environment.nodes.map(({ id }) => id);
     const below = (end: number): number => this.#options.random.uint32() % Math.max(1, end);
@@ -217,30 +219,28 @@ export class ManualNemesis {
 function describeCommand(done: FaultCommand): string {
   switch (done.do) {
     case 'stop':
-      return `stopped ${done.node}`;
+      return `killed ${done.node}`;
     case 'start':
       return `started ${done.node}`;
     case 'freeze':
-      return `froze ${done.node}`;
+      return `paused ${done.node}`;
     case 'thaw':
-      return `thawed ${done.node}`;
+      return `resumed ${done.node}`;
     case 'cut-off':
-      return `cut ${done.nodes.join(' and ')} off from the others`;
+      return `isolated ${done.nodes.join(' and ')}`;
     case 'cut':
-      return `cut the way from ${done.from} to ${done.to}${done.both === true ? ', and back' : ''}`;
+      return `cut the link from ${done.from} to ${done.to}${done.both === true ? ', and back' : ''}`;
     case 'clock':
-      return `set the clock of ${done.node} ${done.offsetMs / 1_000} s off`;
+      return `skewed the clock of ${done.node} by ${done.offsetMs / 1_000} s`;
     case 'disk':
       return done.fault === 'full' ? `filled the disk of ${done.node}` : `made the disk of ${done.node} slow`;
     case 'read-copies':
-      return done.on
-        ? 'let clients read from the own copy of any node'
-        : 'let clients read only what is current';
+      return done.on ? 'turned stale reads on' : 'turned stale reads off';
     case 'heal':
       return 'healed everything';
     case 'begin-anew':
-      return 'healed everything, and the verdict begins anew';
+      return 'healed everything and reset the verdict';
     case 'blow':
-      return done.on ? 'faults come by themselves' : 'no more faults come by themselves';
+      return done.on ? 'random faults started' : 'random faults stopped';
   }
 }

@@ -145,7 +145,7 @@ describe('through a balancer, where the advertised addresses lead nowhere', () =
     expect(await send(servers[0], 'POST', '?consistency=stale')).toMatchObject({ code: 'invalid_request' });
   });
 
-  it('the doctor finds a healthy cluster healthy, and blames only the node that is down', async () => {
+  it('the doctor finds a healthy cluster healthy, and reports only the node that is down', async () => {
     const { servers, open } = await startSite();
     const client = open();
     const examine = async (): Promise<string[]> =>
@@ -188,7 +188,7 @@ describe('without a majority', () => {
     expect(await response.json()).toMatchObject({ retryable: true });
   });
 
-  it('a survivor gives root, and nobody else, a backup that is marked as possibly stale', async () => {
+  it('a survivor gives only root a backup, which is marked as possibly stale', async () => {
     const slot = await startSite();
     const { access } = slot.open();
     await access.setUser(ROOT.user, { password: ROOT.password, roles: ['root'] });

@@ -28,7 +28,7 @@ it('makes new certificates of the same authority in the place of the old ones', 
     expect(certificate.verify(authority.publicKey)).toBe(true);
     expect(certificate.checkHost(PEER_NAME)).toBe(PEER_NAME);
   }
-  // Servers in containers run as somebody else.
+  // Servers in containers run as another user.
   expect((await stat(join(folder, 'current/n1/tls.key'))).mode & 0o004).toBe(0o004);
   const { cert } = await certificates.ofAdmin();
   expect(new X509Certificate(cert).subject).toBe(`CN=${ADMIN}`);

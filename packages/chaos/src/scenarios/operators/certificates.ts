@@ -7,9 +7,9 @@ import { promisify } from 'node:util';
 import { packagedServer } from '../../systems/seaworthy/server.ts';
 
 const RESPONSE_TIMEOUT_MS = 1000;
-/** Every node has it, so that others know it wherever it is. */
+/** A name in every node's certificate, by which peers verify the node at any address. */
 export const PEER_NAME = 'nodes.seaworthy';
-/** The owner of a client certificate that may do everything. */
+/** The user of the client certificate that has all permissions. */
 export const ADMIN = 'admin';
 
 const run = promisify(execFile);
@@ -19,19 +19,21 @@ export class Certificates {
   readonly #folder: string;
   #versions = 0;
 
-  /** Those of the node `n1` are in `current/n1`, and so on. */
+  /** The files of node `n1` are in `current/n1`, and so on. */
   constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** Makes them, or new ones in their place, all at once: a node that starts meanwhile finds files that fit. */
+  /**
+   * Creates or renews all certificates atomically, so that a node that starts meanwhile finds matching files.
+   */
   async make(nodes: readonly string[], others: readonly string[] = []): Promise<void> {
     const names = nodes.map((node) => `${node}=${PEER_NAME}`);
     await run(process.execPath, [packagedServer(), 'certs', this.#at('made'), ...names, ...others]);
     const version = `version-${++this.#versions}`;
     await mkdir(this.#at(version));
     for (const node of nodes) {
-      // Whoever runs the servers in containers is somebody else. The keys are worth nothing outside this run.
+      // Servers in containers run as another user. The keys are worthless outside this run.
       await chmod(this.#at('made', node), 0o755);
       await chmod(this.#at('made', node, 'tls.key'), 0o644);
       await rename(this.#at('made', node), this.#at(version, node));
@@ -54,7 +56,7 @@ export class Certificates {
   }
 }
 
-/** Which certificate a server shows to its clients. */
+/** The fingerprint of the certificate that a server presents to clients. */
 export async function shownAt(clientUrl: string, ca: string): Promise<string> {
   const { hostname: host, port } = new URL(clientUrl);
   const socket = connect({ host, port: Number(port), ca });

@@ -18,36 +18,37 @@ import { ADMIN, Certificates, PEER_NAME, shownAt } from './certificates.ts';
 import { RolloutClient } from './rollout-client.ts';
 import { CLIENTS, encrypted, TlsUpgradeConnector } from './tls-upgrade-connector.ts';
 
-/** Where containers find the folder with what operators give to the nodes. */
+/** The mount point, in containers, of the folder with the certificates and the older release. */
 const FOLDER_THERE = '/operators';
 const OLDER = 'older.mjs';
 /** No workload uses this key. */
 const BEFORE_BACKUP = 'operators/before-backup';
-/** Faults may keep what was begun from being done; but they end. */
+/** Faults may delay a task, but they end within this time. */
 const TIMEOUT_MS = 60_000;
 const POLL_MS = 200;
 const PAUSE_MS = 1000;
 const BETWEEN_BACKUPS_MS = 3000;
-/** What is told of failed requests, at the most. */
+/** At most so many failed requests are reported. */
 const MAX_REPORTED = 5;
 
-/** How a node runs: as the cluster began, with and without encryption, and with it alone. */
+/** A node's stage in the TLS rollout: as started, accepting both plain and TLS connections, or TLS only. */
 type RolloutStage = 'as it began' | 'taking both' | 'encrypted';
 
 export interface OperatorsOptions {
-  /** The system that all nodes run in the end; its `reach` must be `entrance`. */
+  /** The system that all nodes run in the end; it must reach its nodes through `connector`. */
   readonly system: SystemUnderTest;
   readonly connector: TlsUpgradeConnector;
   /** The program of an older release, in one file, with which the cluster begins. Default: that of `system`. */
   readonly older?: string | undefined;
-  /** Of the run. */
+  /** The time limit of the run. */
   readonly timeLimitMs: number;
 }
 
 /**
- * Does to a cluster what operators do over the years, while clients and perhaps other faults are at it: replaces its nodes one by one,
- * by a newer release if it began with an older one; turns on TLS and access control; then renews certificates and changes users, roles
- * and tokens until the end. Once there are users it also takes backups through a balancer.
+ * A nemesis that performs routine operations under client load and possibly other faults: a rolling restart,
+ * which is an upgrade if the cluster began with an older release; turning on TLS and access control; then
+ * certificate renewals and changes of users, roles and tokens until the end. Once there are users it also
+ * takes backups through a load balancer.
  */
 export class Operators implements Nemesis {
   readonly names = ['operators'];
@@ -118,16 +119,16 @@ export class Operators implements Nemesis {
     }
   }
 
-  /** What did not go as it should, after the end of the nodes. */
+  /** Cleans up after the nodes have stopped, and returns the problems found. */
   async tearDown(): Promise<readonly string[]> {
     this.#connector.close();
     await rm(this.#folder, { recursive: true, force: true });
     this.#cancelRemoval?.();
-    const told = this.#failures.slice(0, MAX_REPORTED).join('; ');
+    const shown = this.#failures.slice(0, MAX_REPORTED).join('; ');
     return [
       ...(this.#problem === null ? [] : [`the operators failed: ${this.#problem}`]),
       ...(this.#isDone ? [] : ['the operators did not finish their work']),
-      ...(told === '' ? [] : [`${this.#failures.length} requests failed for good: ${told}`]),
+      ...(shown === '' ? [] : [`${this.#failures.length} requests failed for good: ${shown}`]),
     ];
   }
 
@@ -136,14 +137,14 @@ export class Operators implements Nemesis {
     system: { command(context: NodeContext): NodeCommand },
     folder: string,
   ): NodeCommand {
-    const round = this.#stages.get(context.id) ?? 'as it began';
-    if (round === 'as it began') {
+    const stage = this.#stages.get(context.id) ?? 'as it began';
+    if (stage === 'as it began') {
       const { argv, ...rest } = system.command(context);
       return { argv: this.#older === undefined ? argv : argv.with(1, `${folder}/${OLDER}`), ...rest };
     }
     const { argv, ...rest } = system.command({ ...context, clientUrl: encrypted(context.clientUrl) });
     const tls = ['--tls-dir', `${folder}/current/${context.id}`, '--peer-tls-name', PEER_NAME];
-    return { argv: [...argv, ...tls, ...(round === 'taking both' ? ['--tls-optional'] : [])], ...rest };
+    return { argv: [...argv, ...tls, ...(stage === 'taking both' ? ['--tls-optional'] : [])], ...rest };
   }
 
   async #work(context: NemesisContext): Promise<void> {
@@ -188,22 +189,22 @@ export class Operators implements Nemesis {
     }
   }
 
-  /** Where only the time is up, what was planned is done all the same. */
+  /** Reaching the time limit is no interruption: the planned tasks are still completed. */
   #isInterrupted({ signal, elapsedMs }: NemesisContext): boolean {
     return signal.aborted && elapsedMs() < this.#timeLimitMs;
   }
 
-  /** Ends a node and starts it anew, and goes on when it is ready. */
+  /** Restarts a node at the next rollout stage, and waits until it is ready. */
   async #replace(
     context: NemesisContext,
     { id, clientUrl }: NodeAddress,
-    round: RolloutStage,
+    stage: RolloutStage,
   ): Promise<void> {
     const { environment } = context;
     if (this.#isInterrupted(context)) return;
-    const how = round === 'encrypted' ? 'takes only encrypted connections' : 'is replaced by this release';
+    const how = stage === 'encrypted' ? 'takes only encrypted connections' : 'is replaced by this release';
     const act = async (): Promise<void> => {
-      this.#stages.set(id, round);
+      this.#stages.set(id, stage);
       await replaceIn(environment, id);
       await retryUntilDeadline(() =>
         this.#connector.getJson(`${clientUrl}/readyz`, AbortSignal.timeout(POLL_MS * 5)),
@@ -220,7 +221,9 @@ export class Operators implements Nemesis {
     await this.#changeToken(access);
   }
 
-  /** The one from before ends a turn later, when nobody uses it any more. */
+  /**
+   * Rotates the clients' token. The previous one is deleted after a pause, when no client uses it any more.
+   */
   async #changeToken(access: Client['access']): Promise<void> {
     const former = this.#formerToken;
     const { id, token } = await retryUntilDeadline(() => access.createToken(CLIENTS.user));
@@ -246,7 +249,7 @@ export class Operators implements Nemesis {
   }
 
   async #changeUsers({ access }: Client, nodes: readonly NodeAddress[], turn: number): Promise<void> {
-    // The same rights in other words, so that clients notice nothing.
+    // The same permissions, split differently, so that clients are unaffected.
     const middle = String.fromCharCode(97 + (turn % 26));
     await retryUntilDeadline(() =>
       access.setRole(CLIENTS.user, [
@@ -264,7 +267,7 @@ export class Operators implements Nemesis {
     await retryUntilDeadline(() => access.deleteUser(guest));
   }
 
-  /** Beside the other work, so that backups meet faults and nodes that are being replaced. */
+  /** Takes backups concurrently with the other tasks, so that they overlap faults and node replacements. */
   async #backUpUntil(
     context: NemesisContext,
     endpoints: readonly string[],
@@ -288,7 +291,7 @@ export class Operators implements Nemesis {
 
   async #backUp(client: Client): Promise<void> {
     const file = join(this.#folder, 'backup');
-    // An attempt that goes on with an interrupted one began after this write, too.
+    // An attempt that resumes an interrupted backup also began after this write.
     const { revision } = await retryUntilDeadline(() => client.put(BEFORE_BACKUP, ''));
     await retryUntilDeadline(() => client.backup(file));
     const fault = await findBackupProblem(file, revision);
@@ -304,17 +307,18 @@ export class Operators implements Nemesis {
         for (const { clientUrl } of nodes) {
           const request = { method: 'GET', url: `${clientUrl}/v1/kv/k` };
           const { status, body } = await outsider.send(request, AbortSignal.timeout(POLL_MS * 5));
-          if (status === 200 || status === 404) this.#failures.push(`a token was taken after: ${code}`);
+          if (status === 200 || status === 404)
+            this.#failures.push(`a token was accepted where ${code} was expected`);
           if ((body as { code?: string } | undefined)?.code === code) return;
         }
-        throw new Error(`nobody said ${code}`);
+        throw new Error(`no node responded with ${code}`);
       });
     } finally {
       outsider.close();
     }
   }
 
-  /** Carries out a piece of work, which shows among the faults. */
+  /** Runs a task, and records it in the history like a fault. */
   async #record(
     { recorder }: NemesisContext,
     kind: string,
@@ -342,7 +346,7 @@ async function replaceIn(environment: Environment, node: string): Promise<void> 
   await environment.replace(node);
 }
 
-/** Tries again what a fault may have prevented. */
+/** Retries an action that a fault may have made fail. */
 async function retryUntilDeadline<Result>(act: () => Promise<Result>): Promise<Result> {
   const end = performance.now() + TIMEOUT_MS;
   for (;;) {

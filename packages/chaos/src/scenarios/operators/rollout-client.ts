@@ -3,9 +3,9 @@ import { HttpClient } from '../../systems/seaworthy/http-client.ts';
 import { LibraryClient } from '../../systems/seaworthy/library-client.ts';
 import { CLIENTS, encrypted, type TlsUpgradeConnector } from './tls-upgrade-connector.ts';
 
-/** A single node is not waited for as long as the cluster is. */
+/** A request to a single node has a shorter timeout than one to the cluster. */
 const ONE_NODE_MS = 10_000;
-/** What clients of a cluster that is well looked after are never told. */
+/** Errors that clients must never see during a correct rollout. */
 const PERMANENT_ERRORS =
   /^(?:timeout|unavailable|outcome_unknown|unauthenticated|permission_denied|protocol)\b/;
 const AUTH_ERRORS = /^(?:unauthenticated|permission_denied)\b/;
@@ -14,14 +14,14 @@ export interface RolloutClientOptions {
   readonly connector: TlsUpgradeConnector;
   /** The authority of the certificates that servers will have. */
   readonly ca: string;
-  /** Is told of each request that failed for good, though its client had repeated it until its time was up. */
+  /** Called for each request that failed although its client retried until the timeout. */
   readonly onFailure: (what: string) => void;
 }
 
 /**
- * A client that goes on while operators replace nodes, encrypt connections and ask who is there. Those that follow the leader repeat
- * what was not done, and begin anew, as restarted programs do, when they are to use TLS and the name of a user. The others talk to
- * single nodes, which may refuse.
+ * A client that keeps working while operators replace nodes and turn on TLS and authentication. A client that
+ * follows the leader retries, and reconnects like a restarted program when it must use TLS and log in. The
+ * other clients talk to single nodes, which may refuse requests.
  */
 export class RolloutClient implements TestClient {
   readonly #options: RolloutClientOptions;
@@ -33,7 +33,7 @@ export class RolloutClient implements TestClient {
     this.#options = options;
   }
 
-  /** Whether it reaches the cluster as it should by now. */
+  /** Whether the client uses TLS if it should by now. */
   get isUpToDate(): boolean {
     return (
       !(this.#client instanceof LibraryClient) || this.#isEncrypted === this.#options.connector.isEncrypted

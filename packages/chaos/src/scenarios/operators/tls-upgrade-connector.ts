@@ -6,16 +6,16 @@ import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/cli
 import { sendHttp, type HttpAnswer, type HttpRequest } from '../../clients/json-http-client.ts';
 import type { ServerConnector } from '../../systems/seaworthy/connector.ts';
 
-/** The user whom clients are once they have to be somebody, and its password. */
+/** The user and password of the clients once authentication is on. */
 export const CLIENTS = { user: 'clients', password: 'in the clear, for a cluster of a minute' } as const;
 
-/** How a cluster is reached that changes to TLS while it is used. */
+/** Connects to a cluster that switches to TLS while it is in use. */
 export class TlsUpgradeConnector implements ServerConnector {
   readonly #plain = new PlainAgent({ keepAlive: true });
   #tls: { readonly agent: TlsAgent; readonly admin: ClientTlsOptions } | null = null;
   #token: string | null = null;
 
-  /** From now on, new connections are encrypted. `admin`: the certificate of who may do everything. */
+  /** Encrypts new connections from now on. `admin`: the client certificate with all permissions. */
   encrypt(admin: ClientTlsOptions): void {
     this.#tls = { agent: new TlsAgent({ keepAlive: true, ca: admin.ca as string }), admin };
   }
@@ -24,7 +24,7 @@ export class TlsUpgradeConnector implements ServerConnector {
     return this.#tls !== null;
   }
 
-  /** By which clients of the HTTP door are known from now on. */
+  /** The token that HTTP requests carry from now on. */
   set token(token: string) {
     this.#token = token;
   }
@@ -41,7 +41,7 @@ export class TlsUpgradeConnector implements ServerConnector {
     return body;
   }
 
-  /** A client that may do everything. */
+  /** A client with all permissions. */
   openClient(clientUrls: readonly string[]): Client {
     return createClient({
       endpoints: clientUrls.map((url) => this.#urlOf(url)),

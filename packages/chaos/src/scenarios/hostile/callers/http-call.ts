@@ -3,7 +3,7 @@ import { Agent, request, type OutgoingHttpHeaders } from 'node:http';
 import type { KindContext, ServerPorts } from '../kind.ts';
 import { labelOfResponse } from './response-label.ts';
 
-/** Whoever heard nothing for so long was left hanging. */
+/** A request without a response for so long counts as hanging. */
 export const HANGING_MS = 10_000;
 export const NO_ANSWER = 'no answer';
 export const CLOSED = 'connection closed';
@@ -12,20 +12,20 @@ export interface HttpCall {
   readonly method?: string;
   readonly path: string;
   readonly headers?: OutgoingHttpHeaders;
-  /** A list of pieces is sent without its length. */
+  /** A list of pieces is sent with chunked encoding. */
   readonly body?: Uint8Array | string | readonly Uint8Array[];
 }
 
 const agent = new Agent({ keepAlive: true });
 
-/** Asks a server in HTTP, counts what came back, and tells it. */
+/** Sends an HTTP request, counts the response, and resolves with its label. */
 export async function httpCall(
   { tally }: KindContext,
   { clients: port }: ServerPorts,
   { method = 'GET', path, headers = {}, body }: HttpCall,
 ): Promise<string> {
   const since = performance.now();
-  const heard = await new Promise<string>((resolve) => {
+  const label = await new Promise<string>((resolve) => {
     const sent = request({ host: '127.0.0.1', port, method, path, headers, agent }, (response) => {
       let text = '';
       response.on('data', (piece: Buffer) => {
@@ -38,7 +38,7 @@ export async function httpCall(
       sent.destroy();
     }, HANGING_MS);
     sent.on('close', () => clearTimeout(timer));
-    // An answer that came before the body was sent is on its way to its own listener.
+    // Deferred, so that a response that arrived before the body was sent is reported first.
     sent.on('error', () => setImmediate(() => resolve(CLOSED)));
     if (Array.isArray(body)) {
       for (const piece of body as readonly Uint8Array[]) sent.write(piece);
@@ -47,6 +47,6 @@ export async function httpCall(
       sent.end(body);
     }
   });
-  tally.received(heard, performance.now() - since);
-  return heard;
+  tally.received(label, performance.now() - since);
+  return label;
 }

@@ -18,13 +18,13 @@ import { DONE } from './response-label.ts';
 /** The server ended the connection before it answered. */
 const CUT_OFF = 'cut off';
 
-/** A connection of the native protocol that asks for as much as it is told to, and counts the answers. */
+/** A native protocol connection without a limit on requests in flight, which counts its responses. */
 export class NativeCaller {
-  /** The newest revision that an answer has told of. */
+  /** The highest revision in any response. */
   revision = 0;
   readonly #socket: WebSocket;
   readonly #tally: Tally;
-  /** When each request was sent that has no answer yet, by its id. */
+  /** The send time of each pending request, by id. */
   readonly #open = new Map<number, number>();
   #lastId = 0;
   #onAnswers: () => void = () => undefined;
@@ -36,7 +36,7 @@ export class NativeCaller {
     socket.on('close', () => this.#onAnswers());
   }
 
-  /** Null if the server did not let it in. */
+  /** Null if the server refused the connection. */
   static async open(context: KindContext, server: ServerPorts): Promise<NativeCaller | null> {
     const socket = await openWebSocket(context, server);
     return socket === null ? null : new NativeCaller(socket, context.tally);
@@ -66,7 +66,7 @@ export class NativeCaller {
     if (this.isOpen) await new Promise<void>((resolve) => (this.#onAnswers = resolve));
   }
 
-  /** Takes nothing more from the connection, answers included. */
+  /** Stops reading from the socket, so that responses pile up on the server. */
   stopReading(): void {
     this.#socket.pause();
   }
@@ -76,7 +76,7 @@ export class NativeCaller {
     await untilClosed(this.#socket, signal);
   }
 
-  /** Waits for what was asked, but no longer than ten seconds, and closes the connection. */
+  /** Waits up to ten seconds for pending responses, and closes the connection. */
   async end(): Promise<void> {
     let isHanging = false;
     const timer = setTimeout(() => {

@@ -9,15 +9,15 @@ import { labelOfResponse } from './response-label.ts';
 const ABNORMAL = 1006;
 
 /**
- * Opens a WebSocket as clients do, and counts how it was received and what ended it; null if it was refused, or the scene was over
- * first.
+ * Opens a native protocol WebSocket, and counts the handshake's result and the close code. Null if the server
+ * refused it, or the step ended first.
  */
 export async function openWebSocket(
   { tally, signal }: KindContext,
   { clients: port }: ServerPorts,
 ): Promise<WebSocket | null> {
   const since = performance.now();
-  const heard = (what: string): void => tally.received(what, performance.now() - since);
+  const record = (what: string): void => tally.received(what, performance.now() - since);
   const socket = new WebSocket(`ws://127.0.0.1:${port}${NATIVE_PATH}`, NATIVE_PROTOCOL, {
     perMessageDeflate: false,
     handshakeTimeout: HANGING_MS,
@@ -36,31 +36,31 @@ export async function openWebSocket(
       let text = '';
       response.on('data', (piece: Buffer) => (text += piece.toString('latin1')));
       response.on('close', () => {
-        heard(labelOfResponse(response.statusCode ?? 0, text));
+        record(labelOfResponse(response.statusCode ?? 0, text));
         resolve(null);
       });
     });
     socket.once('open', () => {
       decided();
-      heard('welcome');
+      record('welcome');
       resolve(socket);
     });
     socket.once('close', (code) => {
       decided();
-      if (code !== ABNORMAL) heard(`closed with ${code}`);
-      else if (!isRefused && !signal.aborted) heard(CLOSED);
+      if (code !== ABNORMAL) record(`closed with ${code}`);
+      else if (!isRefused && !signal.aborted) record(CLOSED);
       resolve(null);
     });
   });
 }
 
-/** Ends the connection at once, which does not count as heard. */
+/** Terminates the connection without counting that as a response. */
 export function leave(socket: WebSocket): void {
   socket.removeAllListeners('close');
   socket.terminate();
 }
 
-/** Resolves when the other side has ended the connection, or the scene is over. */
+/** Resolves when the server has closed the connection, or the step has ended. */
 export async function untilClosed(socket: WebSocket, signal: AbortSignal): Promise<void> {
   if (signal.aborted || socket.readyState === socket.CLOSED) return;
   await new Promise<void>((resolve) => {

@@ -5,12 +5,12 @@ import { CLOSED } from './http-call.ts';
 import { labelOfFirstResponse } from './response-label.ts';
 
 const KEPT_BYTES = 2_000;
-/** This side ended the connection before the other one said or did anything. */
+/** The client closed the connection before the server sent anything or closed it. */
 const NOTHING = 'no response';
 
 /**
- * Opens a connection to a port, lets `speak` do what it likes with it, and counts what came back once the connection is
- * over. The end of the scene ends it.
+ * Opens a TCP connection, hands it to `speak`, and counts the response when the connection closes, at the
+ * latest when the step ends.
  */
 export async function rawCall(
   { signal, tally }: KindContext,

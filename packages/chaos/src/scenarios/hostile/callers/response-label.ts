@@ -1,7 +1,7 @@
-/** What was done is told as this, whatever it was. */
+/** The label of every successful response. */
 export const DONE = 'done';
 
-/** The code of an error, or its status where it has none; the start of the body will do. */
+/** The label of a response: `DONE`, the error code, or else the status. The start of the body is enough. */
 export function labelOfResponse(status: number, body: string): string {
   if (status >= 200 && status < 300) return DONE;
   return /"code":"(\w+)"/.exec(body)?.[1] ?? String(status);

@@ -72,7 +72,7 @@ export const chunkedBodies: Kind = {
   },
 };
 
-/** One byte at a time, until it is said or the other side has enough. */
+/** Sends `text` one byte at a time, until it ends or the connection closes. */
 async function drip(text: string, { signal }: KindContext, socket: Socket): Promise<void> {
   for (const byte of text) {
     if (signal.aborted || !socket.writable) return;

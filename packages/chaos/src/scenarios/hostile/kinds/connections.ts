@@ -5,7 +5,7 @@ import { openWebSocket, untilClosed } from '../callers/open-web-socket.ts';
 import { rawCall } from '../callers/raw-call.ts';
 import { allServers, runClients, type Kind, type ServerPorts } from '../kind.ts';
 
-/** To each server; more than it has descriptors. */
+/** Connections per server; more than its limit of file descriptors. */
 const TOO_MANY = 600;
 const RETRY_MS = 250;
 const WORKERS = 20;

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Tally } from '../tally.ts';
 import { KINDS, type KindName } from './index.ts';
 
-/** Ends the scene when everything was heard that was to be. */
+/** Ends the step once all expected responses have been received. */
 class ListeningTally extends Tally {
   readonly #missing: Set<string>;
   readonly #end: AbortController;
@@ -28,7 +28,7 @@ class ListeningTally extends Tally {
   }
 }
 
-describe('careless clients', () => {
+describe('misbehaving clients', () => {
   let directory: string;
   let server: KvServer;
 

@@ -101,7 +101,7 @@ export const garbageFrames: Kind = {
       if (socket === null) return await pauseFor(RETRY_MS, context.signal);
       context.tally.count('frames');
       socket.send(context.random.pick(frames));
-      // A refusal leaves the connection as it is.
+      // An error reply leaves the connection open.
       await Promise.race([untilClosed(socket, context.signal), pauseFor(RETRY_MS, context.signal)]);
       leave(socket);
     });

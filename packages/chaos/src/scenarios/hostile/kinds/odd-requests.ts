@@ -44,14 +44,14 @@ export const pipelining: Kind = {
   },
 };
 
-/** How programs begin that take a port for that of something else. */
+/** The first bytes of clients that mistake the port for another service. */
 function openings(): readonly (string | Uint8Array)[] {
   const random = new SeededRandom(1);
   return [
     'GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n',
     'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n',
     '*1\r\n$4\r\nPING\r\n',
-    // The begin of a TLS handshake: a URL with https.
+    // The start of a TLS handshake, as from an https URL.
     Uint8Array.of(0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03),
     Uint8Array.from({ length: 100_000 }, () => random.below(256)),
     'GET /v1/native HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n' +
@@ -82,7 +82,7 @@ export const wrongPort: Kind = {
       const { peers } = context.random.pick(servers);
       await rawCall(context, peers, (socket) => {
         socket.write(context.random.pick(words));
-        // Some go at once, others wait for an answer that makes sense.
+        // Half of the clients close at once; the others wait for a response.
         if (client % 2 === 0) socket.end();
       });
     });

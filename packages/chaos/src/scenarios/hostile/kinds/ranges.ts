@@ -7,7 +7,7 @@ import { flood } from './native.ts';
 const KEYS = 9_000;
 const RANGE: KeyRange = { key: Buffer.from('greedy/range/'), end: Buffer.from('greedy/range0') };
 
-/** Writes the keys of the range. Returns the revision of the store behind them. */
+/** Writes the keys of the range. Returns the store's revision after the writes. */
 async function fill(context: KindContext): Promise<number> {
   const caller = await NativeCaller.open(context, context.leader);
   const value = Buffer.from('x');

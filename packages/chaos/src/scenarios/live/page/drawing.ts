@@ -4,14 +4,14 @@ import type { VNode } from 'preact';
 
 import { injectFault } from './fault-feed.ts';
 
-/** A line that somebody draws, from a node to where the pointer is; null while nobody does. */
+/** The line that the user is dragging from a node to the pointer; null if there is none. */
 const line = signal<{
   readonly node: string;
   readonly from: readonly [x: number, y: number];
   readonly to: readonly [x: number, y: number];
 } | null>(null);
 
-/** The node at a place of the window. */
+/** The node at a point of the viewport. */
 function nodeAt(x: number, y: number): string | null {
   return document.elementFromPoint(x, y)?.closest('[data-node]')?.getAttribute('data-node') ?? null;
 }
@@ -37,7 +37,7 @@ function end({ clientX, clientY, shiftKey }: PointerEvent): void {
     void injectFault({ do: 'cut', from, to, both: !shiftKey });
 }
 
-/** A picture of nodes, between which lines can be drawn. */
+/** Wraps a picture of nodes, so that dragging a line between two nodes cuts their link. */
 export function drawing(picture: VNode): VNode {
   const now = line.value;
   return h(

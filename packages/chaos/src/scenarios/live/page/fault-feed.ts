@@ -6,9 +6,9 @@ import type { FaultCommand, FaultState } from '../manual-nemesis.ts';
 
 export type FaultStatus = FaultState & { readonly verdict: LiveVerdict };
 
-/** What is done to the cluster, and what the checker says; null before the first answer. */
+/** The active faults and the checker's verdict; null before the first response. */
 export const faultStatus = signal<FaultStatus | null>(null);
-/** What is under way, or why it failed. */
+/** Shows that a command is pending, or why it failed. */
 export const statusMessage = signal('');
 
 const token = document.querySelector('meta[name=storm]')?.getAttribute('content') ?? '';
@@ -18,12 +18,12 @@ async function refresh(): Promise<void> {
   faultStatus.value = await requestJson<FaultStatus>('storm');
 }
 
-/** Keeps the weather new. */
+/** Keeps {@link faultStatus} up to date. */
 export function pollFaultStatus(): void {
   window.setInterval(() => void refresh().catch(() => undefined), POLL_MS);
 }
 
-/** Does something to the cluster; says whether it was done. */
+/** Sends a fault command. Resolves with whether it succeeded. */
 export async function injectFault(command: FaultCommand): Promise<boolean> {
   statusMessage.value = '…';
   try {

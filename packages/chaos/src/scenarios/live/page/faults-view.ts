@@ -8,7 +8,7 @@ import type { FaultCommand } from '../manual-nemesis.ts';
 import { drawing } from './drawing.ts';
 import { injectFault, statusMessage, faultStatus, type FaultStatus } from './fault-feed.ts';
 
-/** The beginning of a link that is about to be cut. */
+/** The source node of a link that the user is about to cut. */
 const from = signal('');
 const HOUR_MS = 3_600_000;
 
@@ -25,7 +25,7 @@ export function faultsView(): VNode {
     h(
       'section',
       { class: 'card' },
-      h('h2', null, 'Hurt the cluster'),
+      h('h2', null, 'Inject faults'),
       h(
         'div',
         { class: 'bar' },
@@ -35,12 +35,12 @@ export function faultsView(): VNode {
             disabled: leader === null,
             onClick: () => void injectFault({ do: 'cut-off', nodes: [leader ?? ''] }),
           },
-          'Cut off the leader',
+          'Isolate the leader',
         ),
         h(
           'button',
           { onClick: () => void injectFault({ do: 'cut-off', nodes: minority }) },
-          `Cut off ${minority.join(' and ')}`,
+          `Isolate ${minority.join(' and ')}`,
         ),
         h('button', { class: 'heal', onClick: () => void injectFault({ do: 'heal' }) }, 'Heal all'),
         h(
@@ -50,17 +50,17 @@ export function faultsView(): VNode {
             'aria-pressed': now.blows,
             onClick: () => void injectFault({ do: 'blow', on: !now.blows }),
           },
-          'Automatic storm',
+          'Random faults',
         ),
         h(
           'button',
           {
             class: 'chip',
             'aria-pressed': now.readsCopies,
-            title: 'Clients read what one node has, which may be old',
+            title: 'Clients read the local state of one node, which may be stale',
             onClick: () => void injectFault({ do: 'read-copies', on: !now.readsCopies }),
           },
-          'Read from any copy',
+          'Stale reads',
         ),
         h('span', { role: 'status' }, visible(statusMessage.value)),
       ),
@@ -73,13 +73,13 @@ export function faultsView(): VNode {
     h(
       'p',
       { class: 'hint' },
-      'Draw a line from one node to another to cut the way between them; with Shift, only in that direction.',
+      'Draw a line from one node to another to cut their link; with Shift, only in that direction.',
     ),
     drawing(nowView()),
   );
 }
 
-/** What can be done to the cluster, by name. */
+/** The fault commands for the command palette. */
 export function faultCommands(): readonly Command[] {
   const [now, { frame }] = [faultStatus.value, shown.value];
   if (now === null || frame === null) return [];
@@ -90,13 +90,13 @@ export function faultCommands(): readonly Command[] {
   });
   return [
     act('Heal all', { do: 'heal' }),
-    ...(leader === null ? [] : [act('Cut off the leader', { do: 'cut-off', nodes: [leader] })]),
-    act(now.blows ? 'End the automatic storm' : 'Begin an automatic storm', { do: 'blow', on: !now.blows }),
+    ...(leader === null ? [] : [act('Isolate the leader', { do: 'cut-off', nodes: [leader] })]),
+    act(now.blows ? 'Stop random faults' : 'Start random faults', { do: 'blow', on: !now.blows }),
     ...[...frame.nodes.keys()].sort().flatMap((node) => {
       const [isStopped, isFrozen] = [now.stopped.includes(node), now.frozen.includes(node)];
       return [
-        act(`${isStopped ? 'Start' : 'Stop'} ${node}`, { do: isStopped ? 'start' : 'stop', node }),
-        act(`${isFrozen ? 'Thaw' : 'Freeze'} ${node}`, { do: isFrozen ? 'thaw' : 'freeze', node }),
+        act(`${isStopped ? 'Start' : 'Kill'} ${node}`, { do: isStopped ? 'start' : 'stop', node }),
+        act(`${isFrozen ? 'Resume' : 'Pause'} ${node}`, { do: isFrozen ? 'thaw' : 'freeze', node }),
       ];
     }),
   ];
@@ -127,7 +127,7 @@ function controls(
       h(
         'button',
         { onClick: () => void injectFault({ do: isStopped ? 'start' : 'stop', node: name }) },
-        isStopped ? 'Start' : 'Stop',
+        isStopped ? 'Start' : 'Kill',
       ),
       h(
         'button',
@@ -135,7 +135,7 @@ function controls(
           disabled: isStopped,
           onClick: () => void injectFault({ do: isFrozen ? 'thaw' : 'freeze', node: name }),
         },
-        isFrozen ? 'Thaw' : 'Freeze',
+        isFrozen ? 'Resume process' : 'Pause process',
       ),
       h(
         'button',
@@ -163,7 +163,7 @@ function controls(
             'button',
             { 'aria-pressed': begins, onClick: link },
             from.value === ''
-              ? 'Cut the way to…'
+              ? 'Cut the link to…'
               : begins
                 ? '…choose another'
                 : `…cut ${from.value} → ${name}`,
@@ -172,9 +172,9 @@ function controls(
   );
 }
 
-/** So many answers were looked at, and since when, if that was not the beginning. */
+/** How many operations were checked, and since which reset, if any. */
 function judged({ operations, since }: LiveVerdict): string {
-  const when = since === null ? '' : ` since the verdict began anew at ${timeOfDay(since)}`;
+  const when = since === null ? '' : ` since the reset at ${timeOfDay(since)}`;
   return `${count(operations)} operations${when}`;
 }
 
@@ -183,12 +183,12 @@ function verdict({ verdict: now }: FaultStatus): VNode {
   return h(
     'section',
     { class: 'card', 'aria-label': 'Verdict' },
-    h('h2', null, 'Does it keep its promises?'),
+    h('h2', null, 'Is the history linearizable?'),
     invalid.length === 0
       ? h(
           'p',
           { class: 'verdict-line' },
-          `${judged(now)}, all explained${open === 0 ? '' : `; ${count(open)} are still looked at`}.`,
+          `${judged(now)}, linearizable${open === 0 ? '' : `; ${count(open)} are not checked yet`}.`,
         )
       : h(
           'div',
@@ -196,17 +196,21 @@ function verdict({ verdict: now }: FaultStatus): VNode {
           ...invalid
             .slice(0, 5)
             .map(({ key, why }) => h('p', { class: 'notice alarm' }, `${visible(key)}: ${visible(why)}`)),
-          h('button', { onClick: () => void injectFault({ do: 'begin-anew' }) }, 'Heal all and begin again'),
+          h(
+            'button',
+            { onClick: () => void injectFault({ do: 'begin-anew' }) },
+            'Heal all and reset the verdict',
+          ),
         ),
     h(
       'p',
       { class: 'hint' },
-      `${count(perSecond)} succeed per second, 99 of 100 within ${p99Ms === null ? '?' : Math.ceil(p99Ms)} ms.`,
+      `${count(perSecond)} successful operations per second, p99 ${p99Ms === null ? '?' : Math.ceil(p99Ms)} ms.`,
     ),
   );
 }
 
-/** The verdict in a few words, for the head of the page. */
+/** The verdict in a few words, for the page header. */
 export function inShort(): VNode | null {
   const now = faultStatus.value?.verdict;
   if (now === undefined) return null;
@@ -215,7 +219,7 @@ export function inShort(): VNode | null {
     'p',
     { class: invalid.length === 0 ? 'hint' : 'notice alarm' },
     invalid.length === 0
-      ? `${judged(now)}, all explained.`
-      : `The answers for ${plural(invalid.length, 'key')} cannot all be right: see Storm.`,
+      ? `${judged(now)}, linearizable.`
+      : `Not linearizable for ${plural(invalid.length, 'key')}: see Faults.`,
   );
 }

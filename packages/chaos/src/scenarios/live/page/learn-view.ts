@@ -14,30 +14,30 @@ import type { VNode } from 'preact';
 import type { KeyViolation } from '../checked-load.ts';
 import { injectFault, statusMessage, faultStatus } from './fault-feed.ts';
 
-/** One thing to do, and what it shows. */
+/** One step of the lesson: an action, and what it teaches. */
 interface Step {
   readonly title: string;
   readonly text: string;
   readonly action?: string;
   readonly act?: (frame: Frame) => Promise<unknown>;
-  /** Whether it is done to the leader, so that there must be one. */
+  /** Whether the action targets the leader, and so needs one. */
   readonly concernsLeader?: boolean;
-  /** Whether it has come to pass. */
+  /** Whether the step's goal is reached. */
   readonly isDone: (frame: Frame) => boolean;
   readonly lesson: string;
-  /** The verdict is no longer good, so that it has to begin anew. */
+  /** Whether the step makes the history non-linearizable, so that the verdict must be reset. */
   readonly isSpoilt?: boolean;
 }
 
 const step = signal(0);
 const answer = signal('');
-/** Who led when a step began. */
+/** The leader when the step began. */
 let leaderBefore = '';
-/** How the writes of the lesson ended, by the side that was asked. */
+/** The outcome of the lesson's writes, by the side of the partition that they were sent to. */
 const written = signal<Readonly<Record<string, string>>>({});
-/** Whether the step that is shown has come to pass. What was learned stays, whatever the cluster does next. */
+/** Whether the current step's goal was reached; stays true whatever the cluster does next. */
 let isLearned = false;
-/** So long a minority is asked, which cannot accept anything. */
+/** The timeout of a write to the minority, which cannot commit it. */
 const GIVE_UP_MS = 2_500;
 /** A majority accepts as soon as it has a leader. */
 const TIMEOUT_MS = 15_000;
@@ -47,7 +47,7 @@ function showWritten(side: string, outcome: string): void {
   written.value = { ...written.value, [side]: outcome };
 }
 
-/** Asks again until it is accepted: the same value twice is as good as once. */
+/** Retries until the write is accepted; a put of the same value is idempotent. */
 async function write(side: string, value: string): Promise<void> {
   showWritten(side, '');
   const end = AbortSignal.timeout(TIMEOUT_MS);
@@ -57,13 +57,13 @@ async function write(side: string, value: string): Promise<void> {
   }
 }
 
-/** Says how it ended. */
+/** Makes one attempt, and describes its outcome. */
 async function tryToWrite(prefix: string, value: string, signal: AbortSignal): Promise<string> {
   try {
     await requestJson(`${prefix}v1/kv/colour`, { method: 'PUT', body: JSON.stringify({ value }), signal });
     return 'accepted';
   } catch (error) {
-    return `not accepted: ${signal.aborted ? 'it waits, and promises nothing' : String(error)}`;
+    return `not accepted: ${signal.aborted ? 'timed out without an acknowledgement' : String(error)}`;
   }
 }
 
@@ -76,7 +76,7 @@ async function cutOffWithLeader(frame: Frame): Promise<string> {
   return leader;
 }
 
-/** Where the operation stands in the history, which newcomers do not see. */
+/** An operation's index in the history, which is left out for beginners. */
 const POSITION = / \(index [^)]*\)/g;
 /** Two operations that cannot both be right. */
 const violation = (): KeyViolation | undefined =>
@@ -94,7 +94,7 @@ const STEPS: readonly Step[] = [
     text: 'Five nodes keep the same data. One of them leads: all writes go through it. Which one is it?',
     isDone: (frame) => answer.value === leaderOf(frame),
     lesson:
-      'The leader sends a sign of life ten times a second. As long as the others hear it, nobody else wants to lead.',
+      'The leader sends a heartbeat ten times a second. As long as the followers receive it, none of them starts an election.',
   },
   {
     title: 'Write something',
@@ -103,7 +103,7 @@ const STEPS: readonly Step[] = [
     act: () => write('first', 'blue'),
     isDone: () => written.value['first'] === 'accepted',
     lesson:
-      'It counted as soon as three of the five had it on their disks, not when the first had it. Any three nodes have one in common with those three, so it can never be forgotten.',
+      'It was committed as soon as three of the five had it on their disks, not when the first had it. Any three nodes have one in common with those three, so it can never be forgotten.',
   },
   {
     title: 'Stop the leader',
@@ -125,7 +125,7 @@ const STEPS: readonly Step[] = [
   },
   {
     title: 'Cut the leader off, with one other',
-    text: 'Now nobody stops, but the network breaks: the leader and one more node on one side, three on the other. Then a write goes to the old leader at once.',
+    text: 'Now no node stops, but the network breaks: the leader and one more node on one side, three on the other. Then a write goes to the old leader at once.',
     action: 'Cut them off, and write green there',
     concernsLeader: true,
     act: async (frame) => {
@@ -133,7 +133,8 @@ const STEPS: readonly Step[] = [
       showWritten('minority', await tryToWrite(`node/${leader}/`, 'green', AbortSignal.timeout(GIVE_UP_MS)));
     },
     isDone: () => (written.value['minority'] ?? '').startsWith('not'),
-    lesson: 'Two of five are no majority. The old leader could write it down, but promise nothing.',
+    lesson:
+      'Two of five are no majority. The old leader could append the write to its log, but not commit it.',
   },
   {
     title: 'Write to the other three',
@@ -144,24 +145,24 @@ const STEPS: readonly Step[] = [
     lesson: 'Three of five are a majority. They have a leader of their own by now, in a newer term.',
   },
   {
-    title: 'Mend the network',
+    title: 'Heal the network',
     text: 'Two sides, two colours. Which one will it be?',
     action: 'Heal all',
     act: () => injectFault({ do: 'heal' }),
     isDone: (frame) => (faultStatus.value?.cut.length ?? 1) === 0 && upToDate(frame),
     lesson:
-      'Red. The old leader saw the newer term and gave way; what only the minority had was dropped, and nobody had been promised anything about it.',
+      'Red. The old leader saw the newer term and stepped down. The write that only the minority had was dropped; it had never been acknowledged.',
   },
   {
     title: 'Stop three of the five',
-    text: 'One more than the cluster can bear. Is anything lost?',
+    text: 'One more than the cluster can tolerate. Is anything lost?',
     action: 'Stop three',
     act: async (frame) => {
       for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await injectFault({ do: 'stop', node });
     },
     isDone: (frame) => faultStatus.value?.stopped.length === 3 && leaderOf(frame) === '',
     lesson:
-      'Two are left, and nobody can win three votes. So nobody leads, and every write waits. What was promised is on the disks.',
+      'Two are left, and neither can win three votes. So there is no leader, and every write waits. All acknowledged writes are on the disks.',
   },
   {
     title: 'Start one of them',
@@ -170,11 +171,11 @@ const STEPS: readonly Step[] = [
     act: () => injectFault({ do: 'start', node: faultStatus.value?.stopped[0] ?? '' }),
     isDone: (frame) => (faultStatus.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
     lesson:
-      'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Storm starts them.',
+      'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Faults starts them.',
   },
   {
     title: 'Read from any copy',
-    text: 'So far, each read made sure that it saw the newest value. Now the leader is cut off again with one other, and clients are content with what a single node has. Will the verdict at the top stay good?',
+    text: 'So far, each read made sure that it saw the newest value. Now the leader is cut off again with one other, and clients accept the possibly stale state of a single node. Will the verdict at the top stay good?',
     action: 'Cut them off, and read from any copy',
     concernsLeader: true,
     act: async (frame) => {
@@ -259,9 +260,7 @@ export function learnView(): VNode {
                 go(step.value),
               ),
           },
-          current.isSpoilt === true
-            ? 'Heal all and begin again, the verdict too'
-            : 'Heal all and begin this step again',
+          current.isSpoilt === true ? 'Heal all and reset the verdict' : 'Heal all and begin this step again',
         ),
       ),
     ),

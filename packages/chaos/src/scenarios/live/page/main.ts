@@ -6,4 +6,4 @@ import { learnView } from './learn-view.ts';
 
 view.value = 'Learn';
 pollFaultStatus();
-startPage({ Storm: faultsView, Learn: learnView }, inShort, faultCommands);
+startPage({ Faults: faultsView, Learn: learnView }, inShort, faultCommands);
