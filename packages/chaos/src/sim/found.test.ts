@@ -135,7 +135,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ],
   ['a node without data took the place of a founder, when its empty log had been repaired', 1_517, {}],
   ['the same, where the founder was still a voter', 14_674, {}],
-  ['the judge forgot what a node had acknowledged before its disk was damaged', 1_218, {}],
+  ['the checker forgot what a node had acknowledged before its disk was damaged', 1_218, {}],
   ['operators let a node wait for members that had all left', 171, {}],
   ['operators gave up removing a member, as there was no leader just then', 1_248, {}],
   ['a promotion brought back a member that had just been removed, and the majority was lost', 207_491, {}],
@@ -158,8 +158,8 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['operators started the only founder on an empty disk as if it were still alone', 203_532, {}],
   ['a cluster was upgraded before it had ever had a leader', 201_711, {}],
   ['connections of clients went on breaking after everything was healed', 104_950, {}],
-  ['the judge took the first identity of an old cluster for a second birth', 211_991, {}],
-  ['the judge blamed a leader for refusing a disk that had lost what it acknowledged', 407_197, {}],
+  ['the checker took the first identity of an old cluster for a second bootstrap', 211_991, {}],
+  ['the checker blamed a leader for refusing a disk that had lost what it acknowledged', 407_197, {}],
   [
     'a node that waited for a program refused a leader that its options did not name',
     1,
@@ -177,7 +177,7 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
   ['a program added a node that had left before its cluster got an identity', 308_613, {}],
   ['a node that had died while it asked to join was taken in after its successor', 407_328, {}],
   ['a paused leader passed its time on to its successor, and leases ended early', 21_996, {}],
-  ['the judge gave the changes of a move to an equal one that was never answered', 22_550, {}],
+  ['the checker gave the changes of a move to an equal one that was never answered', 22_550, {}],
   ['two removals at once left a majority that needed an emptied member', 8_431, {}],
   [
     'the workload never began a watch again that had ended because no server served it',

@@ -188,7 +188,7 @@ function formatAll(
   if (notes.length === 0) return formatted;
   const done = notes.map(({ at, text }): FormattedEvent => ({
     at,
-    node: 'storm',
+    node: 'nemesis',
     type: 'deed',
     text,
     isElection: false,
