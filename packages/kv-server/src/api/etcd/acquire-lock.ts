@@ -8,20 +8,20 @@ import { pastDeadline, pastLogin, type EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);
-/** What a lease lasts that the server begins for somebody who has none. */
-const OWN_SECONDS = 60;
-/** So often it is renewed while that one waits. */
+/** TTL of the lease that the server grants for a client that supplies none. */
+const DEFAULT_TTL_SECONDS = 60;
+/** Renewal interval of that lease while the client waits. */
 const RENEWAL_MS = 20_000;
 
-/** A place in a line, which holds as long as its lease does. */
+/** An entry in a lock's queue, which exists as long as its lease does. */
 export interface LockHolder {
   readonly key: Uint8Array;
-  /** At which the place was taken, as etcd counts. */
+  /** The create revision of the key, in etcd's numbering. */
   readonly revision: number;
   readonly lease: Int;
 }
 
-/** All keys that begin with `prefix`, which is not empty. */
+/** The `range_end` for all keys that begin with `prefix`, which must not be empty. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.length - 1; at >= 0; at--) {
     const byte = prefix[at] as number;
@@ -35,8 +35,11 @@ export function prefixOf(name: Uint8Array): Buffer {
 }
 
 /**
- * Stands in the line of `name` as etcd's clients do by themselves: with a key for its lease, whose turn comes when all older ones are
- * gone. Resolves when it is the first, and fails if its lease ends before; `onGone` hears when nobody waits for that any more.
+ * The lock recipe of etcd's `concurrency` package: puts a key for the lease under `name`, then waits until
+ * all keys with a lower create revision are deleted. Each waiter watches only its predecessor, which avoids a
+ * thundering herd.
+ *
+ * Rejects if the lease ends first. `onGone` registers a listener for the cancellation of the call.
  */
 export async function acquireLock(
   store: EtcdStore,
@@ -54,16 +57,16 @@ export async function acquireLock(
     isGone = true;
     wake();
   });
-  const lease = wanted === 0 ? (await grant(store, 0, OWN_SECONDS, call)).lease.lease : wanted;
+  const lease = wanted === 0 ? (await grant(store, 0, DEFAULT_TTL_SECONDS, call)).lease.lease : wanted;
   const prefix = prefixOf(name);
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const { rangeRequest, txnRequest } = messages;
-  const converted = txnRequest.complete({
+  const enqueue = txnRequest.complete({
     compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 }],
     success: [{ request_put: { key, value, lease } }],
     failure: [{ request_range: { key } }],
   });
-  const taken = await txn(store, converted, call);
+  const taken = await txn(store, enqueue, call);
   const existing = taken.responses?.[0]?.response_range?.kvs?.[0]?.create_revision;
   const revision = Number(existing ?? taken.header?.revision);
   const holder = { key, revision, lease };
@@ -80,7 +83,7 @@ export async function acquireLock(
     });
     const ahead = await range(store, older, waiter);
     const before = ahead.kvs?.[0]?.key;
-    // Without its key, the next in line is the first as well.
+    // Check that the own key still exists: if its lease has ended, the next waiter also finds no predecessor.
     const own = await range(store, rangeRequest.complete({ key, keys_only: true }), waiter);
     if (Number(own.kvs?.[0]?.create_revision) !== revision)
       throw new GrpcError('unknown', 'mutex: session is expired');
@@ -93,13 +96,16 @@ export async function acquireLock(
     cancel?.();
     if (!isGone && wanted === 0) await renew(store, lease, waiter);
     if (!isGone) continue;
-    // Nobody may be kept waiting by somebody who has left.
+    // The client has gone: delete its key, so that it does not block later waiters.
     await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, waiter);
     throw new GrpcError('canceled', 'context canceled');
   }
 }
 
-/** Calls `resolve` once a key was deleted after a revision, or where that cannot be known. `onEnd` is given what gives it up. */
+/**
+ * Calls `resolve` when `key` is deleted after `revision`, or when the watch fails. `onEnd` receives the
+ * function that ends the wait.
+ */
 function whenDeleted(
   store: EtcdStore,
   key: Uint8Array,
@@ -115,7 +121,7 @@ function whenDeleted(
   const stream = new WatchStream(
     store,
     {
-      // All that it is told of is that the key was deleted.
+      // The watch filters out puts, so every event is a deletion.
       sendShared: end,
       send: ({ canceled }) => {
         if (canceled === true) end();

@@ -9,7 +9,7 @@ import { etcdError } from './errors.ts';
 import * as messages from './messages.ts';
 import { rangeOf, type EtcdStore } from './store.ts';
 
-/** How long a token holds. Clients log in again by themselves. */
+/** Lifetime of a token. Clients log in again automatically. */
 const TOKEN_MS = 3_600_000;
 
 const { PERMISSION } = messages;
@@ -46,7 +46,8 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     }),
     Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, call) =>
       header({
-        // The Go client logs in with the headers of the watch that it opens again, and gives that up if the login fails.
+        // The Go client logs in with the headers of the watch that it reopens, and cancels that watch if the
+        // login fails.
         token: await asEtcd(store, { ...call, needsLeader: false }, () =>
           auth.login(request.name, request.password, call),
         ),
@@ -119,7 +120,10 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
   };
 }
 
-/** Users and roles as etcd has them. The role root is always there; etcd's clients see it once a user has it. */
+/**
+ * Users and roles with etcd's semantics. The role root always exists here; etcd's clients see it once it was
+ * added or a user has it.
+ */
 class EtcdAuth {
   readonly #store: EtcdStore;
   readonly #accounts: Accounts;
@@ -166,7 +170,7 @@ class EtcdAuth {
     );
   }
 
-  /** Everybody may read what oneself is. */
+  /** Users may read their own roles; reading another user's requires root. */
   async rolesOf(name: string, call: CallContext): Promise<readonly string[]> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
@@ -254,7 +258,10 @@ class EtcdAuth {
     await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }
 
-  /** What is read before a change must be told to nobody else, and be new. */
+  /**
+   * Catches up with the leader and requires root, so that the checks before a change see current state and
+   * reveal nothing to other users.
+   */
   async #mayChange(caller: CallContext['caller']): Promise<void> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
@@ -281,7 +288,7 @@ class EtcdAuth {
     return permissions;
   }
 
-  /** What exists already is of one kind here, and of several in etcd. */
+  /** Maps `already_exists` to `text`: etcd has a separate error for each kind of object. */
   async #named(text: string, change: Promise<void>): Promise<void> {
     await change.catch((error: unknown) => {
       const exists = (error as { readonly code?: string }).code === 'already_exists';
@@ -298,7 +305,7 @@ function textOf(key: Uint8Array, end: Uint8Array): RangeText {
   return { key: text(range.key), end: range.end === null ? null : text(range.end) };
 }
 
-/** To pass over a hash would leave a user with an empty password. */
+/** Ignoring `hashedPassword` would leave the user with an empty password. */
 function passwordIn({ password, hashedPassword }: Message<typeof messages.credentials.fields>): string {
   if (password !== '' || hashedPassword === '') return password;
   throw new GrpcError('unimplemented', 'hashedPassword is not supported; send the password');

@@ -27,20 +27,23 @@ export class EtcdMembers {
     return ((await this.#execute({ type: 'list' })) as MemberList).members;
   }
 
-  /** The name of a member here. Rejects where there is none. */
+  /** The member id in this store for an etcd member id. Rejects if there is no such member. */
   async find(id: Int): Promise<string> {
     const found = (await this.list()).find((member) => memberIdOf(member.id) === id);
     if (found === undefined) throw etcdError('notFound', 'member not found');
     return found.id;
   }
 
-  /** Rejects if the caller may not do everything, such as `what`: before anything is found out that others are not to know. */
+  /**
+   * Rejects unless the caller has root privileges for `what`. Call it before any lookup whose result could
+   * leak information.
+   */
   async requireRoot(call: CallContext, what: string): Promise<void> {
     const { privileges } = this.#store.service;
     await asEtcd(this.#store, call, () => privileges.requireRoot(call.caller, what));
   }
 
-  /** Makes a change that not everybody may ask for. */
+  /** Executes a membership change, which requires root. */
   async change(change: Change, call: CallContext): Promise<unknown> {
     const what = `member-${change.type}`;
     await this.requireRoot(call, what);
@@ -62,7 +65,7 @@ export class EtcdMembers {
   }
 }
 
-/** Asks the service for something that is no command. Refusals become etcd's. */
+/** Runs a service call that is not a store command, retries transient refusals, and maps errors to etcd's. */
 export async function asEtcd<Result>(
   store: EtcdStore,
   call: CallContext,
@@ -104,7 +107,7 @@ function memberError({ code, message }: MembershipError): GrpcError {
 
 /** The methods of `etcdserverpb.Cluster`. */
 export function clusterMethods(store: EtcdStore, members: EtcdMembers): Readonly<Record<string, Method>> {
-  // As etcd has it: members are not at any revision.
+  // As in etcd, membership responses have no revision.
   const header = (): messages.Header => ({ ...store.header(), revision: 0 });
   const listed = async (): Promise<{ header: messages.Header; members: messages.Member[] }> => {
     const all = await members.list();

@@ -1,7 +1,10 @@
 import { etcdError } from './errors.ts';
 import type { RequestOp, TxnRequest } from './messages.ts';
 
-/** What operations would change, whatever is chosen. A key is its rank among the keys of the transaction. */
+/**
+ * The keys that operations may change, in any branch. A key is represented by its rank among the
+ * transaction's keys.
+ */
 interface Touched {
   readonly puts: ReadonlySet<number>;
   readonly deletes: readonly { readonly from: number; readonly to: number }[];
@@ -41,11 +44,11 @@ function ranksOf(keys: Uint8Array[]): Ranks {
 function touchedBy(operations: readonly RequestOp[], ranks: Ranks): Touched {
   const rankOf = (key: Uint8Array): number => ranks.get(key) as number;
   const puts = new Set<number>();
-  const deletes = operations.flatMap(({ request_delete_range: converted }) => {
-    if (converted === undefined) return [];
-    const from = rankOf(converted.key);
-    // Here, etcd does not take a range without end for one.
-    return [{ from, to: converted.range_end.length === 0 ? from + 1 : rankOf(converted.range_end) }];
+  const deletes = operations.flatMap(({ request_delete_range: request }) => {
+    if (request === undefined) return [];
+    const from = rankOf(request.key);
+    // As in etcd, this check does not treat a `range_end` of one zero byte as unbounded.
+    return [{ from, to: request.range_end.length === 0 ? from + 1 : rankOf(request.range_end) }];
   });
   const put = (key: number): void => {
     if (puts.has(key) || deletes.some(({ from, to }) => key >= from && key < to))
@@ -55,11 +58,10 @@ function touchedBy(operations: readonly RequestOp[], ranks: Ranks): Touched {
   for (const { request_txn: inner } of operations) {
     if (inner === undefined) continue;
     const [then, otherwise] = [touchedBy(inner.success, ranks), touchedBy(inner.failure, ranks)];
-    // Only one of the two is carried out, so both may put the same key.
+    // Only one branch runs, so both may put the same key.
     for (const key of new Set([...then.puts, ...otherwise.puts])) put(key);
     deletes.push(...then.deletes, ...otherwise.deletes);
   }
-  for (const { request_put: converted } of operations)
-    if (converted !== undefined) put(rankOf(converted.key));
+  for (const { request_put: request } of operations) if (request !== undefined) put(rankOf(request.key));
   return { puts, deletes };
 }

@@ -2,12 +2,12 @@ import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
-/** Clients compare these texts letter by letter. */
+/** An error with etcd's message. Clients compare these texts exactly, so they must not change. */
 export function etcdError(code: GrpcCode, text: string, reason?: ErrorCode): GrpcError {
   return new GrpcError(code, `etcdserver: ${text}`, reason);
 }
 
-/** What etcd says where this store says something else. What is missing here is told as it is. */
+/** etcd's status and message for this store's error codes. Other errors keep their own message. */
 const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: string]>>> = {
   outcome_unknown: ['unavailable', 'request timed out'],
   busy: ['resourceExhausted', 'too many requests'],
@@ -31,11 +31,12 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
   root_required: ['invalidArgument', 'invalid auth management'],
 };
 
-/** `isNamed`: whether the client said who it is. */
-export function errorOf({ code, message, leader }: ErrorReply, isNamed: boolean): GrpcError {
+/** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */
+export function errorOf({ code, message, leader }: ErrorReply, hasCredentials: boolean): GrpcError {
   if (code === 'not_leader')
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
-  if (code === 'unauthenticated' && !isNamed) return etcdError('invalidArgument', 'user name is empty');
+  if (code === 'unauthenticated' && !hasCredentials)
+    return etcdError('invalidArgument', 'user name is empty');
   const known = TEXTS[code];
   if (known !== undefined) return etcdError(...known, code);
   return etcdError(code === 'internal' ? 'internal' : 'invalidArgument', message);

@@ -23,7 +23,7 @@ afterAll(async () => {
   await server.end();
 });
 
-/** The same store by its own API. */
+/** The same store through its native API. */
 const native = async (method: string, key: string, value = '', user = ''): Promise<string | undefined> => {
   const headers = {
     'content-type': 'application/octet-stream',
@@ -36,7 +36,7 @@ const native = async (method: string, key: string, value = '', user = ''): Promi
 };
 const valueOf = (key: string): Promise<string | undefined> => native('GET', key);
 
-describe('the usual client of etcd for Node', () => {
+describe('the etcd3 client for Node', () => {
   it('shares keys with the other clients', async () => {
     await etcd.put('a').value('1');
     expect(await valueOf('a')).toBe('1');
@@ -48,18 +48,18 @@ describe('the usual client of etcd for Node', () => {
     expect(await etcd.get('a')).toBeNull();
   });
 
-  it('compares and changes in one go', async () => {
-    const turn = (): Promise<{ succeeded: boolean }> =>
+  it('compares and changes atomically', async () => {
+    const attempt = (): Promise<{ succeeded: boolean }> =>
       etcd.if('k', 'Create', '==', 0).then(etcd.put('k').value('mine')).else(etcd.get('k')).commit();
-    expect((await turn()).succeeded).toBe(true);
-    expect((await turn()).succeeded).toBe(false);
+    expect((await attempt()).succeeded).toBe(true);
+    expect((await attempt()).succeeded).toBe(false);
     await etcd.stm().transact(async (tx) => {
       await tx.put('k').value(`${await tx.get('k').string()}!`);
     });
     expect(await valueOf('k')).toBe('mine!');
   });
 
-  it('watches, and goes on where it was', async () => {
+  it('watches, and resumes from its last revision', async () => {
     const watcher: Watcher = await etcd.watch().prefix('w').create();
     const seen: string[] = [];
     watcher.on('put', ({ key, value }) => seen.push(`${key.toString()}=${value.toString()}`));
@@ -84,12 +84,12 @@ describe('the usual client of etcd for Node', () => {
 
     const order: string[] = [];
     const work = (name: string): Promise<void> =>
-      etcd.lock('door').do(async () => {
+      etcd.lock('job').do(async () => {
         order.push(`${name} in`);
         await etcd.get('anything');
         order.push(`${name} out`);
       });
-    const first = await etcd.lock('door').acquire();
+    const first = await etcd.lock('job').acquire();
     await expect(work('second')).rejects.toThrow(/lock/);
     await first.release();
     await work('third');
@@ -143,7 +143,7 @@ describe('the usual client of etcd for Node', () => {
     await Promise.all([user, ...roles].map((each) => each.delete()));
   });
 
-  it('is told all that a transaction read and deleted, though that is more than the history holds', async () => {
+  it('receives all that a transaction read and deleted, even beyond what the history retains', async () => {
     const value = (number: number): Buffer => Buffer.alloc(500_000, number);
     for (let number = 10; number < 60; number++) await etcd.put(`big/${number}`).value(value(number));
     const grpcOptions = { 'grpc.max_receive_message_length': -1 };
@@ -164,7 +164,7 @@ describe('the usual client of etcd for Node', () => {
     expect(kvs.filter((kv, at) => kv.value.equals(value(10 + at))).length).toBe(50);
   });
 
-  it('sorts more keys than fit into a turn', async () => {
+  it('sorts more keys than fit into a tick', async () => {
     const keyOf = (number: number): string => `many/${(number * 7_919) % 4_200}`;
     for (let first = 0; first < 4_200; first += 120) {
       const success = Array.from({ length: 120 }, (_, at) => ({
@@ -177,7 +177,7 @@ describe('the usual client of etcd for Node', () => {
     );
   });
 
-  it('asks about the cluster', async () => {
+  it('queries the cluster', async () => {
     const { members } = await etcd.cluster.memberList({ linearizable: true });
     expect(members).toMatchObject([{ name: 'n1', clientURLs: [server.clientUrl] }]);
     const status = await etcd.maintenance.status();

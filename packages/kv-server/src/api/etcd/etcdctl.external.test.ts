@@ -38,7 +38,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     return (done.stdout || done.stderr).trim();
   };
 
-  /** With something to read. */
+  /** Runs etcdctl with standard input. */
   const tell = async (args: readonly string[], input: string): Promise<string> => {
     const command = new TestProcess('etcdctl', args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
     command.child.stdin?.end(input);
@@ -65,7 +65,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     expect(await tell(['txn'], transaction)).toBe('FAILURE\n\nt\n1');
   });
 
-  it('watches, from the past on', async () => {
+  it('watches from a past revision', async () => {
     await ctl('put', 'w1', 'x');
     const watch = new TestProcess('etcdctl', ['watch', 'w', '--prefix', '--rev', '1'], { env });
     await ctl('del', 'w1');

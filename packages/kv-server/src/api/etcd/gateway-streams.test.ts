@@ -7,7 +7,7 @@ import { GrpcError } from '../grpc/status.ts';
 import { addEtcdRoutes, type GatewayOptions } from './gateway.ts';
 import { leaseKeepAliveResponse, leaseRequest } from './messages.ts';
 
-it('drops what a stream still says after its client has left', async ({ onTestFinished }) => {
+it('drops the messages of a stream after its client has disconnected', async ({ onTestFinished }) => {
   const server = await startAlone();
   onTestFinished(() => server.end());
   const onGone = vi.fn();

@@ -79,13 +79,13 @@ describe('etcd as JSON', () => {
     const revoked = await post('lease/revoke', `{"ID": ${ID}}`);
     expect(revoked).toMatchObject({ status: 200 });
     expect(await post('kv/range', JSON.stringify({ key: put.key }))).not.toHaveProperty('body.kvs');
-    // What was is told as it was.
+    // A historical read still returns the long id of the revoked lease.
     const { revision } = (revoked.body as { header: { revision: string } }).header;
     const before = { key: put.key, revision: String(Number(revision) - 1) };
     expect(await post('kv/range', JSON.stringify(before))).toMatchObject({ body: { kvs: [{ lease: ID }] } });
   });
 
-  it('tells changes line by line', async () => {
+  it('streams changes line by line', async () => {
     const end = new AbortController();
     const create = { create_request: { key: base64('w') } };
     const { body } = await fetch(`${server.clientUrl}/v3/watch`, {
@@ -105,13 +105,13 @@ describe('etcd as JSON', () => {
     ]);
   });
 
-  it('answers who only looks', async () => {
+  it('serves health and version by GET, and nothing else', async () => {
     expect(await (await fetch(`${server.clientUrl}/health`)).json()).toEqual({ health: 'true' });
     expect(await (await fetch(`${server.clientUrl}/version`)).json()).toMatchObject({ etcdcluster: '3.4.0' });
     expect((await fetch(`${server.clientUrl}/v3/kv/put`)).status).toBe(405);
   });
 
-  it('shows a range of several pages as it is at its place in a transaction', async () => {
+  it('shows a range of several pages as it is at its position in a transaction', async () => {
     const value = base64('x'.repeat(600_000));
     for (const key of ['q1', 'q2', 'q3', 'q5'])
       await post('kv/put', JSON.stringify({ key: base64(key), value }));

@@ -16,7 +16,7 @@ import { readBody, type Body } from '../http/read-body.ts';
 import { ApiError } from '../shared/api-error.ts';
 import { readExactJson } from '../shared/json-document.ts';
 
-/** What JSON is posted to, behind `/v3/`, and the method that answers it. */
+/** The paths of etcd's JSON gateway under `/v3/`, and their gRPC methods. */
 export const GATEWAY_PATHS: Readonly<Record<string, string>> = {
   'kv/range': 'etcdserverpb.KV/Range',
   'kv/put': 'etcdserverpb.KV/Put',
@@ -94,7 +94,7 @@ export interface GatewayOptions {
   readonly onInternal: (error: unknown) => void;
 }
 
-/** The same methods with JSON over HTTP, where clients of etcd look for them. */
+/** The routes of etcd's JSON gateway, which serves the gRPC methods as JSON over HTTP. */
 export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: GatewayOptions): void {
   const { methods, service } = options;
   for (const [path, name] of Object.entries(GATEWAY_PATHS)) {
@@ -111,8 +111,8 @@ export function addEtcdRoutes(app: Pick<Hono, 'post' | 'get' | 'all'>, options: 
   }
   app.get('/version', () => Response.json({ etcdserver: ETCD_VERSION, etcdcluster: '3.4.0' }));
   app.get('/health', () => {
-    const isWell = service.leader !== null;
-    return Response.json({ health: String(isWell) }, { status: isWell ? 200 : 503 });
+    const isHealthy = service.leader !== null;
+    return Response.json({ health: String(isHealthy) }, { status: isHealthy ? 200 : 503 });
   });
 }
 
@@ -126,7 +126,7 @@ async function answer(context: Context, method: Method, options: GatewayOptions)
   try {
     const request = fromJson(method.request, await jsonIn(body, options.service));
     const { signal } = context.req.raw;
-    // etcd's gateway passes headers with this prefix on as metadata.
+    // etcd's gateway forwards headers with this prefix as gRPC metadata.
     const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
     const call = {
       caller: etcdCallerIn(context),
@@ -156,7 +156,7 @@ function answerInSteps(pieces: Iterator<string, void>, { service, onInternal }: 
       try {
         step = pieces.next();
       } catch (error) {
-        // The status has left already, so only a body that breaks off can tell the client.
+        // The status is already sent, so only a truncated body can signal the error.
         return controller.error(asGrpcError(error, onInternal));
       }
       if (step.done === true) return controller.close();
@@ -171,7 +171,7 @@ function errorResponse({ code, message }: GrpcError): Response {
   return Response.json({ error: message, message, code: GRPC[code] }, { status: STATUS[code] });
 }
 
-/** Clients of etcd send a token as it is, without saying that it is one. */
+/** etcd's clients send a bare token, without the `Bearer` scheme. */
 function etcdCallerIn(context: Context): Caller {
   const caller = callerIn(context);
   const { authorization } = caller;
@@ -190,7 +190,7 @@ async function jsonIn({ bytes }: Body, service: KvService): Promise<unknown> {
 function answerInLines(
   method: StreamMethod,
   request: unknown,
-  converted: CallContext,
+  call: CallContext,
   onInternal: GatewayOptions['onInternal'],
 ): Response {
   const encoder = new TextEncoder();
@@ -226,13 +226,13 @@ function answerInLines(
           incoming?.onGone();
         },
       };
-      incoming = method.open(outgoing, { ...converted, whenWritable: backpressure.take });
+      incoming = method.open(outgoing, { ...call, whenWritable: backpressure.take });
       incoming.onMessage(request);
       incoming.onEnd();
     },
     pull: () => backpressure.resume(),
     cancel: () => {
-      // An answer may be on its way, and a stream that was cancelled throws at it.
+      // A response may still be in flight, and writing to a cancelled stream throws.
       isOver = true;
       incoming?.onGone();
       backpressure.close();

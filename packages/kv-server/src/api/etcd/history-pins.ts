@@ -5,7 +5,10 @@ import { readRange } from '../../machine/transactions/ranges.ts';
 
 const PAGE = { keys: 2_000, bytes: 1_048_576, versions: 100_000 } as const;
 
-/** A range of etcd is one answer, and many pages here. This keeps their revision in memory if it is compacted in between. */
+/**
+ * Pins the MVCC history. An etcd range is one response but is read here in many pages, and a compaction
+ * between two pages would otherwise discard its revision.
+ */
 export class HistoryPins {
   readonly #machine: KvStateMachine;
   /** The oldest first. */
@@ -15,7 +18,10 @@ export class HistoryPins {
     this.#machine = machine;
   }
 
-  /** `run` must not wait for a client: all that is overwritten meanwhile takes memory. */
+  /**
+   * Pins the history while `run` runs. `run` must not wait for a client: every version overwritten meanwhile
+   * stays in memory.
+   */
   async during<Result>(run: () => Promise<Result>): Promise<Result> {
     const pin = { since: this.#machine.store.since };
     this.#pins.add(pin);
@@ -28,7 +34,10 @@ export class HistoryPins {
     }
   }
 
-  /** A page that the caller has the right to. Null if it is gone all the same: a snapshot has replaced the state. */
+  /**
+   * Reads a page from pinned history, without checking permissions: the caller must have done so. Null if a
+   * snapshot has replaced the state.
+   */
   read(page: Extract<Action, { do: 'get' }>): Outcome | null {
     const { store } = this.#machine;
     if (!store.holds(page.revision)) return null;

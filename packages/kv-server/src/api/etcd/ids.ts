@@ -5,8 +5,8 @@ const MAX_KNOWN = 1_000;
 const FIRST_DIGIT = 0x1000_0000_0000_0000n;
 
 /**
- * The number that etcd's clients know something by that has a name here. It is always the same. As etcd's own, it has 16 digits in
- * hexadecimal: programs compare what is printed.
+ * A stable 64-bit id for a name, for etcd's clients. Like etcd's own ids it has 16 hexadecimal digits,
+ * because programs compare the printed form.
  */
 export function idOf(name: string): bigint {
   const found = known.get(name);
@@ -21,7 +21,7 @@ export function idOf(name: string): bigint {
   return id;
 }
 
-/** The number of a member, which is the same before its node is started and after. */
+/** The id of a member, which does not change when its node first starts. */
 export function memberIdOf(member: string): bigint {
   return idOf(uniquePart(member));
 }

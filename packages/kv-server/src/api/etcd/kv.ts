@@ -22,7 +22,7 @@ import {
 } from './txn.ts';
 import { nearestWhole } from './whole-number.ts';
 
-/** What one piece of a deletion may have that is larger than a transaction may be. */
+/** Keys deleted in one batch, when a range is too large for one transaction. */
 const PIECE_KEYS = 2_000;
 
 /** The methods of `etcdserverpb.KV`. */
@@ -55,7 +55,10 @@ export async function range(
   return await read(store, plan, request, call);
 }
 
-/** Answers of one client that take many turns follow each other: side by side, none would be done before all are. */
+/**
+ * Runs the multi-tick range reads of a connection one after another: if they were interleaved, none would
+ * finish until all did.
+ */
 async function exclusively<Result>(
   call: CallContext,
   hold: NonNullable<CallContext['hold']>,
@@ -63,7 +66,7 @@ async function exclusively<Result>(
 ): Promise<Result> {
   let release: (() => void) | undefined;
   const whenWritable: CallContext['whenWritable'] = (begin) => {
-    // It has its turn already.
+    // This call already holds the connection's queue.
     if (release !== undefined) return begin(true);
     call.whenWritable((isWanted) => {
       release = hold();
@@ -123,7 +126,7 @@ export async function deleteRange(
   }
 }
 
-/** More keys than a transaction may change go one piece after the other, each at its own revision. */
+/** Deletes a range that is too large for one transaction in batches, each at its own revision. */
 async function deleteInPieces(
   store: EtcdStore,
   all: ReturnType<typeof deleteAction>['range'],
@@ -140,7 +143,7 @@ async function deleteInPieces(
       only({ do: 'delete', range: piece, previous: false }),
       attemptCall,
     );
-    // The client must not be left with half of a range.
+    // After the first batch, ignore the deadline, so that the range is not left half deleted.
     attemptCall = pastDeadline(call);
     deleted += (outcomes[0] as Extract<Outcome, { did: 'delete' }>).deleted;
     if (next === null) return { header: store.header(revision), deleted };
@@ -163,13 +166,14 @@ export async function txn(
     return { header: store.header(revision), ...(await plan.finish(succeeded, outcomes, at)) };
   };
   if (mayChange)
-    // It may delete more than the history holds, and still has to tell what it read before.
+    // Pin the history first: the transaction may delete more than the history retains, and must still return
+    // what it read before.
     return await store.history.during(async () => await finish(await store.transact(plan.transaction, call)));
   const done = await store.query(plan.transaction, isSerializable(request), call);
   return await store.history.during(() => finish(done));
 }
 
-/** One that only reads what may be old does not need to be newer itself. */
+/** A transaction is serializable if all its operations are serializable ranges. */
 function isSerializable({ success, failure }: messages.TxnRequest): boolean {
   const operations = [...success, ...failure];
   return (

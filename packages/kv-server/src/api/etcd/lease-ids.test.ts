@@ -17,7 +17,7 @@ describe('ids of leases', () => {
     `);
   });
 
-  it('that follow each other do not meet', () => {
+  it('that are consecutive do not collide', () => {
     const first = 7_587_875_555_127_001_862n;
     const numbers = Array.from({ length: 20_000 }, (_, more) => numberOfLease(first + BigInt(more)));
     expect(new Set(numbers).size).toBe(numbers.length);

@@ -6,18 +6,20 @@ const LEAST_ALIAS = BigInt(Number.MAX_SAFE_INTEGER) + 1n;
 const ALIAS_BYTES = 8;
 const END_OF_ALIASES = 2n ** 63n;
 
-/** Whether etcd's clients may give a lease this number: it has 63 bits. */
+/** Whether `id` is a valid etcd lease id: positive, and at most 63 bits. */
 export function isLeaseId(id: Int): boolean {
   return typeof id === 'number' ? id > 0 : id >= LEAST_ALIAS && id < END_OF_ALIASES;
 }
 
 /**
- * The number that this store gives the lease `id` of etcd's clients, which {@link isLeaseId}. All servers must find the same one, so this
- * never changes. Two long ids of chance meet in it less often than once in 10^15.
+ * Maps an etcd lease id, which must pass {@link isLeaseId}, to this store's lease number. Ids that are not
+ * safe integers are hashed. All servers must agree, so the mapping must never change. Two random long ids
+ * collide less often than once in 10^15.
  */
 export function numberOfLease(id: Int): number {
   if (typeof id === 'number') return id;
-  // The last steps of SplitMix64: ids that differ little, as those of one etcd do, come to very different numbers.
+  // The SplitMix64 finalizer: similar ids, such as those that one etcd generates, map to very different
+  // numbers.
   let mixed = id;
   mixed = BigInt.asUintN(64, (mixed ^ (mixed >> 30n)) * 0xbf58_476d_1ce4_e5b9n);
   mixed = BigInt.asUintN(64, (mixed ^ (mixed >> 27n)) * 0x94d0_49bb_1331_11ebn);
@@ -25,12 +27,12 @@ export function numberOfLease(id: Int): number {
   return FIRST_LONG_LEASE + Number(mixed >> 12n);
 }
 
-/** Whether a number may stand for a longer one. */
+/** Whether a lease number may be the hash of a long id. */
 export function mayBeLong(lease: number): boolean {
   return lease >= FIRST_LONG_LEASE;
 }
 
-/** A long id as the store keeps it with its lease. */
+/** Encodes a long id as the alias that the store keeps with the lease. */
 export function encodeLeaseId(id: bigint): Uint8Array {
   const bytes = Buffer.alloc(ALIAS_BYTES);
   bytes.writeBigUInt64BE(id);

@@ -15,7 +15,7 @@ import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
 import * as messages from './messages.ts';
 import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
 
-/** Shorter ones would end while a new leader is elected. */
+/** Minimum TTL: a shorter lease could expire during a leader election. */
 const MIN_SECONDS = 2;
 const MAX_SECONDS = 9_000_000_000;
 
@@ -85,14 +85,14 @@ export async function grant(
   return { revision, lease: outcomes[0] as Lease };
 }
 
-/** Null where it does not exist, or has ended. */
+/** Renews a lease. Returns null if it does not exist or has expired. */
 export async function renew(store: EtcdStore, id: Int, call: CallContext): Promise<Lease | null> {
   const { outcomes } = await store.transact(only({ do: 'renew', lease: knownOrNone(id) }), call);
   const lease = outcomes[0] as Lease;
   return lease.ttlMs === 0 ? null : lease;
 }
 
-/** No lease of this store has the number 0. */
+/** Maps an invalid id to 0, which no lease has. */
 function knownOrNone(id: Int): number {
   return isLeaseId(id) ? numberOfLease(id) : 0;
 }
@@ -101,7 +101,7 @@ function secondsOf(ms: number): number {
   return Math.ceil(ms / 1_000);
 }
 
-/** Each message renews a lease, and is answered, in their order. */
+/** A keepalive stream: each message renews a lease, and responses are sent in request order. */
 class KeepAlive implements Incoming<{ readonly ID: Int }> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<object>;

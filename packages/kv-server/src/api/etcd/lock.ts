@@ -73,9 +73,9 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
           // A view would keep the whole message in memory for as long as the stream lasts.
           const name = new Uint8Array(request.name);
           const refresh = (): void => void sendLeader(name).catch((error: unknown) => outgoing.fail(error));
-          // Any change in the line may be one of its first.
+          // Any change under the prefix may have changed the leader.
           const onChange = {
-            // Its client would wait for ever on a watch that is over.
+            // If the watch is cancelled, fail the stream, or the client would wait for ever.
             send: ({ canceled }: messages.WatchResponse) =>
               canceled === true
                 ? void sendLeader(name).then(
@@ -110,18 +110,18 @@ async function leaderOf(
   call: CallContext,
 ): Promise<messages.KeyValue | undefined> {
   const prefix = prefixOf(name);
-  const converted = messages.rangeRequest.complete({
+  const request = messages.rangeRequest.complete({
     key: prefix,
     range_end: prefixEnd(prefix),
     limit: 1,
     sort_order: messages.SORT.ascend,
     sort_target: messages.TARGETS.indexOf('CREATE'),
   });
-  const { kvs } = await range(store, converted, call);
+  const { kvs } = await range(store, request, call);
   return kvs?.[0];
 }
 
-/** Puts a value in the place of a leader or, with null, ends it; says whether it was still its own. */
+/** Updates the leader's value or, with null, resigns. Returns whether the caller was still the leader. */
 async function asLeader(
   store: EtcdStore,
   leader: messages.LeaderKey | undefined,
@@ -131,10 +131,10 @@ async function asLeader(
   if (leader === undefined) throw new GrpcError('unknown', '"leader" field must be provided');
   const { key, rev, lease } = leader;
   const change = value === null ? { request_delete_range: { key } } : { request_put: { key, value, lease } };
-  const converted = messages.txnRequest.complete({
+  const request = messages.txnRequest.complete({
     compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: rev }],
     success: [change],
   });
-  const { succeeded } = await txn(store, converted, call);
+  const { succeeded } = await txn(store, request, call);
   return succeeded === true;
 }

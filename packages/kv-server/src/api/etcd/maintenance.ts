@@ -55,11 +55,14 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
     Alarm: unary(messages.alarmRequest, messages.alarmResponse, async ({ action }, call) => {
       if (action !== GET) await members.requireRoot(call, 'alarm');
       if (action === ACTIVATE)
-        throw new GrpcError('unimplemented', 'alarms tell what is so, and are not set by hand');
+        throw new GrpcError(
+          'unimplemented',
+          'alarms reflect the state of the store and cannot be activated manually',
+        );
       const alarm = { memberID: store.memberId, alarm: messages.ALARM.noSpace };
       return { header: store.header(), alarms: machine.store.isFull ? [alarm] : [] };
     }),
-    // Memory and files are tidied all the time.
+    // A no-op: memory and files are reclaimed continuously.
     Defragment: unary(messages.nothing, messages.onlyHeader, async (_, call) => {
       await members.requireRoot(call, 'defragment');
       return {};
@@ -86,7 +89,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
         )) {
           if (!isWanted) return;
           outgoing.send({ header: store.header(), blob });
-          // One after the other, as the client takes them.
+          // Backpressure: wait for the client to read before sending the next chunk.
           await new Promise<void>((resolve) => call.whenWritable(() => resolve()));
         }
         outgoing.end();

@@ -115,7 +115,7 @@ const compare = new MessageType({
 });
 export type Compare = Message<typeof compare.fields>;
 
-/** Operations and transactions hold each other, so their types are written out. */
+/** Operations and transactions are mutually recursive, so their types cannot be inferred. */
 export interface RequestOp {
   readonly request_range: RangeRequest | undefined;
   readonly request_put: PutRequest | undefined;

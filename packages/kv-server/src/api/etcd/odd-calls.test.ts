@@ -10,7 +10,7 @@ import type { Field, MessageType } from '../grpc/message-type.ts';
 import { GRPC } from '../grpc/status.ts';
 import { etcdMethods, type EtcdOptions } from './etcd-api.ts';
 
-/** They would lock the test out, or take long for their passwords. */
+/** Methods that would lock the test out, or spend long hashing passwords. */
 const LEFT_OUT = /AuthEnable|UserAdd|UserChangePassword/;
 const VALUES = {
   bytes: ['', 'a', 'a', 'a/1', 'z', '\0', 'x'.repeat(4_097)].map((text) => Buffer.from(text)),
@@ -36,7 +36,7 @@ function draw({ fields }: MessageType, depth = 0): object {
   );
 }
 
-it('answers odd messages to every method without an internal error, and keeps no watch of who has left', async () => {
+it('answers odd messages to every method without an internal error, and keeps no watch of a disconnected client', async () => {
   const server = await startAlone();
   const client: ClientHttp2Session = connect(server.clientUrl);
   onTestFinished(server.end);

@@ -13,12 +13,15 @@ import { nearestWhole } from './whole-number.ts';
 type Get = Extract<Action, { do: 'get' }>;
 type Got = Extract<Outcome, { did: 'get' }>;
 
-/** Answers are one message, and take memory until they are sent. */
+/** Maximum size of a response, which is one message and stays in memory until it is sent. */
 export const MAX_ANSWER_BYTES: number = 512 * 1_048_576;
-/** Encoding an answer takes so many times its bytes again, and objects for each key. */
+/** Memory needed to encode a response: this multiple of its bytes, plus an overhead for each key. */
 const ENCODING_FACTOR = 3;
 const ENCODING_BYTES_EACH = 400;
-/** An answer of several pages reserves this much before it begins. It is not refused within that, so that a full node serves reads. */
+/**
+ * A multi-page response reserves this much before it starts. Up to this size it is not refused midway, so
+ * that a node short of memory still serves reads.
+ */
 const BASE_RESERVATION_BYTES = 16 * 1_048_576;
 const TOO_LITTLE_MEMORY = 'this server has too little memory for the answer';
 const KEYS_PER_TICK = 4_096;
@@ -29,8 +32,8 @@ export function checkRange({ key }: RangeRequest): void {
 }
 
 /**
- * How a range is read. What the store does not do itself, such as to put keys in the order of their values, is done with all of them, as
- * etcd does it.
+ * The query plan of an etcd range. What the store cannot do itself, such as sorting by value, is done in
+ * memory over all keys of the range, as in etcd.
  */
 export class RangePlan {
   readonly #request: RangeRequest;
@@ -41,25 +44,25 @@ export class RangePlan {
   #reserve: (bytes: number) => void = () => undefined;
   /** Whether the transaction of this range has changed keys. */
   #hasChanged = false;
-  /** What the store is asked first. */
+  /** The action that reads the first page. */
   readonly action: Get;
 
-  /** `mayChange`: whether what is behind a limit may be another thing after the transaction. */
+  /** `mayChange`: whether the transaction may write, so that keys beyond the limit may differ after it. */
   constructor(store: EtcdStore, request: RangeRequest, mayChange = false) {
     this.#request = request;
     const { key, range_end, sort_order, sort_target, count_only, keys_only } = request;
     this.#isSorted = sort_target !== 0 && sort_target < TARGETS.length;
     this.#isWhole = mayChange || isFiltered(request) || (this.#isSorted && sort_order !== SORT.none);
     this.#limit = count_only ? 0 : nearestWhole(request.limit);
-    const converted = rangeOf(key, range_end);
+    const requested = rangeOf(key, range_end);
     const revision = nearestWhole(request.revision);
-    // At its first revision, an etcd is empty.
+    // etcd is empty at revision 1.
     const isFirst = revision === 1;
-    const range = isReversed(converted) || isFirst ? { key, end: key } : converted;
+    const range = isReversed(requested) || isFirst ? { key, end: key } : requested;
     this.action = {
       do: 'get',
       range,
-      // Without an order, etcd sorts only so many.
+      // With a sort target but no sort order, etcd sorts only the first `limit + 1` keys.
       limit: this.#isWhole || this.#limit === 0 ? 0 : this.#limit + (this.#isSorted ? 1 : 0),
       revision: isFirst ? Math.min(1, store.machine.revision) : Math.max(0, revision - 1),
       reverse: !this.#isWhole && sort_order === SORT.descend,
@@ -68,8 +71,8 @@ export class RangePlan {
   }
 
   /**
-   * Makes the answer of what the action came to at `revision`, and reads on where that was not all. Where its transaction made that
-   * revision, `written` is what that had changed before this action.
+   * Builds the response from the first page, read at `revision`, and reads the remaining pages. If the
+   * range's transaction created that revision, `written` has the ranges that it changed before this action.
    */
   async finish(
     store: EtcdStore,
@@ -96,7 +99,10 @@ export class RangePlan {
     return answer;
   }
 
-  /** A client must not take the refusal of an answer for that of its writes. */
+  /**
+   * The error for a response that is too large. It says so if the transaction's writes took effect, so that
+   * the client does not assume that they failed.
+   */
   #refusal(why: string): GrpcError {
     const done = this.#hasChanged ? 'the transaction was carried out, but ' : '';
     return new GrpcError('resourceExhausted', `${done}${why}; set a limit`);
@@ -124,7 +130,10 @@ export class RangePlan {
     };
   }
 
-  /** A transaction changes each key once: in its middle, each is either as before it or as after it. */
+  /**
+   * Reads the remaining pages. A transaction changes each key at most once, so midway through it every key
+   * has either its state from before or from after the transaction.
+   */
   async #complete(
     store: EtcdStore,
     call: CallContext,
@@ -132,11 +141,11 @@ export class RangePlan {
     revision: number,
     written: readonly KeyRange[] | null,
   ): Promise<Pick<Got, 'items' | 'count'>> {
-    const { revision: converted, want } = this.action;
-    if (converted !== 0 || written === null)
-      return await this.#readOn(store, call, first, converted || revision, want);
+    const { revision: requested, want } = this.action;
+    if (requested !== 0 || written === null)
+      return await this.#readRemaining(store, call, first, requested || revision, want);
     const restAt = async (at: number, isWritten: boolean): Promise<readonly KeyItem[]> => {
-      const { items } = await this.#readOn(
+      const { items } = await this.#readRemaining(
         store,
         call,
         { ...first, items: [] },
@@ -148,15 +157,15 @@ export class RangePlan {
     };
     const untouched = revision === 1 ? [] : await restAt(revision - 1, false);
     const changed = written.length === 0 ? [] : await restAt(revision, true);
-    // They are put in order later.
+    // The keys are sorted later.
     return {
       items: [...first.items, ...untouched, ...changed],
       count: first.count + untouched.length + changed.length,
     };
   }
 
-  /** Behind the limit, keys are only counted. */
-  async #readOn(
+  /** Reads the pages after `first`. Keys beyond the limit are only counted. */
+  async #readRemaining(
     store: EtcdStore,
     call: CallContext,
     first: Got,
@@ -211,7 +220,7 @@ export class RangePlan {
 
 async function readPage(store: EtcdStore, page: Get, call: CallContext): Promise<Got> {
   try {
-    // This node has that revision, and it is this client's turn.
+    // This node has applied that revision, and the first page has already waited for backpressure.
     const { outcomes } = await store.query(only(page), true, {
       ...call,
       needsLeader: false,
@@ -225,7 +234,10 @@ async function readPage(store: EtcdStore, page: Get, call: CallContext): Promise
   }
 }
 
-/** Tells of keys, which must come in ascending order, whether one of the ranges holds them. It passes each range once. */
+/**
+ * Returns a test of whether a key is in any of the ranges. Keys must be tested in ascending order: the ranges
+ * are swept once.
+ */
 function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
   const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));
   let at = 0;

@@ -11,12 +11,18 @@ import { asEtcd } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import type { EtcdStore } from './store.ts';
 
-/** Clients of etcd take a file for whole if it has a multiple of this, and the digest of that. */
+/**
+ * etcd's clients accept a snapshot as complete if it is a multiple of this size, followed by its SHA-256
+ * digest.
+ */
 const BLOCK_BYTES = 512;
-/** Larger pieces would not be the ones that clients expect. */
+/** The chunk size that etcd's clients expect. */
 const PIECE_BYTES = 32_768;
 
-/** A current backup where a leader is found in time. Otherwise one of this replica alone, as etcd gives, marked as possibly stale. */
+/**
+ * Begins a linearizable backup if a leader is found in time. Otherwise begins one of this replica's state, as
+ * etcd does, marked as possibly stale.
+ */
 export async function beginSnapshot(
   store: EtcdStore,
   backups: Backups,
@@ -35,7 +41,10 @@ export async function beginSnapshot(
   });
 }
 
-/** A backup as the command `seaworthy backup` writes it, in pieces, with the end that etcd's clients look for. */
+/**
+ * Streams a backup in the format of `seaworthy backup`, followed by the padding and digest that etcd's
+ * clients check.
+ */
 export async function* snapshotOf(
   beginning: Promise<BegunBackup | null>,
   backups: Backups,

@@ -65,7 +65,7 @@ it('does not change users or members when a leader is found after the deadline',
   });
 });
 
-it('waits where wide transactions have no room', async () => {
+it('waits while the queue of wide transactions is full', async () => {
   const { store, settle } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );

@@ -39,18 +39,24 @@ export interface EtcdStoreOptions {
   readonly headroom?: Headroom;
 }
 
-/** As long as an election takes, writes wait for the new leader. */
+/** How long a request waits for a leader; enough for an election. */
 const TIMEOUT_MS = 7_000;
 const RETRY_MS = 25;
-/** Some reasons to be busy are over at once: a server that has just started learns that it must ask who writes. */
+/**
+ * Attempts after a brief `busy`, such as when a server that has just started learns that writes need
+ * authentication.
+ */
 const ATTEMPTS = 3;
-/** Refusals of a repeated write that do not tell what became of the first attempt. */
+/** Errors of a retried write that do not reveal whether the first attempt took effect. */
 const INCONCLUSIVE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...(['outcome_unknown', 'busy', 'not_leader', 'upgrade_incomplete', 'shutting_down'] as const),
   ...(['session_expired', 'permission_denied', 'unauthenticated'] as const),
 ]);
 
-/** The store, as etcd's services ask it. A new etcd is at revision 1, a new store of this kind at 0: so revisions differ by one. */
+/**
+ * Adapts the store to etcd's services, and retries requests across leader changes. A new etcd is at revision
+ * 1 and a new store at 0, so etcd's revisions are one higher than this store's.
+ */
 export class EtcdStore {
   readonly service: KvService;
   readonly machine: KvStateMachine;
@@ -78,7 +84,7 @@ export class EtcdStore {
     return memberIdOf(this.#location().node);
   }
 
-  /** `revision`: as this store counts. */
+  /** `revision` is in this store's numbering. */
   header(revision: number = this.machine.revision): Header {
     const { node, cluster, term } = this.#location();
     return {
@@ -89,7 +95,7 @@ export class EtcdStore {
     };
   }
 
-  /** The number that etcd's clients know a lease by. */
+  /** The id by which etcd's clients know a lease. */
   leaseId(lease: number): Int {
     return mayBeLong(lease) ? decodeLeaseId(lease, this.machine.leasedKeys.aliasOf(lease)) : lease;
   }
@@ -104,7 +110,7 @@ export class EtcdStore {
     lease: this.leaseId(lease),
   });
 
-  /** Lets others have their turn. */
+  /** Yields to the event loop. */
   pause(): Promise<void> {
     return new Promise((resolve) => this.clock.defer(resolve));
   }
@@ -115,8 +121,8 @@ export class EtcdStore {
   }
 
   /**
-   * The wait of a server that has just started for its first leader; null where there is nothing to wait for. Callers share one promise,
-   * so they go on in the order in which they came.
+   * Resolves when a server that has just started knows a leader, or at the timeout; null if there is no need
+   * to wait. Callers share one promise, so they resume in arrival order.
    */
   firstLeader(): Promise<void> | null {
     const mustWait = (): boolean =>
@@ -162,10 +168,11 @@ export class EtcdStore {
       throw errorOf(why, call.caller.authorization !== undefined);
     };
     let idempotencyKey = write?.idempotencyKey ?? NO_SESSION;
-    /** Why nobody knows whether it was done. */
+    /** The error of an earlier attempt whose outcome is unknown. */
     let unknown: ErrorReply | null = null;
     for (let attempts = 1; ; attempts++) {
-      // A write that may have been done is followed to its end: a lock must know whether it has a key to take back.
+      // A write with an unknown outcome is retried past the client's deadline: a lock must know whether it
+      // has a key to delete.
       const attemptCall = unknown === null ? call : pastDeadline(call);
       const { result, isFull } = await this.#attempt(operation, idempotencyKey, attemptCall, endsAt);
       if (!('code' in result)) return result;
@@ -173,18 +180,19 @@ export class EtcdStore {
       const isLate = clock.monotonicNow() >= endsAt;
       if (code === 'outcome_unknown' && idempotencyKey.session !== 0) unknown = result;
       if (unknown !== null) {
-        // The answer to another attempt is that to the first, if that was done. Other refusals don't tell.
+        // If the first attempt took effect, the session returns its result again, so any conclusive error is
+        // final.
         if (!INCONCLUSIVE.has(code)) fail(result);
         if (isLate || call.needsLeader || code === 'session_expired') fail(unknown);
       } else if (result === TOO_MANY_WRITES && !isFull) {
-        // Wide transactions have a line of their own, for which other writes need not wait.
+        // Wide transactions have their own queue, so other writes need not wait for them.
         if (isLate || !this.#retryQueue.hasCapacityFor(commandBytes(operation))) fail(result);
       } else if (
         idempotencyKey.session !== 0 &&
         (code === 'session_expired' || (code === 'busy' && !isFull))
       ) {
         if (code === 'session_expired') write?.lose();
-        // Or it keeps too many answers.
+        // The session has expired or holds too many results: retry without it.
         idempotencyKey = NO_SESSION;
         continue;
       } else if (isFull && !isLate && this.#retryQueue.hasCapacityFor(commandBytes(operation))) {
@@ -198,7 +206,10 @@ export class EtcdStore {
     }
   }
 
-  /** `isFull`: whether it is refused because others wait, which passes; there are other reasons to be busy. */
+  /**
+   * `isFull`: whether the write was refused because the write queue is full, as opposed to other causes of
+   * `busy`.
+   */
   async #attempt(
     operation: Request,
     idempotencyKey: IdempotencyKey,
@@ -215,7 +226,7 @@ export class EtcdStore {
         resolve({ result: reply.refusal, isFull });
       };
       const run = (): void => {
-        // The line of writes calls this from a timer, where an exception would end the process.
+        // The retry queue calls this from a timer, where an exception would end the process.
         try {
           if (isCancelled?.() === true) throw deadlineExceeded();
           service.execute(encodeCommand(operation, idempotencyKey), respond, {
@@ -236,7 +247,10 @@ export class EtcdStore {
     });
   }
 
-  /** Carries out something that is no command, and again while it fails for want of a leader: for as long as an election takes. */
+  /**
+   * Runs an operation that is not a store command, and retries it while there is no leader, for up to
+   * {@link TIMEOUT_MS}.
+   */
   async retryWithoutLeader<Result>(
     run: () => Promise<Result>,
     lacksLeader: (error: unknown) => boolean,
@@ -252,46 +266,52 @@ export class EtcdStore {
     }
   }
 
-  /** Carries out a transaction that may change something. */
+  /** Executes a transaction that may write. */
   transact(transaction: Transaction, call: CallContext): Promise<Done> {
     return transact((operation) => this.execute(operation, call), transaction);
   }
 
-  /** Carries out one that changes nothing. */
+  /** Executes a read-only transaction. */
   query(transaction: Transaction, serializable: boolean, call: CallContext): Promise<Done> {
     return query((operation) => this.execute(operation, call), transaction, serializable);
   }
 }
 
-/** Whether it is worth trying again soon: there is no leader, or a new cluster has not told yet what its members know. */
+/**
+ * Whether to retry soon: there is no leader, or the members of a new cluster have not yet reported their
+ * feature levels.
+ */
 export function isTransient(code: ErrorCode, { needsLeader }: CallContext): boolean {
   return code === 'upgrade_incomplete' || (code === 'not_leader' && !needsLeader);
 }
 
-/** The caller of something that began with a valid login, or that needs none with etcd: its rights are checked, its age is not. */
+/**
+ * The context for work that began with a valid login, or that etcd allows without one: permissions are still
+ * checked, token expiry is not.
+ */
 export function pastLogin(call: CallContext): CallContext {
   return { ...call, caller: { ...call.caller, outlivesLogin: true } };
 }
 
-/** The caller of work that has begun and must be finished, whether or not the client still waits. */
+/** The context for work that must finish even if the client has cancelled or its deadline has passed. */
 export function pastDeadline(call: CallContext): CallContext {
   return { ...call, isCancelled: () => false };
 }
 
 const EMPTY = new Uint8Array(0);
 
-/** Keys as etcd names them: with an end of one zero byte it is everything from `key` on. */
+/** Converts an etcd key range. An `end` of one zero byte means all keys from `key` on. */
 export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
   if (end.length === 0) return { key, end: null };
   return { key, end: end.length === 1 && end[0] === 0 ? EMPTY : end };
 }
 
-/** Whether there can be nothing in a range, as it ends before it begins. */
+/** Whether a range is empty because its end is not after its start. */
 export function isReversed({ key, end }: KeyRange): boolean {
   return end !== null && end.length > 0 && Buffer.compare(key, end) >= 0;
 }
 
-/** A lease as this store numbers it; 0: none. */
+/** Converts an etcd lease id to this store's lease number; 0 means no lease. */
 export function leaseOf(id: Int): number {
   if (id === 0 || isLeaseId(id)) return numberOfLease(id);
   throw etcdError('notFound', 'requested lease not found');

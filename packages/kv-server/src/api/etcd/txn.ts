@@ -29,11 +29,14 @@ import { COMPARE_TARGETS } from './messages.ts';
 import { checkRange, RangePlan } from './range.ts';
 import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
 
-/** In each list of a transaction. */
+/** Maximum number of entries in each list of a transaction. */
 export const MAX_OPERATIONS = 128;
-/** What the ranges of a transaction may return beyond twice the store. Only ranges that overlap many times get there. */
+/**
+ * Bytes that the ranges of a transaction may return beyond twice the size of the store. Only ranges that
+ * overlap many times reach this.
+ */
 const MAX_REPEATED_BYTES = 64 * 1_048_576;
-/** About what the numbers of a key take in an answer. */
+/** Approximate size of a key's metadata in a response. */
 const KEY_OVERHEAD_BYTES = 64;
 
 export function checkPut({ key, value, lease, ignore_value, ignore_lease }: PutRequest): void {
@@ -98,7 +101,9 @@ function checkParts(
   }
 }
 
-/** What an operation is here, and how its answer is made of what that came to. */
+/**
+ * An etcd operation as an action of this store, with the function that builds its response from the outcome.
+ */
 interface Step {
   readonly action: Action;
   readonly finish: (outcome: Outcome, at: Finishing) => Promise<ResponseOp>;
@@ -107,13 +112,16 @@ interface Step {
 interface Finishing {
   readonly store: EtcdStore;
   readonly call: CallContext;
-  /** Of the transaction, as this store counts. */
+  /** The revision of the transaction, in this store's numbering. */
   readonly revision: number;
-  /** What came before the first change still saw the revision before. */
+  /**
+   * Whether the header shows `revision`. Operations before the transaction's first change show the previous
+   * revision.
+   */
   readonly isChanged: boolean;
-  /** Grows by what each operation has written; null where the transaction changed nothing. */
+  /** The ranges written so far; null if the transaction changed nothing. */
   readonly written: KeyRange[] | null;
-  /** Grows by what each range returns. */
+  /** The bytes that ranges have returned so far. */
   readonly answered: { bytes: number };
 }
 
@@ -127,7 +135,7 @@ export function isWriting({ success, failure }: TxnRequest): boolean {
   );
 }
 
-/** How a transaction is carried out. */
+/** Translates an etcd transaction to one of this store, and its outcomes back. */
 export class TxnPlan {
   readonly #compare: readonly Comparison[];
   readonly #then: readonly Step[];
@@ -157,7 +165,7 @@ export class TxnPlan {
     for (const [position, { action, finish }] of (succeeded ? this.#then : this.#else).entries()) {
       const outcome = outcomes[position] as Outcome;
       const hasChanged = isChanged || isChange(outcome);
-      // A transaction within begins where this one is.
+      // A nested transaction starts from the state before its own changes.
       responses.push(
         await finish(outcome, { ...at, isChanged: outcome.did === 'choose' ? isChanged : hasChanged }),
       );
@@ -219,7 +227,7 @@ function checkAnswered({ answered, store }: Finishing): void {
     );
 }
 
-/** Whether something is other than before. */
+/** Whether an action changed any key. */
 export function isChange(outcome: Outcome): boolean {
   if (outcome.did === 'choose') return outcome.outcomes.some(isChange);
   return outcome.did === 'put' || (outcome.did === 'delete' && outcome.deleted > 0);
@@ -230,7 +238,7 @@ function headerAt({ revision, isChanged }: Finishing): { readonly revision: numb
 }
 
 const RELATIONS: readonly Relation[] = ['equal', 'greater', 'less', 'notEqual'];
-/** No revision is as large. */
+/** Larger than any revision. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 function comparisonOf(compare: Compare): Comparison {
@@ -254,14 +262,17 @@ function comparisonOf(compare: Compare): Comparison {
   }
 }
 
-/** What is no id of a lease is that of none, but compares as what it is. */
+/** An invalid lease id matches no lease, but still compares by its numeric value. */
 function leaseNumber(id: Int): number {
   return isLeaseId(id) ? numberOfLease(id) : Number(id);
 }
 
 type Measure = Pick<Comparison, 'relation' | 'operand'>;
 
-/** Everything here is 0 or more, and exact. */
+/**
+ * The store's operands are non-negative safe integers, so other operands are mapped to an equivalent
+ * comparison.
+ */
 function numberAs(relation: Relation, operand: number): Measure {
   if (operand >= 0 && operand <= NEVER) return { relation, operand };
   if (operand > 0) return { relation, operand: NEVER };
@@ -271,7 +282,10 @@ function numberAs(relation: Relation, operand: number): Measure {
     : { relation: 'equal', operand: NEVER };
 }
 
-/** Keys that do not exist have revision 0 in both counts, and all others one more in etcd's: so nothing has 1. */
+/**
+ * A missing key has revision 0 in both numberings. Other revisions are one higher in etcd's, so no key has
+ * revision 1.
+ */
 function revisionAs(relation: Relation, revision: number): Measure {
   if (revision !== 1) return numberAs(relation, revision > 1 ? revision - 1 : revision);
   if (relation === 'less') return { relation: 'equal', operand: 0 };

@@ -5,10 +5,13 @@ import { SharedFields } from '../grpc/message-type.ts';
 import { watchResponse, type Event, type Header } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
-/** Where it was asked for, longer messages are cut. */
+/** For a watch with `fragment`, larger responses are split. */
 const FRAGMENT_BYTES = 1_048_576;
 
-/** Changes as watchers are told of them: one message, or several. Only the number of the watch is still missing. */
+/**
+ * Changes encoded once as watch responses, whole or in fragments, for all watchers that receive them. Only
+ * `watch_id` is left to add.
+ */
 export class WatchResponses {
   readonly #store: EtcdStore;
   readonly #header: Header;
@@ -16,7 +19,7 @@ export class WatchResponses {
   #whole: readonly SharedFields[] | null = null;
   #parts: readonly SharedFields[] | null = null;
 
-  /** `result`: what a watch of the store answered. */
+  /** `result`: the encoded changes from a watch of the store. */
   constructor(store: EtcdStore, header: Header, result: Uint8Array) {
     this.#store = store;
     this.#header = header;

@@ -22,7 +22,7 @@ import { WatchStream } from './watch.ts';
 
 const KEY = Buffer.from('k');
 const PUT = only({ do: 'put', key: KEY, value: KEY, lease: 0, previous: false });
-const ANYBODY: CallContext = {
+const ANONYMOUS: CallContext = {
   caller: { door: 'grpc', from: '' },
   needsLeader: false,
   whenWritable: alwaysWritable,
@@ -38,16 +38,16 @@ function setUp() {
   clock.runDeferred();
   const location = () => ({ node: 'n1', cluster: 'c', term: 1 });
   const store = new EtcdStore({ service, machine, clock, location });
-  /** Lets all happen that is due without any time passing. */
+  /** Runs all pending work without advancing the clock. */
   const respond = async (): Promise<void> => {
-    for (let turn = 0; turn < 100; turn++) {
+    for (let tick = 0; tick < 100; tick++) {
       await Promise.resolve();
       clock.runDeferred();
     }
   };
   const done = async <Result>(promise: Promise<Result>): Promise<Result> =>
     (await Promise.all([promise, respond()]))[0];
-  const watch = async (start_revision: number, call = ANYBODY) => {
+  const watch = async (start_revision: number, call = ANONYMOUS) => {
     const heard = outgoing<WatchResponse>();
     const request = watchRequest.complete({ create_request: { key: KEY, start_revision } });
     new WatchStream(store, heard, call).onMessage(request);
@@ -63,9 +63,9 @@ function outgoing<Message>() {
 
 it('names the compacted revision to a watch from before it, and takes a watch from that revision', async () => {
   const { store, done, watch } = setUp();
-  for (let count = 0; count < 4; count++) await done(store.transact(PUT, ANYBODY));
+  for (let count = 0; count < 4; count++) await done(store.transact(PUT, ANONYMOUS));
   // Revision 4, as etcd counts.
-  await done(store.transact(only({ do: 'compact', revision: 3 }), ANYBODY));
+  await done(store.transact(only({ do: 'compact', revision: 3 }), ANONYMOUS));
   expect((await watch(3)).send.mock.lastCall).toMatchObject([{ canceled: true, compact_revision: 4 }]);
   const again = await watch(4);
   expect(again.send.mock.calls).toMatchObject([[{ created: true }]]);
@@ -91,15 +91,15 @@ it('lets a watch and renewals outlive their login, with which nothing else can b
   const password = `scrypt$32768$8$3$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
   const login = { id: 'id', user: 'root', hash: hashOfSecret('secret'), ttlMs: 1_000, note: '', password };
   const change = (wanted: Parameters<KvService['privileges']['change']>[1]): Promise<void> =>
-    done(service.privileges.change(ANYBODY.caller, wanted));
-  await done(store.transact(only({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANYBODY));
+    done(service.privileges.change(ANONYMOUS.caller, wanted));
+  await done(store.transact(only({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANONYMOUS));
   await change({ do: 'set-user', name: 'root', roles: ['root'], password });
   await change({ do: 'add-token', ...login });
   await change({ do: 'enable' });
-  const call = { ...ANYBODY, caller: { ...ANYBODY.caller, authorization: 'Bearer id.secret' } };
+  const call = { ...ANONYMOUS, caller: { ...ANONYMOUS.caller, authorization: 'Bearer id.secret' } };
   const early = await watch(0, call);
   clock.advance(2_000);
-  await done(store.transact(PUT, { ...ANYBODY, caller: { ...ANYBODY.caller, certificate: 'root' } }));
+  await done(store.transact(PUT, { ...ANONYMOUS, caller: { ...ANONYMOUS.caller, certificate: 'root' } }));
   expect(early.sendShared).toHaveBeenCalledOnce();
   expect((await watch(0, call)).send.mock.calls).toMatchObject([[{ canceled: true }]]);
 
@@ -123,7 +123,7 @@ it('begins a watch on a follower that has not yet applied the login', async () =
 });
 
 describe('a client that requires a leader', () => {
-  const call = { ...ANYBODY, needsLeader: true };
+  const call = { ...ANONYMOUS, needsLeader: true };
 
   function setUpLeaderless() {
     const all = setUp();
@@ -147,7 +147,7 @@ describe('a client that requires a leader', () => {
     expect(send.mock.calls).toMatchObject([[{ created: true }]]);
   });
 
-  it('hears that there is none when the start is 7 s past', async () => {
+  it('gets "no leader" once 7 s have passed since the start', async () => {
     const { watch, pass } = setUpLeaderless();
     const { fail } = await watch(0, call);
     await pass(7_000);
@@ -176,7 +176,7 @@ describe('a client that requires a leader', () => {
 it('answers a thousand requests for progress that come together once', async () => {
   const { store, respond } = setUp();
   const heard = outgoing<WatchResponse>();
-  const stream = new WatchStream(store, heard, ANYBODY);
+  const stream = new WatchStream(store, heard, ANONYMOUS);
   for (let count = 0; count < 1_000; count++)
     stream.onMessage(watchRequest.complete({ progress_request: {} }));
   await respond();
@@ -186,7 +186,7 @@ it('answers a thousand requests for progress that come together once', async () 
 it('refuses a watch on a key that is too long before it keeps it', () => {
   const heard = outgoing<WatchResponse>();
   const create_request = { key: Buffer.alloc(DEFAULT_LIMITS.keyBytes + 1) };
-  new WatchStream(setUp().store, heard, ANYBODY).onMessage(watchRequest.complete({ create_request }));
+  new WatchStream(setUp().store, heard, ANONYMOUS).onMessage(watchRequest.complete({ create_request }));
   expect(heard.send.mock.calls).toMatchObject([
     [{ canceled: true, cancel_reason: 'etcdserver: request is too large' }],
   ]);

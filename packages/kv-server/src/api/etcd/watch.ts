@@ -13,22 +13,22 @@ import { WatchResponses } from './watch-responses.ts';
 
 const NO_PUTS = 0;
 const NO_DELETES = 1;
-/** Who asked for it hears at least so often up to where it has heard everything. */
+/** Maximum interval between progress notifications for a watch with `progress_notify`. */
 const PROGRESS_MS = 30_000;
-/** How soon a progress that was asked for is looked for again. */
+/** Polling interval while a progress request waits for watchers to catch up. */
 const CHECK_MS = 10;
 const DENIALS: ReadonlySet<GrpcCode> = new Set(['unauthenticated', 'permissionDenied']);
-/** How soon a watch begins again that there was no leader for. */
+/** Delay before a watch is reopened after a transient refusal, such as no leader. */
 const RETRY_MS = 500;
-/** After so many refusals in a row the stream fails, so that its client goes on at another server. */
+/** After this many consecutive refusals the stream fails, so that the client fails over to another server. */
 const MAX_RETRIES = 20;
-/** Of one stream. */
+/** Maximum number of watches in one stream. */
 export const MAX_WATCHERS = 16_384;
-/** What a watch has that nobody numbered. */
+/** The `watch_id` of a response that belongs to no single watch. */
 const NO_ID = -1;
 
-/** What was answered to watches that asked for the same, all of which get the same bytes. */
-const delivered = new WeakMap<Uint8Array, WatchResponses>();
+/** Encoded responses by watch result. Identical watches get the same result object, so it is encoded once. */
+const responseCache = new WeakMap<Uint8Array, WatchResponses>();
 
 /** What a watch keeps of its request. The request itself is a view of a message that may have megabytes. */
 interface WatchOptions extends Pick<
@@ -41,14 +41,14 @@ interface WatchOptions extends Pick<
 
 interface Watcher {
   readonly id: Int;
-  /** That id, as all messages for this one have it. */
+  /** The encoded `watch_id` field, shared by all messages of this watcher. */
   readonly number: SharedFields;
   readonly request: WatchOptions;
   readonly range: KeyRange;
-  /** The first revision whose changes are still to come, as this store counts. */
+  /** The next revision to deliver, in this store's numbering. */
   since: number;
   open: OpenWatch | null;
-  /** Refusals since this server last served it. */
+  /** Number of consecutive refusals. */
   retries: number;
 }
 
@@ -57,7 +57,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<WatchResponse>;
   readonly #call: CallContext;
-  /** The caller of watches that have begun. */
+  /** The call context for watches that were admitted, which outlive the login. */
   readonly #admitted: CallContext;
   readonly #watchers = new Map<Int, Watcher>();
   readonly #maxRetries: number;
@@ -84,12 +84,13 @@ export class WatchStream implements Incoming<WatchRequest> {
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id);
     else if (progress_request !== undefined && !this.#progressWanted) {
       this.#progressWanted = true;
-      // One answer for all requests of a turn: each takes a pass over the watchers, and a frame holds thousands.
+      // Coalesce the progress requests of a tick: each costs a pass over the watchers, and one frame can hold
+      // thousands.
       this.#store.clock.defer(() => this.#sendProgress());
     }
   }
 
-  /** The client goes on listening. */
+  /** The client has half-closed the stream; its watches continue. */
   onEnd(): void {
     return undefined;
   }
@@ -97,7 +98,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   onGone(): void {
     this.#isOver = true;
     const all = [...this.#watchers.values()];
-    // First: a watcher that is still known begins anew when its watch ends.
+    // Clear first: a watcher that is still registered is reopened when its watch ends.
     this.#watchers.clear();
     for (const { open } of all) open?.end();
   }
@@ -141,12 +142,18 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#outgoing.send({ header, watch_id: NO_ID, created: true, canceled: true, cancel_reason: reason });
   }
 
-  /** The Go client gives its watches up at "no leader", and it connects again as soon as a restarted server listens. */
+  /**
+   * Waits for the first leader after a start: the Go client reconnects as soon as a restarted server listens,
+   * and cancels its watches on "no leader".
+   */
   #firstLeader(): Promise<void> | null {
     return this.#call.needsLeader ? this.#store.firstLeader() : null;
   }
 
-  /** Returns the revision of the store. Who may not see the keys hears so now, and not when they change. */
+  /**
+   * Checks read permission, so that a denied watch fails now and not at the first change. The result has the
+   * current revision.
+   */
   async #admit(range: KeyRange): Promise<Done> {
     const probe = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
     const query = this.#store.machine.access.isOn ? only(probe) : only();
@@ -154,7 +161,7 @@ export class WatchStream implements Incoming<WatchRequest> {
       return await this.#store.query(query, true, this.#call);
     } catch (error) {
       if (!(error instanceof GrpcError) || !DENIALS.has(error.code)) throw error;
-      // A follower may not have applied yet the login or the right that another server has just confirmed.
+      // A follower may not yet have applied a login or a permission that another server has just confirmed.
       return await this.#store.query(query, false, this.#call);
     }
   }
@@ -169,7 +176,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
     const deliveredUpTo = Math.min(revision, watcher.since - 1);
     this.#outgoing.send({ header: this.#store.header(deliveredUpTo), watch_id: id, created: true });
-    if (start < 0) this.#lose(watcher, this.#store.machine.store.changesAfter + 1);
+    if (start < 0) this.#cancelCompacted(watcher, this.#store.machine.store.changesAfter + 1);
     else this.#open(watcher);
   }
 
@@ -215,10 +222,10 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   #send({ number, request }: Watcher, result: Uint8Array, revision: number): void {
-    let changes = delivered.get(result);
+    let changes = responseCache.get(result);
     if (changes === undefined) {
       changes = new WatchResponses(this.#store, this.#store.header(revision), result);
-      delivered.set(result, changes);
+      responseCache.set(result, changes);
     }
     for (const part of request.fragment ? changes.parts : changes.whole)
       this.#outgoing.sendShared(part, number);
@@ -226,9 +233,9 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   #onRefusal(watcher: Watcher, { refusal }: Extract<Reply, { ok: false }>): void {
     const error = errorOf(refusal, this.#call.caller.authorization !== undefined);
-    if (refusal.code === 'compacted') return this.#lose(watcher, refusal.since ?? 0);
+    if (refusal.code === 'compacted') return this.#cancelCompacted(watcher, refusal.since ?? 0);
     if (isTransient(refusal.code, this.#call) || refusal.code === 'busy') {
-      // Not "no leader", at which the Go client gives its watches up.
+      // Not "no leader", on which the Go client cancels its watches.
       if (++watcher.retries > this.#maxRetries)
         return this.#outgoing.fail(etcdError('unavailable', 'request timed out'));
       watcher.open = null;
@@ -246,8 +253,11 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#outgoing.send({ header, watch_id: watcher.id, canceled: true, cancel_reason: reasonOf(error) });
   }
 
-  /** What the watcher wants is forgotten; it can begin again at `since`, as this store counts. */
-  #lose(watcher: Watcher, since: number): void {
+  /**
+   * Cancels a watcher whose start revision is compacted. `since`: the oldest available revision, in this
+   * store's numbering.
+   */
+  #cancelCompacted(watcher: Watcher, since: number): void {
     this.#watchers.delete(watcher.id);
     const { cluster_id, member_id, raft_term } = this.#store.header();
     this.#outgoing.send({
@@ -266,7 +276,9 @@ export class WatchStream implements Incoming<WatchRequest> {
     this.#outgoing.send({ header: this.#store.header(), watch_id: id, canceled: true });
   }
 
-  /** Tells up to where all watchers have heard everything, once none has more to come. */
+  /**
+   * Once all watchers have caught up, sends the revision up to which all of them have received every change.
+   */
   #sendProgress(): void {
     if (this.#isOver) return;
     let revision = this.#store.machine.revision;

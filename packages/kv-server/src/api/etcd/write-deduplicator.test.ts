@@ -51,7 +51,7 @@ function setUp() {
   return { clock, machine, node, add, settle, number };
 }
 
-describe('a write of which nobody knows whether it was done', () => {
+describe('a write with an unknown outcome', () => {
   it('is repeated, and done once', async () => {
     const { node, add, settle, number } = setUp();
     await settle(add());
@@ -62,7 +62,7 @@ describe('a write of which nobody knows whether it was done', () => {
 
   it('is not repeated as long as there is no session: it might be done twice', async () => {
     const { node, add, settle, number } = setUp();
-    // The first is that of the session.
+    // The first fate applies to the command that opens the session.
     node.fates = ['lost', 'done'];
     expect(await settle(add())).toMatchObject({ code: 'unavailable' });
     expect(number()).toBe('1');

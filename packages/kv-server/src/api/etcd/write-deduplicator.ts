@@ -1,26 +1,27 @@
 import { Session, type IdempotencyKey } from '@seaworthy/client/wire';
 
-/** Users who have a session at a time; writes of others have no marks. */
+/** Maximum number of users with a session. Writes of further users are not deduplicated. */
 const MAX_USERS = 256;
 
-/** A write that may be sent again with the same mark: it is done once. */
+/** A write that takes effect once, however often it is retried with its idempotency key. */
 export interface IdempotentWrite {
   readonly idempotencyKey: IdempotencyKey;
-  /** It will not be sent again. */
+  /** Call when the write will not be retried again. */
   readonly finish: () => void;
-  /** The store does not know the session any more. */
+  /** Call when the store reports that the session has expired. */
   readonly lose: () => void;
 }
 
 /**
- * Makes writes those of a session, as native clients do themselves: so they can be sent again when a leader has died and nobody knows
- * whether they were done. Each user has a session, as the store tells nobody what others were answered.
+ * Gives the writes of etcd's clients idempotency keys, as native clients do themselves, so that the server
+ * can retry a write whose outcome a leader failure left unknown. Each user has a separate session, because
+ * the store does not reveal one user's results to another.
  */
 export class WriteDeduplicator {
-  /** Null: it is being opened, and writes do not wait for it. */
+  /** Sessions by user. Null while the session is being opened; writes do not wait for it. */
   readonly #sessions = new Map<string | null, Session | null>();
 
-  /** Null: there is no session yet. `open` begins one, and resolves with null where that failed. */
+  /** Returns null if the user has no session yet. `open` opens one, and resolves with null if that fails. */
   begin(user: string | null, open: () => Promise<number | null>): IdempotentWrite | null {
     const session = this.#sessions.get(user);
     if (session === undefined) this.#open(user, open);

@@ -41,7 +41,7 @@ const LARGE = 9_000_000;
 const turnOf = ({ whenWritable }: CallContext): Promise<boolean> =>
   new Promise((resolve) => whenWritable(resolve));
 
-/** Answers with what it was asked; or never; or with more than anybody reads. */
+/** Test methods: an echo, one that never responds, and one that sends more than the client reads. */
 const methods = new Map<string, Method>([
   ['/test/Echo', unary(text, text, (asked) => Promise.resolve(asked))],
   ['/test/Refuse', unary(text, text, () => Promise.reject(new GrpcError('notFound', 'nö, 100 %')))],
@@ -104,15 +104,15 @@ const methods = new Map<string, Method>([
 
 beforeEach(async () => {
   violations.length = 0;
-  // The door needs the service, and the listener the door.
-  const later: { door?: GrpcApi } = {};
+  // The API needs the service, and the listener needs the API.
+  const later: { api?: GrpcApi } = {};
   const grpc = {
-    take: (socket: Socket) => later.door?.take(socket),
-    close: () => later.door?.close(),
-    closeNow: () => later.door?.closeNow(),
+    take: (socket: Socket) => later.api?.take(socket),
+    close: () => later.api?.close(),
+    closeNow: () => later.api?.closeNow(),
   } as unknown as GrpcApi;
   apis = await openApis({ grpc });
-  later.door = new GrpcApi({
+  later.api = new GrpcApi({
     service: apis.service,
     clock,
     methods,
@@ -300,7 +300,7 @@ describe('calls', () => {
     expect((await call(client, '/test/Echo', framed(Buffer.alloc(0)))).status).toBe('0');
   });
 
-  it('tell why they failed in any letters', async () => {
+  it('carry error messages with any characters', async () => {
     expect((await call(client, '/test/Refuse', framed(Buffer.alloc(0)))).message).toBe('nö, 100 %');
   });
 
@@ -309,7 +309,7 @@ describe('calls', () => {
     expect(status).toBe('4');
   });
 
-  it('hold back what nobody reads, and disturb nobody else', async () => {
+  it('hold back unread messages without disturbing other calls', async () => {
     const request = client.request({
       ':method': 'POST',
       ':path': '/test/Flood',
@@ -369,7 +369,7 @@ const request = encodeHeaders([
 ]);
 const open = (id: number): Buffer => encodeFrame(FRAME.headers, FLAG.endHeaders, id, request);
 
-describe('whoever breaks a rule', () => {
+describe('a client that violates the protocol', () => {
   it.each<[string, Http2Code, Buffer]>([
     ['data of no stream', 'protocol', encodeFrame(FRAME.data, 0, 1, Buffer.alloc(1))],
     ['a stream of the wrong side', 'protocol', open(2)],
@@ -416,7 +416,7 @@ describe('whoever breaks a rule', () => {
         ),
       ),
     ],
-  ])('with %s hears so and is disconnected', async (_, code, sent) => {
+  ])('with %s gets an error and is disconnected', async (_, code, sent) => {
     // The limit counts frames per second, and a busy machine takes longer than that to read them.
     const stopped = vi.spyOn(clock, 'monotonicNow').mockReturnValue(systemClock.monotonicNow());
     onTestFinished(() => stopped.mockRestore());
@@ -430,7 +430,7 @@ describe('whoever breaks a rule', () => {
     client.destroy();
   });
 
-  it('has no more streams than there may be', async () => {
+  it('cannot exceed the stream limit', async () => {
     const rude = new Rude();
     const most = apis.service.limits.inFlight;
     for (let count = 0; count <= most; count++) rude.socket.write(open(2 * count + 1));
@@ -443,7 +443,7 @@ describe('whoever breaks a rule', () => {
     rude.socket.destroy();
   });
 
-  it('only in HTTP hears that this is for gRPC', async () => {
+  it('by sending plain HTTP/2 requests gets an HTTP error', async () => {
     const client = connectHttp2(`http://127.0.0.1:${port}`);
     const asked = client.request({ ':path': '/v1/status' });
     const [headers] = (await once(asked, 'response')) as [Record<string, unknown>];

@@ -21,7 +21,7 @@ export interface GrpcApiOptions {
   readonly onInternal: (error: unknown) => void;
 }
 
-/** Takes connections of clients that speak gRPC. */
+/** The gRPC server. */
 export class GrpcApi {
   readonly #options: GrpcApiOptions;
   readonly #connections = new Set<GrpcConnection>();
@@ -35,8 +35,9 @@ export class GrpcApi {
   }
 
   /**
-   * Takes a connection, of which nothing was read yet. Returns who has its place. Null: it was ended, as this server cannot answer yet.
-   * Clients of gRPC then use another server; where only their calls are refused, most of them give up.
+   * Takes over a connection from which nothing was consumed, and returns it for the connection limiter. While
+   * the server recovers, closes it and returns null: gRPC clients then try another server, whereas most give
+   * up if only their calls are refused.
    */
   take(socket: Socket): TrackedConnection | null {
     const { clock, service, onViolation, onInternal } = this.#options;
@@ -66,7 +67,10 @@ export class GrpcApi {
     return connection;
   }
 
-  /** Takes no new calls, ends streams, and lets connections end when all others are answered. */
+  /**
+   * Graceful shutdown: refuses new calls, ends streams, and closes each connection when its other calls are
+   * done.
+   */
   close(): void {
     for (const connection of [...this.#connections]) connection.finish();
   }

@@ -14,14 +14,14 @@ export interface GrpcCallOptions {
   readonly method: Method;
   readonly headers: CallHeaders;
   readonly context: CallContext;
-  /** Hears the size of each message of the client, unzipped. */
+  /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
   readonly onOver: (call: GrpcCall) => void;
 }
 
-/** What a call may take without progress whose client waits longer, or for ever. */
+/** The server's timeout for a call that makes no progress, if the client's deadline is later or absent. */
 const MAX_CALL_MS = 7_000;
-/** Messages of one stream that wait for its client. */
+/** A stream with more unsent bytes than this is reset. */
 const MAX_UNREAD_BYTES = 64 * 1_048_576;
 
 const TYPE = { name: 'content-type', value: 'application/grpc' } as const;
@@ -31,7 +31,7 @@ const DONE = encodeHeaders([
   { name: 'grpc-message', value: '' },
 ]);
 
-/** A client whose compression is refused must hear which one is supported. */
+/** A response that refuses a compression must list the supported ones. */
 const ENCODINGS = { name: 'grpc-accept-encoding', value: 'identity,gzip' } as const;
 
 function statusOf({ code, message }: GrpcError): { readonly name: string; readonly value: string }[] {
@@ -42,14 +42,14 @@ function statusOf({ code, message }: GrpcError): { readonly name: string; readon
   ];
 }
 
-/** Hears the rest of a call that was answered already. */
+/** Discards the rest of a call that already has its response. */
 export const IGNORE_STREAM: StreamListener = {
   onData: () => undefined,
   onEnd: () => undefined,
   onAbort: () => undefined,
 };
 
-/** Answers a call of which nothing is worth reading. */
+/** Fails a call with a trailers-only response, without reading its messages. */
 export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
   stream.end(encodeHeaders([{ name: ':status', value: '200' }, TYPE, ...statusOf(error)]));
   return IGNORE_STREAM;
@@ -59,7 +59,7 @@ export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
 export class GrpcCall implements StreamListener, Outgoing {
   readonly #options: GrpcCallOptions;
   readonly #reader: MessageReader;
-  /** Until when the client waits. */
+  /** The client's deadline. */
   readonly #deadline: number;
   #endsAt: number;
   #incoming: Incoming | null = null;
@@ -90,7 +90,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     return this.#deadline < Infinity && this.#options.api.clock.monotonicNow() >= this.#deadline;
   }
 
-  /** Lets the method of a stream begin, which may refuse. */
+  /** Starts the call, and opens a streaming method. A refusal fails the call. */
   open(): void {
     const { method, context } = this.#options;
     try {
@@ -139,7 +139,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     const { stream } = this.#options;
     if (this.#isOver) return false;
     if (stream.unsentBytes > MAX_UNREAD_BYTES) {
-      // It would not read why, either.
+      // Reset the stream: a client that does not read would not read a status either.
       stream.reset('calm');
       return false;
     }
@@ -165,13 +165,13 @@ export class GrpcCall implements StreamListener, Outgoing {
     this.#onGone();
   }
 
-  /** A part of it is done. */
+  /** Restarts the server's timeout after progress, up to the client's deadline. */
   extendDeadline(): void {
     const later = this.#options.api.clock.monotonicNow() + MAX_CALL_MS;
     this.#endsAt = Math.min(this.#deadline, Math.max(this.#endsAt, later));
   }
 
-  /** Ends it if it takes too long. */
+  /** Fails the call if the client's deadline or the server's timeout has passed. */
   check(now: number): void {
     if (now < this.#endsAt) return;
     this.fail(
@@ -181,7 +181,7 @@ export class GrpcCall implements StreamListener, Outgoing {
     );
   }
 
-  /** The server stops. Who waits for an answer will have it. */
+  /** On shutdown, fails a streaming or long-running call. Other calls run to completion. */
   stop(): void {
     if (this.#options.method.kind === 'stream' || this.#options.method.isLongRunning)
       this.fail(new GrpcError('unavailable', 'etcdserver: server stopped'));
@@ -189,7 +189,7 @@ export class GrpcCall implements StreamListener, Outgoing {
 
   #onLast(): void {
     if (this.#isOver) return;
-    if (this.#reader.isWithin) return this.fail(new GrpcError('internal', 'the message is incomplete'));
+    if (this.#reader.isIncomplete) return this.fail(new GrpcError('internal', 'the message is incomplete'));
     if (this.#incoming !== null) this.#incoming.onEnd();
     else if (!this.#hasBegun) this.fail(new GrpcError('internal', 'the call has no message'));
   }
@@ -225,21 +225,24 @@ export class GrpcCall implements StreamListener, Outgoing {
         if (this.#isOver) return;
         if (isLong(response)) return this.#answerInSteps(response as Record<string, unknown>);
         const message = method.response.encodeFramed(response as object);
-        // Before the next query has its turn, which must see that this answer waits.
+        // Write before the next query runs, whose backpressure check must count this response.
         stream.answer(HEAD, message, DONE);
         return this.#finish();
       })
       .catch((error: unknown) => this.fail(error));
   }
 
-  /** A request is a view of its message, which so stays in memory until the method is done, even if the client has left. */
+  /**
+   * Accounts for the message's memory until the method is done: the request is a view of it, even after the
+   * client has gone.
+   */
   #withMemory(bytes: number, answer: () => Promise<unknown>): Promise<unknown> {
     const { memory } = this.#options.api.service;
     if (!memory.hold(bytes)) throw noMemory();
     const release = (): void => memory.release(bytes);
     try {
       const answered = answer();
-      // Beside the chain and not in it: the answer must be written before the next query has its turn.
+      // Not chained, which would add a microtask: the response must be written before the next query runs.
       answered.then(release, release);
       return answered;
     } catch (error) {

@@ -14,9 +14,9 @@ import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
 import { GrpcError } from './status.ts';
 
-/** Answers wait while the client has so much to take. */
+/** High-water mark: queries wait while this many bytes are unsent. */
 const FULL_BYTES = 1_048_576;
-/** How exactly calls end that take too long. */
+/** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
 const NO_GRPC = encodeHeaders([{ name: ':status', value: '415' }]);
 const NO_POST = encodeHeaders([
@@ -26,13 +26,13 @@ const NO_POST = encodeHeaders([
 /** Not `application/grpc-web`, which is another protocol. */
 const GRPC_TYPE = /^application\/grpc(?:$|[+;])/;
 
-/** What of the headers of a call matters. */
+/** The parsed headers of a call. */
 export interface CallHeaders {
   readonly path: string;
   /** NaN if `grpc-timeout` is malformed. */
   readonly timeoutMs: number;
   readonly needsLeader: boolean;
-  /** How messages are compressed that say so. */
+  /** The `grpc-encoding` of messages that have the compressed flag. */
   readonly encoding: string;
   readonly caller: Caller;
 }
@@ -44,20 +44,20 @@ export class GrpcConnection implements TrackedConnection {
   readonly #caller: Caller;
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: ReplyBackpressure;
-  /** Turns that were passed over, as the client has not read enough of their stream. */
+  /** Queries that are postponed until the client reads more of their stream. */
   readonly #postponed = new Map<Http2Stream, RunQuery[]>();
   #session: Http2Session | null = null;
   #lastRequestAt: number | null = null;
   #holds = 0;
   #cancelCheck: Cancel | null = null;
-  /** The last one that named itself: a client does so again with each call. */
-  #known: Caller;
+  /** The caller with the most recent credentials; a client sends the same ones with each call. */
+  #lastCaller: Caller;
 
   constructor(options: GrpcApiOptions, socket: Socket) {
     this.#options = options;
     this.#socket = socket;
     this.#caller = callerAt(socket, 'grpc');
-    this.#known = this.#caller;
+    this.#lastCaller = this.#caller;
     this.#backpressure = new ReplyBackpressure(
       () => this.#holds === 0 && (this.#session?.unsentBytes ?? 0) < FULL_BYTES,
     );
@@ -121,7 +121,7 @@ export class GrpcConnection implements TrackedConnection {
     return begun;
   }
 
-  /** A stream that nobody reads keeps no other call waiting. */
+  /** Applies backpressure per stream, so that a stream that the client does not read blocks no other call. */
   #whenStreamWritable(stream: Http2Stream, run: RunQuery): void {
     this.#backpressure.take((isWanted) => {
       if (!isWanted || !isFull(stream)) return run(isWanted);
@@ -131,7 +131,7 @@ export class GrpcConnection implements TrackedConnection {
     });
   }
 
-  /** The client may have taken something. */
+  /** Called when the amount of unsent data may have dropped. */
   onWritable(): void {
     this.#backpressure.resume();
     for (const [stream, postponed] of this.#postponed) {
@@ -141,7 +141,7 @@ export class GrpcConnection implements TrackedConnection {
     }
   }
 
-  /** Ends streams; the other calls have their answers first. */
+  /** Graceful shutdown: fails streaming and long-running calls, and lets the other calls finish. */
   finish(): void {
     this.#session?.close();
     for (const call of [...this.#calls]) call.stop();
@@ -181,7 +181,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#cancelCheck = this.#calls.size === 0 ? null : this.#options.clock.schedule(CHECK_MS, this.#check);
   };
 
-  /** Returns the encoded HTTP answer where the request is no call of gRPC. */
+  /** Parses the headers. Returns an encoded HTTP error response if the request is not a gRPC call. */
   #read(headers: readonly Header[]): CallHeaders | Buffer {
     let [path, method, type, token, trace] = ['', '', '', '', ''];
     let [timeoutMs, needsLeader, encoding] = [Infinity, false, 'identity'];
@@ -223,9 +223,10 @@ export class GrpcConnection implements TrackedConnection {
     if (trace !== '')
       return { ...this.#caller, ...(authorization === '' ? {} : { authorization }), trace: traceIn(trace) };
     if (authorization === '') return this.#caller;
-    // What was found out about a visitor is remembered with it.
-    if (this.#known.authorization !== authorization) this.#known = { ...this.#caller, authorization };
-    return this.#known;
+    // Reuse the object: the result of authentication is cached by `Caller`.
+    if (this.#lastCaller.authorization !== authorization)
+      this.#lastCaller = { ...this.#caller, authorization };
+    return this.#lastCaller;
   }
 }
 

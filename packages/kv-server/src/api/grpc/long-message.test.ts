@@ -17,12 +17,12 @@ const draft = {
   responses: [{ response_put: {} }, range, { response_txn: { responses: [range] } }, { response_put: {} }],
 };
 
-it('encodes a long answer in turns, to the same bytes', () => {
+it('encodes a long response in steps, to the same bytes', () => {
   expect([isLong(draft), isLong({ header: draft.header })]).toEqual([true, false]);
   const work = encodeLong(txnResponse, draft);
-  let [step, turns] = [work.next(), 0];
-  for (; step.done !== true; turns++) step = work.next();
-  expect(turns).toBeGreaterThan(12);
+  let [step, steps] = [work.next(), 0];
+  for (; step.done !== true; steps++) step = work.next();
+  expect(steps).toBeGreaterThan(12);
   expect(Buffer.concat(step.value).equals(txnResponse.encodeFramed(draft))).toBe(true);
 });
 

@@ -5,18 +5,24 @@ import { ProtoWriter } from './proto-writer.ts';
 
 type AnyDraft = Readonly<Record<string, unknown>>;
 
-/** In bytes: what is encoded in a few milliseconds. A page of a thousand usual keys is faster in one go. */
+/**
+ * Bytes encoded in one step, which takes a few milliseconds. A page of a thousand typical keys is faster in a
+ * single step.
+ */
 const PIECE = 1_048_576;
-/** What a message costs beside its bytes. */
+/** The cost of encoding a message in addition to its bytes. */
 const MESSAGE = 256;
 const writer = new ProtoWriter();
 
-/** Whether to encode it in one go would keep peers and other clients waiting. */
+/**
+ * Whether encoding the message in one step would block the event loop long enough to delay peers and other
+ * clients.
+ */
 export function isLong(draft: unknown): boolean {
   return weightOf(draft) > PIECE;
 }
 
-/** Counts no further than it has to. */
+/** Estimates the cost of encoding. Stops counting a list once the cost exceeds {@link PIECE}. */
 function weightOf(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0;
   if (value instanceof Uint8Array) return value.length;
@@ -28,7 +34,7 @@ function weightOf(value: unknown): number {
   return weight;
 }
 
-/** Short items together, and each long one alone. */
+/** Groups short items into batches, and yields each long item on its own. */
 function* groupsOf(
   items: readonly AnyDraft[],
 ): Generator<{ short: AnyDraft[] } | { long: AnyDraft }, void, undefined> {
@@ -49,13 +55,15 @@ function* groupsOf(
   if (short.length > 0) yield { short };
 }
 
-/** `encodeFramed` in pieces. Yields wherever others should have their turn. */
+/** `encodeFramed` in steps. Yields where the caller should return to the event loop. */
 export function* encodeLong(type: MessageType, draft: AnyDraft): Generator<void, Buffer[], undefined> {
   const pieces = yield* piecesOf(type, draft);
   return [type.encodeFramed({}, lengthOf(pieces)), ...pieces];
 }
 
-/** Messages of protobuf that stand behind each other are one, with their lists joined. */
+/**
+ * Relies on protobuf's merge rule: concatenated messages decode as one, with their repeated fields joined.
+ */
 function* piecesOf(type: MessageType, draft: AnyDraft): Generator<void, Buffer[], undefined> {
   const pieces: Buffer[] = [];
   for (const [name, field] of Object.entries(type.fields)) {

@@ -11,7 +11,10 @@ import type { Int } from './proto-writer.ts';
 
 const MAX_DEPTH = 32;
 
-/** Reads a message from JSON, as protobuf has it: bytes in base64, numbers of 64 bits as text as well. Throws {@link GrpcError}. */
+/**
+ * Decodes a message by protobuf's JSON mapping: bytes in base64, 64-bit integers also as strings. Throws
+ * {@link GrpcError}.
+ */
 export function fromJson<All extends Fields>(type: MessageType<All>, value: unknown): Message<All> {
   return readMessage(type, value, 'the body', 0) as Message<All>;
 }
@@ -71,7 +74,7 @@ function readInt(value: unknown, name: string): Int {
   return Number.isSafeInteger(number) ? number : BigInt(value);
 }
 
-/** The names of all fields in camel case: a request may have thousands of messages. */
+/** A cache of field names in camel case: a request may have thousands of messages. */
 const camelNames = new Map<string, string>();
 
 function camel(name: string): string {
@@ -87,7 +90,7 @@ function invalid(message: string): GrpcError {
   return new GrpcError('invalidArgument', message);
 }
 
-/** A message as JSON, without what has its default. */
+/** Encodes a message as JSON, omitting fields that have their default value. */
 export function toJson<All extends Fields>(type: MessageType<All>, draft: Draft<All>): unknown {
   return writeMessage(type, draft);
 }

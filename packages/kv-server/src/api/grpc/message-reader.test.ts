@@ -23,7 +23,7 @@ function setUp(memoryBytes = 1_048_576) {
     (message) => heard.push(message),
     ({ code }) => heard.push(code),
   );
-  /** Lets all happen that does not wait for the next turn. */
+  /** Runs all pending work that does not wait for the next tick. */
   const respond = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   const finish = async (): Promise<void> => {
     for (await respond(); reader.pending !== null; await respond()) clock.runDeferred();
@@ -51,13 +51,13 @@ it('gives the same messages in their order however they are cut, and all memory 
       for (let at = 0; at < bytes.length; at += step + 1) reader.add(bytes.subarray(at, at + step + 1));
       await finish();
       expect(heard.map((each) => each.toString('hex'))).toEqual(sent.map((each) => each.toString('hex')));
-      expect([memory.taken, reader.isWithin]).toEqual([0, false]);
+      expect([memory.taken, reader.isIncomplete]).toEqual([0, false]);
     }),
     { numRuns: 60 },
   );
 });
 
-it('unzips one large message in a turn', async () => {
+it('unzips one large message per tick', async () => {
   const { reader, heard, respond, finish } = setUp();
   const message = framed(gzipSync(Buffer.alloc(MAX_MESSAGE_BYTES)), 1);
   for (let count = 0; count < 3; count++) reader.add(message);

@@ -3,16 +3,21 @@ import { gunzipSync } from 'node:zlib';
 import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
 import { GrpcError } from './status.ts';
 
-/** What a message may have, its length before it not counted. */
+/** Maximum size of a message, without its length prefix. */
 export const MAX_MESSAGE_BYTES = 2_097_152;
-/** A message up to this size takes less than its call does, and the limit on calls bounds both. */
+/**
+ * A message up to this size skips memory accounting: it is smaller than its call's own state, and the limit
+ * on calls bounds both.
+ */
 export const UNCOUNTED_BYTES = 1_024;
 const PREFIX_BYTES = 5;
-/** To begin to unzip a message takes about as long as so many bytes do. */
+/** The fixed cost of decompressing a message, in bytes for the throttle. */
 const UNZIP_COST_BYTES = 4_096;
 const NOTHING = Buffer.alloc(0);
 
-/** Puts together the messages of one call. It takes request memory for what it holds, before it allocates it. */
+/**
+ * Reassembles the length-prefixed messages of one call. Reserves request memory before it allocates a buffer.
+ */
 export class MessageReader {
   readonly #memory: RequestMemory;
   readonly #encoding: string;
@@ -20,12 +25,18 @@ export class MessageReader {
   readonly #onError: (error: GrpcError) => void;
   /** The first bytes of a prefix that is not whole yet. */
   #prefix: Buffer = NOTHING;
-  /** The message that is arriving, with its prefix. Pieces are copied into it: a million tiny ones would take far more as views. */
+  /**
+   * The incomplete message, with its prefix. Chunks are copied into it: a million tiny ones would take far
+   * more memory as views.
+   */
   #arriving: Buffer | null = null;
   #filled = 0;
   #isClosed = false;
   #reservation: MemoryReservation | null = null;
-  /** Compressed messages wait for their turn, and all must keep their order. */
+  /**
+   * The tail of the decompression queue. Compressed messages wait for the throttle, and later messages must
+   * not overtake them.
+   */
   #unzipping: Promise<void> | null = null;
 
   /** `encoding`: the value of `grpc-encoding`. */
@@ -42,11 +53,11 @@ export class MessageReader {
   }
 
   /** Whether part of a message is missing. */
-  get isWithin(): boolean {
+  get isIncomplete(): boolean {
     return this.#prefix.length > 0 || this.#arriving !== null;
   }
 
-  /** Resolves when all that was read has been handed on; null if it was already. */
+  /** Resolves when all messages read so far are delivered; null if they already are. */
   get pending(): Promise<void> | null {
     return this.#unzipping;
   }
@@ -136,8 +147,10 @@ export class MessageReader {
   }
 
   /**
-   * Unzips a message in its turn and hands it on at once, so that the node holds one at a time that is not counted yet. The turn is
-   * as long as the gzip trailer says (RFC 1952, section 2.3.1). A message that has more waits for a second turn, of the full size.
+   * Decompresses a message when the throttle allows, and delivers it at once, so that the node holds at most
+   * one decompressed message that is not yet accounted for. The throttle is charged the size in the gzip
+   * trailer (RFC 1952, section 2.3.1). If the message is larger, a second attempt is charged the maximum
+   * size.
    */
   async #unzip(zipped: Buffer): Promise<void> {
     const stated = zipped.length < 4 ? 0 : zipped.readUInt32LE(zipped.length - 4);
@@ -171,7 +184,7 @@ function tooLong(length: number): GrpcError {
   );
 }
 
-/** Null if it has more than `most` bytes. */
+/** Returns null if the output exceeds `most` bytes. */
 function unzipped(zipped: Buffer, most: number): Buffer | GrpcError | null {
   try {
     // The result is a view of a chunk, which must not be much larger than what is counted.
@@ -179,6 +192,6 @@ function unzipped(zipped: Buffer, most: number): Buffer | GrpcError | null {
     return gunzipSync(zipped, { maxOutputLength: most, chunkSize });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return null;
-    return new GrpcError('internal', 'grpc: the message is no gzip');
+    return new GrpcError('internal', 'grpc: the message is not valid gzip');
   }
 }

@@ -29,7 +29,7 @@ const type = new MessageType({
   all: list(message(70, inner)),
 });
 
-/** What is exact is a number, and what is not a bigint. */
+/** Safe integers are numbers; all others are bigints. */
 const exact = (value: bigint): number | bigint =>
   Number.isSafeInteger(Number(value)) ? Number(value) : value;
 const innerValue = fc.record({
@@ -80,14 +80,14 @@ describe('messages', () => {
     );
   });
 
-  it('may have fields that nobody knows, and packed numbers', () => {
+  it('may have unknown fields, and packed numbers', () => {
     expect(inner.decode(Buffer.from('0a01611a03787878120301ac02', 'hex'))).toEqual({
       text: 'a',
       numbers: [1, 300],
     });
   });
 
-  it('in JSON may have either form of a name, and nothing that is not what it must be', () => {
+  it('in JSON may have either form of a name, but no value of the wrong type', () => {
     expect(fromJson(type, { isSo: true, kind: 'TWO', signed: '-5', unknown: 1 })).toMatchObject({
       is_so: true,
       kind: 1,

@@ -4,28 +4,28 @@ import { GrpcError } from './status.ts';
 
 type Kind = 'bytes' | 'string' | 'int64' | 'uint64' | 'uint32' | 'bool' | 'enum' | 'message';
 
-/** One field of a message. `Read` is what it is read as, `Write` what may be written. */
+/** One field of a protobuf message. `Read` is its decoded type, `Write` the type that the encoder accepts. */
 export interface Field<Read = unknown, Write = Read> {
   readonly number: number;
   readonly kind: Kind;
   readonly isList: boolean;
-  /** Whether it is known whether it was there, so that its default is written as well. */
+  /** Whether the field has explicit presence, so that its default value is encoded too. */
   readonly isOptional: boolean;
-  /** Of a message; types may refer to each other. */
+  /** The type of a message field; a function, because types may be mutually recursive. */
   readonly type?: () => MessageType;
-  /** Of the values of an enumeration. */
+  /** The names of an enum's values. */
   readonly names?: readonly string[];
-  /** These two are never there: they carry the types. */
+  /** Phantom fields: `read` and `write` only carry types, and are never set. */
   readonly read?: Read;
   readonly write?: Write;
 }
 
 export type Fields = Readonly<Record<string, Field>>;
-/** A message as it is read: with all of its fields. */
+/** A decoded message, which has all of its fields. */
 export type Message<All extends Fields> = {
   readonly [Name in keyof All]: All[Name] extends Field<infer Read, unknown> ? Read : never;
 };
-/** A message to be written: what is left out has its default. */
+/** A message to encode; omitted fields have their defaults. */
 export type Draft<All extends Fields> = {
   readonly [Name in keyof All]?: All[Name] extends Field<unknown, infer Write> ? Write | undefined : never;
 };
@@ -41,7 +41,7 @@ export const uint64 = scalar<Int>('uint64');
 export const uint32 = scalar<number>('uint32');
 export const bool = scalar<boolean>('bool');
 
-/** `names` from 0 on. */
+/** An enum field whose values are the indexes of `names`. */
 export function oneOf(number: number, names: readonly string[]): Field<number> {
   return { number, kind: 'enum', isList: false, isOptional: false, names };
 }
@@ -60,7 +60,7 @@ export function list<Read, Write>(
   };
 }
 
-/** A field that may be absent, which is something else than its default. */
+/** A field whose absence is distinct from its default value. */
 export function optional<Read, Write>(field: Field<Read, Write>): Field<Read | undefined, Write | undefined> {
   return { ...field, isOptional: true };
 }
@@ -72,7 +72,7 @@ export function message<All extends Fields>(
   return { number, kind: 'message', isList: false, isOptional: true, type: () => type };
 }
 
-/** {@link message} where types refer to each other. */
+/** {@link message} for mutually recursive types. */
 export function later<Read, Write>(
   number: number,
   type: () => MessageType,
@@ -99,13 +99,13 @@ const MAX_DEPTH = 32;
 export const MAX_REQUEST_FIELDS = 16_384;
 const writer = new ProtoWriter();
 
-/** How many more fields the decoder may read, and what the client hears after that. */
+/** How many more fields the decoder may read, and the error message beyond that. */
 interface FieldBudget {
   left: number;
   readonly refusal: string;
 }
 
-/** The fields of a message, by the names that they have in JSON. */
+/** A protobuf message type with its codec. Fields have their JSON names. */
 export class MessageType<All extends Fields = Fields> {
   readonly fields: All;
   readonly #byNumber = new Map<number, readonly [name: string, field: Field]>();
@@ -138,12 +138,12 @@ export class MessageType<All extends Fields = Fields> {
     return writer.finish();
   }
 
-  /** A draft as whoever it is sent to reads it. */
+  /** Fills in the defaults of a draft, by encoding and decoding it. */
   complete(draft: Draft<All>): Message<All> {
     return this.decode(this.encode(draft));
   }
 
-  /** {@link encode} with what gRPC has before each message. Another `moreBytes` of it are to follow. */
+  /** {@link encode} with gRPC's length prefix. The length includes `moreBytes` that the caller appends. */
   encodeFramed(draft: Draft<All>, moreBytes = 0): Buffer {
     writer.begin();
     this.write(draft);
@@ -167,7 +167,7 @@ export class MessageType<All extends Fields = Fields> {
       const [name, field] = known;
       const isBytes = field.kind === 'bytes' || field.kind === 'string' || field.kind === 'message';
       if (field.isList && !isBytes && tag % 8 === 2) {
-        // Numbers of a list may come in one piece.
+        // A packed repeated field.
         const packed = new ProtoReader(reader.bytes());
         while (!packed.isAtEnd) {
           countField(budget);
@@ -215,7 +215,10 @@ export class SharedFields<All extends Fields = Fields> {
     return (this.#bytes ??= this.#type.encode(this.draft));
   }
 
-  /** The beginning of a message of which another `moreBytes` are to follow: its fields may be in any order. */
+  /**
+   * These fields as the start of a gRPC message to which the caller appends `moreBytes`; protobuf allows
+   * fields in any order.
+   */
   framed(moreBytes: number): Buffer {
     if (this.#framed === null || this.#moreBytes !== moreBytes)
       this.#framed = this.#type.encodeFramed(this.draft, moreBytes);
@@ -238,7 +241,7 @@ export function isDefault(value: unknown): boolean {
 
 function addTo(read: Record<string, unknown>, name: string, value: unknown): void {
   const items = read[name] as unknown[];
-  // The empty list is that of all messages.
+  // The default empty list is shared by all messages, and must not be modified.
   if (items.length === 0) read[name] = [value];
   else items.push(value);
 }

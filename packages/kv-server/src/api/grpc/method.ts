@@ -2,29 +2,35 @@ import type { WhenWritable } from '../../admission/when-writable.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { Draft, Fields, Message, MessageType, SharedFields } from './message-type.ts';
 
-/** Whoever makes a call. */
+/** The caller of a gRPC call, with its backpressure and cancellation. */
 export interface CallContext {
   readonly caller: Caller;
-  /** Whether it would rather hear at once that there is no leader than wait for one. */
+  /**
+   * Whether the call fails at once if there is no leader, instead of waiting for one (etcd's `hasleader`
+   * metadata).
+   */
   readonly needsLeader: boolean;
-  /** Lets an answer wait until the client has taken those before. */
+  /** Backpressure: delays a response until the client has read earlier ones. */
   readonly whenWritable: WhenWritable;
-  /** Keeps the turns of this client from going on until what it returns is called: an answer takes more than one. */
+  /**
+   * Blocks the connection's other queries until the returned function is called, for a response that takes
+   * several ticks.
+   */
   readonly hold?: () => () => void;
-  /** Says that a part of a long call is done, so that it is not taken for one that hangs. */
+  /** Reports progress of a long call, which extends the server's timeout for it. */
   readonly onProgress?: () => void;
   /** Whether the deadline has passed or the client has cancelled the call. What has not begun by then is not carried out. */
   readonly isCancelled?: () => boolean;
 }
 
-/** One question, one answer. */
+/** One request, one response. */
 export interface UnaryMethod {
   readonly kind: 'unary';
   readonly request: MessageType;
   readonly response: MessageType;
-  /** Whether it may wait for as long as the client does. */
+  /** Whether the call is exempt from the server's timeout, and runs until the client's deadline. */
   readonly isLongRunning: boolean;
-  /** Rejects with a {@link GrpcError}. `onGone` hears when nobody waits for the answer any more. */
+  /** Rejects with a {@link GrpcError}. `onGone` registers a listener for the cancellation of the call. */
   readonly answer: (
     request: unknown,
     context: CallContext,
@@ -32,23 +38,26 @@ export interface UnaryMethod {
   ) => Promise<unknown>;
 }
 
-/** Where the messages of a stream go. */
+/** The sending side of a streaming call. */
 export interface Outgoing<Response = unknown> {
   /** Never throws: a message that cannot be encoded fails the stream. */
   send(response: Response): void;
-  /** Sends a message with the fields of both: `shared` is the same for many, `own` for the next ones as well. */
+  /**
+   * Sends one message with the fields of both arguments, each encoded only once: `shared` is common to many
+   * streams, `own` to many messages of this one.
+   */
   sendShared(shared: SharedFields, own: SharedFields): void;
   end(): void;
-  /** With a `GrpcError`, or with one that only the log is told of. */
+  /** Ends the stream with an error. Any error but a `GrpcError` is logged, and sent as `internal`. */
   fail(error: unknown): void;
 }
 
-/** What comes from a client that may send several messages. */
+/** The receiving side of a streaming call. */
 export interface Incoming<Request = unknown> {
   onMessage(request: Request): void;
-  /** The client will send no more, and may still listen. */
+  /** The client has half-closed the stream, and may still read. */
   onEnd(): void;
-  /** Nobody listens any more. */
+  /** The call was cancelled or has failed. */
   onGone(): void;
 }
 

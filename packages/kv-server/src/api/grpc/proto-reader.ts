@@ -1,7 +1,7 @@
 import { GrpcError } from './status.ts';
 import type { Int } from './proto-writer.ts';
 
-/** Reads what protobuf messages are made of. Throws {@link GrpcError} where something is missing. */
+/** Reads protobuf's wire format. Throws {@link GrpcError} on truncated or malformed input. */
 export class ProtoReader {
   readonly #bytes: Buffer;
   #at: number;
@@ -17,11 +17,11 @@ export class ProtoReader {
     return this.#at >= this.#end;
   }
 
-  /** A number of 64 bits without a sign; a safe one as a number. */
+  /** An unsigned 64-bit integer; a `number` if it is a safe integer. */
   varint(): Int {
     let value = 0;
     let factor = 1;
-    // Seven groups have 49 bits, which are exact.
+    // Seven groups have 49 bits, which a double holds exactly.
     for (let group = 0; group < 7; group++) {
       const byte = this.#byte();
       value += (byte & 0x7f) * factor;
@@ -37,13 +37,13 @@ export class ProtoReader {
     throw malformed('a number of more than 64 bits');
   }
 
-  /** A number of 64 bits with a sign. */
+  /** A signed 64-bit integer. */
   signed(): Int {
     const value = this.varint();
     return typeof value === 'number' ? value : exact(BigInt.asIntN(64, value));
   }
 
-  /** A view. */
+  /** A length-delimited field, as a view of the input. */
   bytes(): Buffer {
     const length = Number(this.varint());
     const start = this.#at;
@@ -52,7 +52,7 @@ export class ProtoReader {
     return this.#bytes.subarray(start, this.#at);
   }
 
-  /** Passes over a field that nobody knows. */
+  /** Skips an unknown field. */
   skip(wireType: number): void {
     if (wireType === 0) this.varint();
     else if (wireType === 1) this.#at += 8;

@@ -2,18 +2,18 @@
 export type Int = number | bigint;
 
 const FIRST_BYTES = 16_384;
-/** Memory that a large message took is not kept for small ones. */
+/** A buffer that grew beyond this size is not reused. */
 const KEPT_BYTES = 1_048_576;
 const MAX_LARGE = 64;
 
 /**
- * Writes protobuf from its end to its beginning: the length of a message stands before it, and is only known once it is written. One
- * writer will do for all, as each message is written in one go.
+ * Writes protobuf back to front, because a message's length precedes it but is known only once it is written.
+ * One writer can be shared, as each message is written synchronously.
  */
 export class ProtoWriter {
   #bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   #at: number = FIRST_BYTES;
-  /** Every answer has the same few. */
+  /** A cache of encoded 64-bit values: every response has the same few, such as cluster and member id. */
   readonly #large = new Map<bigint, Uint8Array>();
 
   /** How much was written. */

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '@seaworthy/client/wire';
 
-/** What a call came to, as every client of gRPC knows it. */
+/** The gRPC status codes. */
 export const GRPC = {
   ok: 0,
   canceled: 1,
@@ -21,15 +21,15 @@ export const GRPC = {
 
 export type GrpcCode = keyof typeof GRPC;
 
-/** Why a call was not carried out. */
+/** A gRPC error status. */
 export class GrpcError extends Error {
   override readonly name = 'GrpcError';
   readonly code: GrpcCode;
-  /** What the store calls it, where that refused it. */
+  /** The store's error code, if the store refused the request. */
   readonly reason: ErrorCode | null;
 
   constructor(code: GrpcCode, message: string, reason: ErrorCode | null = null) {
-    // Nobody reads where it came from, and clients cause thousands of them.
+    // Skip the stack trace: it is never read, and clients can cause thousands of these errors.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     super(message);
@@ -43,7 +43,10 @@ export function deadlineExceeded(): GrpcError {
   return new GrpcError('deadlineExceeded', 'context deadline exceeded');
 }
 
-/** What a client hears of any error. `onInternal` is called with one that no client caused. */
+/**
+ * The error to send to the client. Any error but a `GrpcError` is passed to `onInternal` and sent as
+ * `internal`.
+ */
 export function asGrpcError(error: unknown, onInternal: (error: unknown) => void): GrpcError {
   if (error instanceof GrpcError) return error;
   onInternal(error);
@@ -53,7 +56,7 @@ export function asGrpcError(error: unknown, onInternal: (error: unknown) => void
 /** Clients refuse trailers of more than 8 KiB, and a message may quote the request. */
 const MAX_MESSAGE_CHARACTERS = 512;
 
-/** A message as it stands in a header: whatever is not plain ASCII as the UTF-8 that it is. */
+/** Percent-encodes a message for `grpc-message`, and truncates a long one. */
 export function encodeMessage(message: string): string {
   const isLong = message.length > MAX_MESSAGE_CHARACTERS;
   let text = '';

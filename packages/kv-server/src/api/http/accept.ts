@@ -3,7 +3,7 @@ interface Range {
   readonly weight: number;
 }
 
-/** Whether an `Accept` header prefers `type` to `other`, which is the answer to whoever does not care (RFC 9110 §12.5.1). */
+/** Whether an `Accept` header prefers `type` to `other`, which wins a tie (RFC 9110 §12.5.1). */
 export function prefers(accept: string, type: string, other: string): boolean {
   const ranges = accept.split(',').map(readRange);
   const [wanted, alternative] = [find(ranges, type), find(ranges, other)];
@@ -17,7 +17,7 @@ function readRange(text: string): Range {
   return { type, weight: weight === undefined ? 1 : Number(weight) || 0 };
 }
 
-/** The most precise range that a type is in. */
+/** The most specific media range that matches `type`. */
 function find(
   ranges: readonly Range[],
   type: string,

@@ -17,9 +17,9 @@ import { readBody } from './read-body.ts';
 import type { Router } from './router.ts';
 
 const MAX_BODY_BYTES = 1_048_576;
-const OF_ALL = ['unauthenticated', 'permission_denied', 'not_leader', 'upgrade_incomplete'] as const;
-const OF_CHANGES = [
-  ...OF_ALL,
+const ACCESS_ERRORS = ['unauthenticated', 'permission_denied', 'not_leader', 'upgrade_incomplete'] as const;
+const CHANGE_ERRORS = [
+  ...ACCESS_ERRORS,
   'root_required',
   'quota_exceeded',
   'outcome_unknown',
@@ -28,7 +28,7 @@ const OF_CHANGES = [
 
 type Permission = z.infer<typeof schemas.permission>;
 
-/** The routes that show and change who may do what. Any node takes them. */
+/** The routes of access control: users, roles and tokens. Any node accepts them. */
 export function addAccessRoutes(router: Router, accounts: Accounts, memory: RequestMemory): void {
   const route = (
     method: 'get' | 'post' | 'delete',
@@ -57,7 +57,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     'get',
     '/v1/access',
     'Whether access control is on, and who you are',
-    OF_ALL,
+    ACCESS_ERRORS,
     ok(schemas.accessAnswer),
     show,
   );
@@ -65,7 +65,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     'post',
     '/v1/access',
     'Turn access control on or off',
-    OF_CHANGES,
+    CHANGE_ERRORS,
     { ...body(schemas.accessBody), ...ok(schemas.accessAnswer) },
     async (caller, context) => {
       await accounts.enable(caller, (await read(context, schemas.accessBody)).enabled);
@@ -74,12 +74,12 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
   );
 
   const users = async (caller: Caller): Promise<unknown> => ({ users: await accounts.users(caller) });
-  route('get', '/v1/users', 'List the users', OF_ALL, ok(schemas.userList), users);
+  route('get', '/v1/users', 'List the users', ACCESS_ERRORS, ok(schemas.userList), users);
   route(
     'post',
     '/v1/users',
     'Create or change a user',
-    [...OF_CHANGES, 'already_exists', 'user_not_found', 'role_not_found'],
+    [...CHANGE_ERRORS, 'already_exists', 'user_not_found', 'role_not_found'],
     { ...body(schemas.userBody), ...ok(DONE) },
     async (caller, context) => {
       await accounts.setUser(caller, await read(context, schemas.userBody));
@@ -90,7 +90,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     'delete',
     '/v1/users/{name}',
     'Delete a user with its tokens',
-    [...OF_CHANGES, 'user_not_found'],
+    [...CHANGE_ERRORS, 'user_not_found'],
     { request: { params: schemas.nameParameter('Name of the user') }, ...ok(DONE) },
     async (caller, context) => {
       await accounts.deleteUser(caller, nameIn(context));
@@ -98,7 +98,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     },
   );
 
-  route('get', '/v1/roles', 'List the roles', OF_ALL, ok(schemas.roleList), async (caller) => ({
+  route('get', '/v1/roles', 'List the roles', ACCESS_ERRORS, ok(schemas.roleList), async (caller) => ({
     roles: (await accounts.roles(caller)).map(({ name, permissions }) => {
       return { name, permissions: permissions.map(permissionOut) };
     }),
@@ -107,7 +107,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     'post',
     '/v1/roles',
     'Create a role, or replace its permissions',
-    [...OF_CHANGES, 'already_exists', 'role_not_found'],
+    [...CHANGE_ERRORS, 'already_exists', 'role_not_found'],
     { ...body(schemas.roleBody), ...ok(DONE) },
     async (caller, context) => {
       const { permissions, ...role } = await read(context, schemas.roleBody);
@@ -118,8 +118,8 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
   route(
     'delete',
     '/v1/roles/{name}',
-    'Delete a role, and take it from all users',
-    [...OF_CHANGES, 'role_not_found'],
+    'Delete a role, and revoke it from all users',
+    [...CHANGE_ERRORS, 'role_not_found'],
     { request: { params: schemas.nameParameter('Name of the role') }, ...ok(DONE) },
     async (caller, context) => {
       await accounts.deleteRole(caller, nameIn(context));
@@ -128,12 +128,12 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
   );
 
   const tokens = async (caller: Caller): Promise<unknown> => ({ tokens: await accounts.tokens(caller) });
-  route('get', '/v1/tokens', 'List the tokens', OF_ALL, ok(schemas.tokenList), tokens);
+  route('get', '/v1/tokens', 'List the tokens', ACCESS_ERRORS, ok(schemas.tokenList), tokens);
   route(
     'post',
     '/v1/tokens',
-    'Create a token, which stands for a user',
-    [...OF_CHANGES, 'user_not_found'],
+    'Create a token that authenticates as a user',
+    [...CHANGE_ERRORS, 'user_not_found'],
     { ...body(schemas.tokenBody), ...ok(schemas.tokenAnswer) },
     async (caller, context) => await accounts.createToken(caller, await read(context, schemas.tokenBody)),
   );
@@ -141,7 +141,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     'delete',
     '/v1/tokens/{name}',
     'Revoke a token',
-    [...OF_CHANGES, 'token_not_found'],
+    [...CHANGE_ERRORS, 'token_not_found'],
     { request: { params: schemas.nameParameter('Id of the token') }, ...ok(DONE) },
     async (caller, context) => {
       await accounts.deleteToken(caller, nameIn(context));
@@ -169,7 +169,7 @@ function permissionIn({ access, keyEncoding, key, ...parts }: Permission): Permi
       'invalid_request',
       'a permission needs `key`, `prefix`, `from` or `to`; the prefix "" is every key',
     );
-  // In a range, an empty end stands for none: a variable that was not set would grant every key.
+  // An empty end means an unbounded range, so an unset variable in a script would grant every key.
   if (to === '')
     throw new HttpError(
       'invalid_request',
@@ -199,7 +199,7 @@ function permissionOut({ key, end, read, write }: PermissionText): Permission {
   return { ...written(to.length === 0 ? { from } : { from, to }), access };
 }
 
-/** Keys as text, or, where one of them is none, all in base64. */
+/** Encodes the keys as UTF-8, or all as base64 if any is not valid UTF-8. */
 function written(keys: Readonly<Record<string, Buffer>>): Omit<Permission, 'access'> {
   const isText = Object.values(keys).every((key) => fromBytes(key, 'utf8').encoding === 'utf8');
   const keyEncoding = isText ? 'utf8' : 'base64';

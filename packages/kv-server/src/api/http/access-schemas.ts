@@ -11,8 +11,11 @@ const name = z
 
 export const accessAnswer = z
   .object({
-    enabled: z.boolean().openapi({ description: 'Whether requests need a user with the right to them.' }),
-    user: z.string().nullable().openapi({ description: 'Who sent this request; null if that is not known.' }),
+    enabled: z.boolean().openapi({ description: 'Whether requests need an authorized user.' }),
+    user: z
+      .string()
+      .nullable()
+      .openapi({ description: 'The user who sent this request; null if anonymous.' }),
   })
   .openapi('Access');
 
@@ -21,7 +24,9 @@ export const accessBody = z.strictObject({ enabled: z.boolean() }).openapi('Acce
 const user = z.object({
   name: z.string(),
   roles: z.array(z.string()),
-  hasPassword: z.boolean().openapi({ description: 'Otherwise it uses tokens or certificates.' }),
+  hasPassword: z
+    .boolean()
+    .openapi({ description: 'A user without one authenticates by token or certificate.' }),
 });
 export const userList = z.object({ users: z.array(user) }).openapi('Users');
 
@@ -74,9 +79,9 @@ export const tokenBody = z
   .strictObject({
     user: z.string(),
     ttlMs: z.number().min(1).max(Number.MAX_SAFE_INTEGER).nullable().default(null).openapi({
-      description: 'It expires after this time, in which the cluster must have run; null: never.',
+      description: 'Time to live, counted only while the cluster runs; null: the token never expires.',
     }),
-    note: z.string().max(1_000).default('').openapi({ description: 'What it is for.' }),
+    note: z.string().max(1_000).default('').openapi({ description: 'The purpose of the token.' }),
   })
   .openapi('NewToken', { example: { user: 'app', ttlMs: 7_776_000_000, note: 'web servers' } });
 

@@ -21,32 +21,32 @@ const begunAnswer = z
     cluster: z.string(),
     possiblyStale: z
       .boolean()
-      .openapi({ description: 'It may lack writes that were acknowledged before it began.' }),
+      .openapi({ description: 'Whether the backup may lack writes that were acknowledged before it began.' }),
   })
   .openapi('Backup');
 
 const pieceAnswer = z
   .object({
-    data: z.string().openapi({ description: 'Base64. Some hundred KiB of the state of the cluster.' }),
-    isLast: z.boolean().openapi({ description: 'There is nothing behind it, and nothing in it.' }),
+    data: z.string().openapi({ description: 'A few hundred KiB of the state of the cluster, in base64.' }),
+    isLast: z.boolean().openapi({ description: 'True for the final piece, which is empty.' }),
   })
   .openapi('BackupPiece');
 
 const beginQuery = z.object({
   consistency: z.enum(['linearizable', 'serializable']).optional().openapi({
-    description: '`serializable`: what this server has applied, also without a majority; possibly stale.',
+    description: '`serializable`: the local state of this server, available without a quorum; may be stale.',
   }),
 });
 
 const parameters = {
   id: z.string().openapi({ param: { name: 'id', in: 'path' } }),
-  number: z.string().openapi({ param: { name: 'number', in: 'path' }, description: 'From 0 on.' }),
+  number: z.string().openapi({ param: { name: 'number', in: 'path' }, description: 'Starts at 0.' }),
 };
 const DENIED = ['unauthenticated', 'permission_denied', 'not_leader'] as const;
-/** In an id, the name of the node that holds the backup follows this character, which no name has. */
+/** Separates a backup id from the name of the node that holds the backup. No node name contains it. */
 const AT = '~';
 
-/** The routes by which the state of the cluster is read as it was at one revision, piece by piece. */
+/** The backup routes, which read the state of the cluster at one revision in chunks. */
 export function addBackupRoutes(
   router: Router,
   service: KvService,
@@ -58,10 +58,14 @@ export function addBackupRoutes(
     if (status === null) throw new HttpError('busy', 'this server is still recovering its data');
     return status;
   };
-  /** The backup that a request names, by its id on this server, if the request is at the right server and may read it. */
+  /**
+   * Returns the local id of the requested backup. Throws if another server holds it or the caller may not
+   * read it.
+   */
   const admit = async (context: Context): Promise<{ id: string; holder: string | undefined }> => {
     const [id = '', holder] = (context.req.param('id') ?? '').split(AT);
-    // Before the rights, for which this server may lack a leader. The error is retryable, so that every client asks again.
+    // Checked before authorization, which may need a leader. The error is retryable, so every client tries
+    // again.
     if (holder !== undefined && holder !== (await self()).node)
       throw new HttpError('misdirected', `the backup is on ${holder}; ask again over a new connection`, {
         headers: { connection: 'close' },
@@ -76,7 +80,8 @@ export function addBackupRoutes(
       method: 'post',
       path: '/v1/backups',
       summary: 'Begin a backup of everything, at the current revision',
-      description: 'Read its pieces in order. It ends when it is deleted, or was not read for five minutes.',
+      description:
+        'Read its pieces in order. The backup ends when it is deleted, or after five minutes without a read.',
       request: { query: beginQuery },
       errors: DENIED,
       responses: ok(begunAnswer, 'The backup can be read'),
@@ -117,7 +122,7 @@ export function addBackupRoutes(
       summary: 'End a backup, which frees its memory',
       request: { params: z.object({ id: parameters.id }) },
       errors: [...DENIED, 'misdirected'],
-      responses: ok(doneAnswer, 'It has ended'),
+      responses: ok(doneAnswer, 'The backup has ended'),
     },
     async (context) => {
       backups.end((await admit(context)).id);

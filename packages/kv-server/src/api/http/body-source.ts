@@ -2,12 +2,12 @@ import type { IncomingMessage } from 'node:http';
 
 import type { Context } from 'hono';
 
-/** Gives the next piece of a body; null at its end. Fails if the client ends early. */
+/** Returns the next chunk of a body; null at its end. Rejects if the client disconnects early. */
 export type NextPiece = () => Promise<Uint8Array | null>;
 
 /**
- * The body of a request, where it is read least dearly: from Node's own message where there is one, as web streams copy every
- * piece. Whoever stops in the middle leaves the connection as it is, so that an answer can follow.
+ * Reads a request body, from Node's `IncomingMessage` if there is one, because web streams copy every chunk.
+ * Stopping midway leaves the connection open, so that a response can still be sent.
  */
 export function bodyOf({ env, req }: Context): NextPiece {
   const { incoming } = (env ?? {}) as { incoming?: IncomingMessage };

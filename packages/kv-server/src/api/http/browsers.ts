@@ -8,20 +8,23 @@ import { isIP } from 'node:net';
 import { isLoopback } from '../../util/address.ts';
 import { HttpError } from './http-error.ts';
 
-const OF_FORMS = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;
-/** Programs of the first release may send any `Origin` to these. */
+const FORM_CONTENT_TYPES = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;
+/** Paths on which the first release accepted any `Origin`; non-browser clients may still send one. */
 const OPEN_PATHS = /^\/v1\/(?:kv|sessions)(?:[/?]|$)/;
 const BROWSER_ENGINE = /AppleWebKit\/|Gecko\//;
-/** Names that the public DNS gives to no stranger: those without a dot, and those of domains for private use. */
+/** Names that an attacker cannot register in public DNS: names without a dot, and private-use domains. */
 const PRIVATE_NAME = /^[^.]*$|\.(?:localhost|local|internal|home\.arpa|svc)$/;
 
-/** Whether a request names a page of another origin, as browsers do. */
+/** Whether the `Origin` header names another host than the `Host` header. */
 export function isCrossOrigin({ headers: { origin, host } }: IncomingMessage): boolean {
   if (origin === undefined) return false;
   return !URL.canParse(origin) || new URL(origin).host !== host;
 }
 
-/** The refusal of a request that a stranger's page may have caused; null for all others. `hosts`: the public names of this server. */
+/**
+ * The error for a request that a third-party web page may have caused, otherwise null. `hosts`: the public
+ * names of this server.
+ */
 export function whyBrowserRefused(request: IncomingMessage, hosts: readonly string[]): HttpError | null {
   const why = isCsrf(request)
     ? 'forms of web pages of other origins are refused'
@@ -31,25 +34,29 @@ export function whyBrowserRefused(request: IncomingMessage, hosts: readonly stri
   return why === null ? null : new HttpError('invalid_request', why, { status: 403 });
 }
 
-/** Whether it is a change that a browser sends for any page, without asking the server or its proxy first. */
+/** Whether the request is a cross-origin POST that a browser sends without a CORS preflight. */
 function isCsrf(request: IncomingMessage): boolean {
   const { method, headers, url = '' } = request;
   if (method !== 'POST' || headers['sec-fetch-site'] === 'same-origin' || !isCrossOrigin(request))
     return false;
-  if (!OF_FORMS.test(headers['content-type'] ?? '')) return false;
+  if (!FORM_CONTENT_TYPES.test(headers['content-type'] ?? '')) return false;
   return !OPEN_PATHS.test(url) || BROWSER_ENGINE.test(headers['user-agent'] ?? '');
 }
 
 function mayBeRebound(request: IncomingMessage, hosts: readonly string[]): boolean {
   const { headers, socket } = request;
   if (!isOfBrowser(request) || 'encrypted' in socket) return false;
-  // Only pages that came by TLS, here through a proxy, or from localhost have these; a certificate proves the name.
+  // Only pages loaded over TLS (here through a proxy) or from localhost send these; a certificate proves the
+  // host name.
   if (headers['sec-fetch-site'] !== undefined || headers.origin?.startsWith('https:') === true) return false;
   const name = hostNameIn(headers.host ?? '');
   return isIP(name) === 0 && !PRIVATE_NAME.test(name) && !hosts.some((host) => matches(host, name));
 }
 
-/** Some WebSocket libraries send an `Origin`, but no `User-Agent`; on loopback, where pages are most to be feared, that counts too. */
+/**
+ * Some WebSocket libraries send an `Origin` but no `User-Agent`. On loopback, where the risk from web pages
+ * is highest, such a request also counts as a browser's.
+ */
 function isOfBrowser({ headers: { origin, 'user-agent': agent }, socket }: IncomingMessage): boolean {
   if (agent !== undefined && BROWSER_ENGINE.test(agent)) return true;
   return (

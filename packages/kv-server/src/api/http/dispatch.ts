@@ -33,9 +33,9 @@ export function keyOf({ req }: Context): Uint8Array {
   return keyFromPath(new URL(req.url).pathname.split('/')[3] ?? '');
 }
 
-/** The session that the headers name. Throws `invalid_request` if only part of it is named. */
+/** The idempotency key from the session headers. Throws `invalid_request` if they are incomplete. */
 export function idempotencyKeyOf({ req }: Context): IdempotencyKey {
-  // Only these: there may be thousands of others.
+  // Copy only these headers: a request may have thousands.
   const names = Object.keys(sessionHeaders.shape);
   const given = Object.fromEntries(names.map((name) => [name, req.header(name)]));
   const headers = checked(sessionHeaders, given, 'headers');
@@ -51,7 +51,7 @@ export function idempotencyKeyOf({ req }: Context): IdempotencyKey {
   return { session, sequence, floor: floor ?? 1 };
 }
 
-/** Carries out one operation. Throws {@link HttpError} if it was refused. */
+/** Executes one operation. Rejects with an {@link ApiError} if the service refuses it. */
 export async function execute(
   service: KvService,
   context: Context,
@@ -65,7 +65,7 @@ export async function execute(
   return await send(service, context, encoded);
 }
 
-/** {@link execute} for those who know neither the service nor the request. */
+/** Binds {@link execute} to a service and a request, for the store calls shared with other APIs. */
 export function executorOf(
   service: KvService,
   context: Context,
@@ -85,14 +85,20 @@ export async function send(service: KvService, context: Context, encoded: Uint8A
   });
 }
 
-/** Who sent a request. Where a program hands over one that came over no connection, it is somebody unknown. */
+/**
+ * The caller of a request. A request that an embedding program passes in without a connection is not trusted:
+ * only its `Authorization` header identifies it.
+ */
 export function callerIn({ env, req }: Context): Caller {
   const { incoming } = (env ?? {}) as Partial<HttpBindings>;
   if (incoming !== undefined) return callerOf(incoming);
   return { door: 'http', from: '', authorization: req.header('authorization') };
 }
 
-/** Whether a follower is to pass a write on to the leader: as the client says, or where its redirection may lead nowhere. */
+/**
+ * Whether a follower forwards a write to the leader instead of redirecting: as the client's header says, or
+ * by default if the client may be unable to follow the redirect safely.
+ */
 function shouldForward(service: KvService, { req }: Context): boolean {
   const header = req.header('seaworthy-pass-on');
   if (header !== undefined && header !== 'true' && header !== 'false')
@@ -105,22 +111,22 @@ function shouldForward(service: KvService, { req }: Context): boolean {
   return !service.isAdvertised(req.header('host')) || isDowngrade(req.url, service.leaderUrl);
 }
 
-/** Whether a client that came by TLS would send its request again in clear if it were redirected. */
+/** Whether a redirect would make a TLS client resend its request in plaintext. */
 function isDowngrade(url: string, leaderUrl: string | null): boolean {
   return url.startsWith('https:') && leaderUrl?.startsWith('https:') === false;
 }
 
-/** Throws {@link HttpError} where the sender may not do everything. */
+/** Rejects with an {@link ApiError} unless the caller has root privileges. */
 export async function requireRoot(service: KvService, context: Context, what: string): Promise<void> {
   await service.privileges.requireRoot(callerIn(context), what).catch(refused);
 }
 
-/** Throws a `ErrorReply` that the service rejected with as the error that it is. */
+/** Rethrows an `ErrorReply` of the service as an {@link ApiError}, and any other error unchanged. */
 export function refused(thrown: unknown): never {
   throw isRefusal(thrown) ? apiErrorOf(thrown) : thrown;
 }
 
-/** The same, which sends the client to the leader if that is known. */
+/** Converts a refusal to an error; `not_leader` becomes a redirect if the leader's URL is known. */
 function redirected(refusal: ErrorReply, url: string): ApiError {
   const { code, message, leaderUrl } = refusal;
   const error = apiErrorOf(refusal);
@@ -133,8 +139,8 @@ function redirected(refusal: ErrorReply, url: string): ApiError {
 export type ReadBody = (allocate?: Allocate) => Promise<Uint8Array>;
 
 /**
- * Lets `answer` read the body of a write, unless it would be refused whatever the body is, and keeps the memory of the body until
- * there is an answer.
+ * Refuses a write early if it would fail whatever its body is. Otherwise lets `answer` read the body, and
+ * keeps the body's memory reserved until the response is ready.
  */
 export async function withBody(
   service: KvService,
@@ -145,7 +151,7 @@ export async function withBody(
   const { req } = context;
   const bytes = Number(req.header('content-length') ?? 0);
   const keyBytes = req.path.startsWith('/v1/kv/') ? keyOf(context).length : 0;
-  // A short one without a key may be a transaction that only reads, which every node can do.
+  // A small request without a key may be a read-only transaction, which any node can serve.
   const refused =
     keyBytes > 0 || bytes > LARGE_VALUE_BYTES
       ? service.refuseUnread(keyBytes, bytes, shouldForward(service, context))
@@ -170,7 +176,7 @@ export async function withBody(
   }
 }
 
-/** {@link withBody} for what is JSON alone. */
+/** {@link withBody} for routes that accept only JSON. */
 export async function withJson<Schema extends z.ZodType>(
   service: KvService,
   context: Context,
@@ -192,7 +198,7 @@ function requireMediaType(request: Request, allowed: readonly string[]): string 
   );
 }
 
-/** What a body stands for would be stored as something else. */
+/** Refuses compressed and partial bodies, which would be stored as if they were the whole plain value. */
 function requireWhole(encoding = 'identity', range?: string): void {
   if (encoding.trim().toLowerCase() !== 'identity')
     throw new HttpError('unsupported_media_type', `unsupported Content-Encoding: ${encoding}`, {

@@ -47,7 +47,7 @@ const STATUS: Readonly<Record<HttpErrorCode, number>> = {
   quota_exceeded: 507,
 };
 
-/** The status of an answer with this code. */
+/** The HTTP status for an error code. */
 export function statusOf(code: HttpErrorCode): number {
   return STATUS[code];
 }

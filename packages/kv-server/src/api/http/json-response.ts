@@ -3,7 +3,10 @@ import type { Throttle } from '../shared/work.ts';
 
 const encoder = new TextEncoder();
 
-/** An answer of JSON, made by {@link textOf}. Of a long one, only so much is written as the client takes. */
+/**
+ * A JSON response, serialized by {@link textOf}. A large one is streamed with backpressure: it is generated
+ * only as fast as the client reads.
+ */
 export function jsonResponse(
   value: unknown,
   throttle: Throttle,

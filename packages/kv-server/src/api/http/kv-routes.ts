@@ -54,16 +54,21 @@ import type { Handler, Router } from './router.ts';
 import * as schemas from './schemas.ts';
 import { jsonBody, ok } from './schemas.ts';
 
-const OF_KEYS = ['not_leader', 'key_too_long', 'precondition_failed'] as const;
-const OF_WRITES = [
-  ...OF_KEYS,
+const KEY_ERRORS = ['not_leader', 'key_too_long', 'precondition_failed'] as const;
+const WRITE_ERRORS = [
+  ...KEY_ERRORS,
   'session_expired',
   'unsupported_condition',
   'upgrade_incomplete',
   'quota_exceeded',
   'outcome_unknown',
 ] as const;
-const OF_VALUES = [...OF_WRITES, 'value_too_large', 'frame_too_large', 'unsupported_media_type'] as const;
+const VALUE_ERRORS = [
+  ...WRITE_ERRORS,
+  'value_too_large',
+  'frame_too_large',
+  'unsupported_media_type',
+] as const;
 const valueBody = {
   required: true,
   content: {
@@ -87,7 +92,7 @@ export function addKvRoutes(router: Router, service: KvService): void {
         query: schemas.getQuery,
         headers: schemas.conditionHeaders,
       },
-      errors: [...OF_KEYS, 'key_not_found', 'compacted', 'future_revision', 'upgrade_incomplete'],
+      errors: [...KEY_ERRORS, 'key_not_found', 'compacted', 'future_revision', 'upgrade_incomplete'],
       responses: {
         ...ok(schemas.getAnswer, 'The value; the header `ETag` is its `modRevision`'),
         304: { description: 'The key still has the ETag of `If-None-Match`' },
@@ -101,7 +106,7 @@ export function addKvRoutes(router: Router, service: KvService): void {
       path,
       summary: 'Write a key',
       request: { ...keyRequest, query: schemas.putQuery, body: valueBody },
-      errors: [...OF_VALUES, 'lease_not_found'],
+      errors: [...VALUE_ERRORS, 'lease_not_found'],
       responses: ok(schemas.writeAnswer, 'Written'),
     },
     valueHandler(service, 'put'),
@@ -112,7 +117,7 @@ export function addKvRoutes(router: Router, service: KvService): void {
       path: `${path}/append`,
       summary: 'Append to a value; a missing key counts as empty',
       request: { ...keyRequest, body: valueBody },
-      errors: OF_VALUES,
+      errors: VALUE_ERRORS,
       responses: ok(schemas.writeAnswer, 'Appended'),
     },
     valueHandler(service, 'append'),
@@ -123,7 +128,7 @@ export function addKvRoutes(router: Router, service: KvService): void {
       path,
       summary: 'Delete a key',
       request: keyRequest,
-      errors: OF_WRITES,
+      errors: WRITE_ERRORS,
       responses: ok(
         schemas.writeAnswer,
         'The key does not exist now; `succeeded` says whether it did before',
@@ -139,8 +144,8 @@ export function addKvRoutes(router: Router, service: KvService): void {
       description:
         'A mismatch is not an error: status 200, `succeeded` false, and the current key in `current`.',
       request: { ...keyRequest, body: jsonBody(schemas.casBody) },
-      errors: OF_VALUES,
-      responses: ok(schemas.casAnswer, 'Set, or not'),
+      errors: VALUE_ERRORS,
+      responses: ok(schemas.casAnswer, 'Whether the value was set'),
     },
     casHandler(service),
   );
@@ -148,10 +153,10 @@ export function addKvRoutes(router: Router, service: KvService): void {
     {
       method: 'post',
       path: `${path}/increment`,
-      summary: 'Add to a whole number in decimal; a missing key counts as 0',
+      summary: 'Increment a decimal integer; a missing key counts as 0',
       request: { ...keyRequest, body: jsonBody(schemas.incrementBody) },
-      errors: [...OF_VALUES, 'not_a_number', 'number_too_large'],
-      responses: ok(schemas.incrementAnswer, 'The sum'),
+      errors: [...VALUE_ERRORS, 'not_a_number', 'number_too_large'],
+      responses: ok(schemas.incrementAnswer, 'The new value'),
     },
     incrementHandler(service),
   );
@@ -195,7 +200,7 @@ function valueHandler(service: KvService, op: 'put' | 'append'): Handler {
     const { lease = 0 } = op === 'put' ? checked(schemas.putQuery, context.req.query(), 'query') : {};
     const isPlain = conditions === null && lease === 0;
     return await withBody(service, context, [JSON_TYPE, RAW], async (read, type) => {
-      // What was sent is what will be read, so its tag can be told (RFC 9110 §9.3.4).
+      // The body is stored unchanged, so the response may carry an ETag (RFC 9110 §9.3.4).
       const headers = (revision: number): Record<string, string> =>
         type === RAW && op === 'put' ? { etag: tagOf(revision) } : {};
       if (type === RAW && isPlain) {
@@ -205,7 +210,7 @@ function valueHandler(service: KvService, op: 'put' | 'append'): Handler {
       const value = type === RAW ? await read() : await readValue(service, read);
       if (isPlain) return writeResponse(await execute(service, context, { op, key, value }, idempotencyKey));
       if (op === 'put' && lease === 0 && isCreation(conditions)) {
-        // Clusters with members of the first release do this, too.
+        // Unlike a transaction, `cas` also works while members of the first release are in the cluster.
         const creation = { op: 'cas', expected: null, key, value } as const;
         const answer = await execute(service, context, creation, idempotencyKey);
         if (!answer.succeeded) throw preconditionFailed('if-none-match', answer.revision);
@@ -225,7 +230,7 @@ function isCreation(conditions: Preconditions | null): boolean {
   return conditions?.['if-match'] === null && conditions['if-none-match'] === '*';
 }
 
-/** Carries out a transaction of one key under the conditions of a request. */
+/** Executes a single-key transaction under the preconditions of the request. */
 async function change(
   service: KvService,
   context: Context,
@@ -240,14 +245,14 @@ async function change(
   );
 }
 
-/** The value that a body of JSON holds. */
+/** Reads the value from a JSON body. */
 async function readValue(service: KvService, read: ReadBody): Promise<Uint8Array> {
   const document = await readDocument(await read(), throttleOf(service));
   const { value, encoding } = checked(schemas.putBody, document.root, 'body');
   return document.bytesOf('value', value, encoding);
 }
 
-/** Puts a value right where it belongs in the command: to copy it once more would take long if it is large. */
+/** Reads the body directly into the encoded command, which saves copying a large value. */
 async function readCommand(
   read: ReadBody,
   op: 'put' | 'append',
@@ -258,7 +263,8 @@ async function readCommand(
   let command = blank.value;
   await read((length) => {
     const head = commandBytes(blank);
-    // The value fills the rest: to make a megabyte zero first takes milliseconds, and many may begin in one turn.
+    // Only the header is zeroed; the value overwrites the rest. Zeroing a megabyte takes milliseconds, and
+    // many uploads may start in one tick.
     command = Buffer.allocUnsafeSlow(head + length).fill(0, 0, head);
     writeCommand(blank, command);
     stampSession(command, idempotencyKey);
@@ -324,7 +330,7 @@ function incrementHandler(service: KvService): Handler {
   };
 }
 
-/** A body as it is; of bytes alone, `Response` makes a copy. */
+/** Wraps bytes in a stream, because `Response` would copy a plain array. */
 function asStream(bytes: Uint8Array): ReadableStream<Uint8Array> {
   return new ReadableStream({
     start: (controller) => {

@@ -12,7 +12,7 @@ import type { Router } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 
-const { OF_BODIES, OF_WRITES } = schemas;
+const { BODY_ERRORS, WRITE_ERRORS } = schemas;
 
 /** The routes of leases. */
 export function addLeaseRoutes(router: Router, service: KvService): void {
@@ -23,10 +23,10 @@ export function addLeaseRoutes(router: Router, service: KvService): void {
     {
       method: 'post',
       path,
-      summary: 'Begin a lease; keys that are written with it are deleted when it ends',
+      summary: 'Grant a lease; keys attached to it are deleted when it ends',
       request: { headers: sessionHeaders, body: jsonBody(schemas.leaseBody) },
-      errors: [...OF_WRITES, ...OF_BODIES, 'lease_exists'],
-      responses: ok(schemas.leaseAnswer, 'Begun', 201),
+      errors: [...WRITE_ERRORS, ...BODY_ERRORS, 'lease_exists'],
+      responses: ok(schemas.leaseAnswer, 'Granted', 201),
     },
     async (context) =>
       await withJson(service, context, schemas.leaseBody, async ({ ttlMs, lease = 0 }) =>
@@ -39,7 +39,7 @@ export function addLeaseRoutes(router: Router, service: KvService): void {
       path,
       summary: 'List the leases',
       errors: ['not_leader', 'upgrade_incomplete'],
-      responses: ok(schemas.leaseList, 'Their numbers'),
+      responses: ok(schemas.leaseList, 'The ids of the leases'),
     },
     async (context) => Response.json(await listLeases(executorOf(service, context))),
   );
@@ -62,9 +62,9 @@ export function addLeaseRoutes(router: Router, service: KvService): void {
     {
       method: 'post',
       path: `${path}/{lease}/renew`,
-      summary: 'Let a lease last for its whole time again',
+      summary: 'Renew a lease for its full time to live',
       ...one,
-      errors: [...OF_WRITES, 'lease_not_found'],
+      errors: [...WRITE_ERRORS, 'lease_not_found'],
       responses: ok(schemas.leaseAnswer, 'Renewed'),
     },
     async (context) => Response.json(await renewLease(writer(context), leaseOf(context))),
@@ -73,10 +73,10 @@ export function addLeaseRoutes(router: Router, service: KvService): void {
     {
       method: 'delete',
       path: `${path}/{lease}`,
-      summary: 'End a lease, and delete its keys',
+      summary: 'Revoke a lease and delete its keys',
       ...one,
-      errors: [...OF_WRITES, 'lease_not_found'],
-      responses: ok(schemas.deleteAnswer, 'Ended'),
+      errors: [...WRITE_ERRORS, 'lease_not_found'],
+      responses: ok(schemas.deleteAnswer, 'Revoked'),
     },
     async (context) => Response.json(await revokeLease(writer(context), leaseOf(context))),
   );

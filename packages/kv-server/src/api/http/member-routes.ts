@@ -12,7 +12,7 @@ import * as schemas from './member-schemas.ts';
 import { readBody } from './read-body.ts';
 import type { Handler, Router } from './router.ts';
 
-/** Carries out changes of the members, wherever the leader is. Fails with a {@link MembershipError}. */
+/** Executes a membership change on the leader, from any node. Rejects with a {@link MembershipError}. */
 export type ChangeMembers = (change: Change) => Promise<unknown>;
 
 const MAX_BODY_BYTES = 16_384;
@@ -33,7 +33,7 @@ const CODES: Readonly<Record<ChangeRefusal, HttpErrorCode>> = {
   invalid_request: 'invalid_request',
 };
 
-const OF_CHANGES = [
+const CHANGE_ERRORS = [
   'unauthenticated',
   'permission_denied',
   'not_leader',
@@ -43,7 +43,7 @@ const OF_CHANGES = [
   'outcome_unknown',
 ] as const;
 
-/** The routes that show and change who belongs to the cluster. Any node takes them; it asks the leader. */
+/** The membership routes. Any node accepts them and forwards the request to the leader. */
 export function addMemberRoutes(router: Router, change: ChangeMembers, service: KvService): void {
   const { memory } = service;
   const requestChange = async (context: Context, request: Change): Promise<unknown> => {
@@ -77,9 +77,9 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
       path: '/v1/members',
       summary: 'Add a node that was started with --wait-to-be-added',
       description:
-        'It starts as a learner and is promoted automatically once it has caught up, unless `role` is `learner`.',
+        'The node starts as a learner and is promoted automatically once it has caught up, unless `role` is `learner`.',
       request: { body: { required: true, content: json(schemas.addBody) } },
-      errors: [...OF_CHANGES, 'node_unreachable', 'not_joinable', 'frame_too_large'],
+      errors: [...CHANGE_ERRORS, 'node_unreachable', 'not_joinable', 'frame_too_large'],
       responses: { 202: { description: 'The node was added', content: json(schemas.addAnswer) } },
     },
     async (context) => {
@@ -90,7 +90,7 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
   );
   const ofMember = {
     request: { params: schemas.memberParameters },
-    errors: OF_CHANGES,
+    errors: CHANGE_ERRORS,
     responses: listed,
   };
   router.add(
@@ -113,7 +113,7 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
       path: '/v1/leader',
       summary: 'Transfer leadership to another voter',
       request: { body: { required: true, content: json(schemas.leaderBody) } },
-      errors: [...OF_CHANGES, 'frame_too_large'],
+      errors: [...CHANGE_ERRORS, 'frame_too_large'],
       responses: { 200: { description: 'The new leader', content: json(schemas.leaderAnswer) } },
     },
     async (context) => {
@@ -123,7 +123,7 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
   );
 }
 
-/** Whom a change is about. */
+/** The member or address that a change affects, for the audit log. */
 function nameIn(change: Change): string {
   return 'id' in change
     ? change.id

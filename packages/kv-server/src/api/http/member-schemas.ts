@@ -16,7 +16,7 @@ const memberStatus = z
     clientUrl: z.string().nullable(),
     active: z
       .boolean()
-      .openapi({ description: 'It has responded to the leader within an election timeout.' }),
+      .openapi({ description: 'Whether the member has responded to the leader within an election timeout.' }),
     match: z.int().nullable().openapi({ description: 'Last log index known to be replicated to it.' }),
     last: z.int().openapi({ description: 'Last log index of the leader.' }),
   })

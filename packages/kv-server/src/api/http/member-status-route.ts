@@ -11,7 +11,10 @@ const answer = z
   .object({ status: statusAnswer, conditions: readinessAnswer.shape.conditions })
   .openapi('MemberStatus');
 
-/** The route by which a client learns how a member is without reaching it: from behind a balancer, or outside of its network. */
+/**
+ * The route that proxies a member's status, for clients that cannot reach the member: behind a load balancer,
+ * or outside its network.
+ */
 export function addMemberStatusRoute(
   router: Router,
   probes: () => readonly NodeProbe[],
@@ -22,7 +25,7 @@ export function addMemberStatusRoute(
       method: 'get',
       path: '/v1/members/{id}/status',
       summary: 'Status and conditions of any member',
-      description: 'This server asks the member over the network of the peers. It needs no leader.',
+      description: 'This server queries the member over the peer network. No leader is needed.',
       request: { params: z.object({ id: z.string().openapi({ param: { name: 'id', in: 'path' } }) }) },
       errors: ['not_ready', 'member_not_found', 'node_unreachable'],
       responses: { 200: { description: 'Status', content: { 'application/json': { schema: answer } } } },
@@ -33,7 +36,7 @@ export function addMemberStatusRoute(
       if (own === null) throw new HttpError('not_ready', 'this server is starting');
       const probe = probes().find(({ node }) => node === id);
       if (probe === undefined) throw new HttpError('member_not_found', `${id} is not the id of a member`);
-      // No event is that late, so none is sent along.
+      // No event has a number this high, so the report includes none.
       const { status, conditions } = await probe.look(Number.MAX_SAFE_INTEGER).catch((error: unknown) => {
         const why = error instanceof Error ? error.message : String(error);
         throw new HttpError('node_unreachable', `${id} does not answer ${own.node}: ${why}`, {

@@ -6,16 +6,16 @@ import { HttpError } from './http-error.ts';
 import type { Router } from './router.ts';
 import { readinessAnswer } from './schemas.ts';
 
-/** What a server tells about itself. */
+/** The status, health and metrics of a server. */
 export interface Operations {
   /** Null while the node recovers. */
   status(withHash: boolean): ServerStatus | null | Promise<ServerStatus | null>;
-  /** What the server does as long as it has no status, as the end of "it …". */
+  /** What the server is doing while it has no status, as a phrase that completes "it …". */
   doing?(): string;
   /** Liveness: whether the process works; nothing here depends on other nodes, or a partition would get healthy ones restarted. */
   liveness(): readonly Check[];
   readiness(): readonly Check[];
-  /** What an operator should see to, though the server is ready all the same. Default: nothing is known. */
+  /** Conditions that need an operator's attention but do not affect readiness. Default: none. */
   conditions?(): readonly Check[];
   /** Metrics in the text format of Prometheus, or in that of OpenMetrics. */
   metrics(isOpenMetrics?: boolean): Promise<string>;
@@ -25,7 +25,7 @@ const OPEN_METRICS = 'application/openmetrics-text';
 const verbose = z.object({ verbose: z.string().optional().openapi({ description: 'Lists the checks.' }) });
 const statusQuery = z.object({ hash: z.enum(['true', 'false']).optional() });
 
-/** The routes of the people who run servers. */
+/** The routes of status, health checks and metrics. */
 export function addOperationsRoutes(router: Router, operations: Operations): void {
   router.add(
     {
@@ -89,7 +89,7 @@ function addHealthRoute(
       request: { query: verbose },
       errors: ['not_ready'],
       responses: {
-        200: { description: 'Yes', content: { 'application/json': { schema: readinessAnswer } } },
+        200: { description: 'All checks pass', content: { 'application/json': { schema: readinessAnswer } } },
       },
     },
     ({ req }) => {

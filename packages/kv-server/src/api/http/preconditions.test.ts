@@ -53,7 +53,7 @@ describe('If-Match and If-None-Match', () => {
     );
   });
 
-  it('let a read tell only what is new', async () => {
+  it('let a read return only a changed value', async () => {
     const { call } = setUp();
     const written = await call('PUT', '/v1/kv/a', 'x', { 'content-type': RAW });
     const etag = written.headers.get('etag') ?? '';
@@ -71,12 +71,12 @@ describe('If-Match and If-None-Match', () => {
     expect(await read({ 'if-match': etag })).toBe(200);
     await call('POST', '/v1/kv/a/append', { value: 'y' });
     expect(await read({ 'if-none-match': etag })).toBe(200);
-    // What would fail anyway is no matter of conditions (RFC 9110 §13.2.1).
+    // Preconditions are ignored for a request that would fail anyway (RFC 9110 §13.2.1).
     expect(await read({ 'if-match': '*' }, 'none')).toBe(404);
     expect(await read({ 'if-none-match': '5' })).toBe(400);
   });
 
-  it('of a repeated write of a session are looked at once', async () => {
+  it('of a repeated write of a session are evaluated only once', async () => {
     const { call, upgraded } = setUp();
     await upgraded();
     const { body } = await call('POST', '/v1/sessions');

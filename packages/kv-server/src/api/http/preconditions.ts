@@ -3,16 +3,16 @@ import type { Comparison, Transaction } from '@seaworthy/client/wire';
 import type { Done } from '../shared/store-calls.ts';
 import { HttpError } from './http-error.ts';
 
-/** What a condition names: any state of a key, or those of these revisions. */
+/** The entity tags of a precondition: `*` for any existing key, or a list of modification revisions. */
 type Tags = '*' | readonly number[];
 
-/** The conditions of a request (RFC 9110 §13.1), as far as there are any. */
+/** The preconditions of a request (RFC 9110 §13.1); null for an absent header. */
 export interface Preconditions {
   readonly 'if-match': Tags | null;
   readonly 'if-none-match': Tags | null;
 }
 
-/** In the order in which they are looked at (RFC 9110 §13.2.2). */
+/** In evaluation order (RFC 9110 §13.2.2). */
 const NAMES = ['if-match', 'if-none-match'] as const;
 const TAG = /(W\/)?"([^"]*)"/g;
 const REVISION = /^[1-9]\d{0,15}$/;
@@ -23,15 +23,15 @@ export function tagOf(modRevision: number): string {
 }
 
 /**
- * Reads the conditions of a request. None of a write is ignored: whoever asks for a lock only if it is free must not get it
- * otherwise. Throws {@link HttpError} for those that cannot be kept.
+ * Parses the preconditions of a request. A precondition of a write is never ignored, or a client could take a
+ * lock that is held. Throws {@link HttpError} for one that is not supported.
  */
 export function preconditionsOf(
   header: (name: string) => string | undefined,
   isWrite: boolean,
 ): Preconditions | null {
   const [match, noneMatch] = NAMES.map((name) => header(name));
-  // Next to If-Match, a date counts for nothing (RFC 9110 §13.1.4); nor does it for a read of what has none.
+  // If-Unmodified-Since is ignored next to If-Match (RFC 9110 §13.1.4), and on reads, as keys have no dates.
   if (isWrite && match === undefined && header('if-unmodified-since') !== undefined)
     throw new HttpError(
       'unsupported_condition',
@@ -53,13 +53,13 @@ function readTags(name: string, text: string, takesWeak: boolean): Tags {
       `${name}: expected * or quoted ETags, found ${JSON.stringify(rest)}`,
     );
   const revisions = [...text.matchAll(TAG)]
-    // What is no revision was never the tag of a key.
+    // A tag that is not a revision cannot match any key.
     .filter(([, weak, tag = '']) => REVISION.test(tag) && (weak === undefined || takesWeak))
     .map(([, , tag]) => Number(tag));
   return [...new Set(revisions)].filter(Number.isSafeInteger);
 }
 
-/** The status that a read of a key that exists ends with, or null if the conditions let it go on. */
+/** The status with which the preconditions end a read of an existing key; null if the read proceeds. */
 export function statusOfRead(conditions: Preconditions | null, modRevision: number): 304 | 412 | null {
   if (conditions === null) return null;
   const isNamed = (tags: Tags): boolean => tags === '*' || tags.includes(modRevision);
@@ -68,7 +68,7 @@ export function statusOfRead(conditions: Preconditions | null, modRevision: numb
   return noneMatch !== null && isNamed(noneMatch) ? 304 : null;
 }
 
-/** A transaction that carries out another one if the conditions hold of `key`, and nothing otherwise. */
+/** Wraps a transaction so that it runs only if the preconditions hold for `key`. */
 export function guarded(
   key: Uint8Array,
   conditions: Preconditions | null,
@@ -85,14 +85,16 @@ export function guarded(
   return whole;
 }
 
-/** Comparisons that all hold if the key is in none of the states that are named. */
+/** Comparisons that all hold if the key matches none of the tags. */
 function noneOf(key: Uint8Array, tags: Tags): readonly Comparison[] {
   const range = { key, end: null };
   if (tags === '*') return [{ range, aspect: 'version', relation: 'equal', operand: 0 }];
   return tags.map((operand) => ({ range, aspect: 'modRevision', relation: 'notEqual', operand }));
 }
 
-/** What the inner transaction of a {@link guarded} one came to. Throws `precondition_failed` if it was not carried out. */
+/**
+ * The result of the transaction inside a {@link guarded} one. Throws `precondition_failed` if it did not run.
+ */
 export function unguarded(conditions: Preconditions | null, done: Done): Done {
   const { revision } = done;
   let inner = done;

@@ -4,11 +4,11 @@ import type { Context } from 'hono';
 import { rangeOf } from '../shared/key-range.ts';
 import { HttpError } from './http-error.ts';
 
-/** The bytes that a parameter of the query stands for, where `%FF` is one of them; undefined if it is not there. */
+/** A query parameter as bytes, where `%FF` is one byte; undefined if it is absent. */
 export function bytesInQuery({ req }: Context, name: string): Uint8Array | undefined {
   const part = partsOf(req.url).find((each) => nameOf(each) === name);
   if (part !== undefined) return keyFromPath(part.slice(name.length + 1).replaceAll('+', ' '));
-  // Its name may be written in another way.
+  // The name of the parameter may itself be percent-encoded.
   const value = req.query(name);
   return value === undefined ? undefined : Buffer.from(value);
 }
@@ -47,7 +47,7 @@ function percentEncoded(bytes: Uint8Array): string {
 
 const PERCENT = 0x25;
 
-/** The bytes of a key as it stands in a path, where `%FF` is one byte. Throws `invalid_request`. */
+/** Decodes a key from a path segment, where `%FF` is one byte. Throws `invalid_request`. */
 export function keyFromPath(segment: string): Uint8Array {
   const encoded = Buffer.from(segment, 'utf8');
   if (!encoded.includes(PERCENT)) return encoded;

@@ -2,7 +2,10 @@ import { STATUS_CODES } from 'node:http';
 
 import type { HttpError } from './http-error.ts';
 
-/** An error as it stands on the wire, for connections that no request of Node's server belongs to. The connection ends with it. */
+/**
+ * Serializes an error as a raw HTTP response, for a socket that has no `ServerResponse`. The response
+ * announces that the connection closes.
+ */
 export function rawResponse(error: HttpError): string {
   const body = JSON.stringify(error.body);
   const headers = {

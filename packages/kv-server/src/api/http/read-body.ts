@@ -5,24 +5,24 @@ import { addPiece } from '../shared/add-piece.ts';
 import { bodyOf, type NextPiece } from './body-source.ts';
 import { HttpError } from './http-error.ts';
 
-/** Of a body that does not tell its length, so much is expected at first. */
+/** The initial reservation for a body without `Content-Length`. */
 const FIRST_BYTES = 65_536;
 const GROWTH = 4;
-/** A body of this length does not wait behind long ones. */
+/** A body up to this length bypasses the throttle, so it does not wait behind large ones. */
 const SHORT_BYTES = 16_384;
 
-/** Makes the bytes that a body is to fill. */
+/** Allocates the buffer that a body is read into. */
 export type Allocate = (length: number) => Uint8Array;
 
-/** A body with its memory, which counts as taken until {@link free}. */
+/** A body whose memory stays reserved until {@link free}. */
 export interface Body {
   readonly bytes: Uint8Array;
   free(): void;
 }
 
 /**
- * Reads a body of at most `maxBytes`, if there is memory for it; nothing is read of one that is too long or finds none. Throws
- * {@link HttpError}.
+ * Reads a body of at most `maxBytes`, reserving its memory first. Nothing is read if the declared length is
+ * too large or no memory is available. Throws {@link HttpError}.
  */
 export async function readBody(
   context: Context,
@@ -42,12 +42,12 @@ export async function readBody(
   const next = bodyOf(context);
   const pieces = async (): Promise<Uint8Array | null> => {
     if (revoked !== null) throw revoked;
-    // A race with one promise for the whole body would keep every piece in memory until its end.
+    // `Promise.race` against one promise for the whole body would retain every chunk until the body ends.
     const piece = await new Promise<Uint8Array | null>((resolve, reject) => {
       interrupt = reject;
       next().then(resolve, reject);
     });
-    // One long body does not keep everybody waiting.
+    // Throttle large bodies, so that one upload does not delay all other requests.
     if (piece !== null && (length ?? Infinity) > SHORT_BYTES) await memory.throttle(piece.length);
     return piece;
   };
@@ -64,7 +64,7 @@ export async function readBody(
   }
 }
 
-/** Puts every piece where it belongs. */
+/** Reads a body of known length into `bytes`. */
 async function readLength(next: NextPiece, bytes: Uint8Array): Promise<Uint8Array> {
   let at = 0;
   for (let piece = await next(); piece !== null; piece = await next()) {
@@ -77,7 +77,7 @@ async function readLength(next: NextPiece, bytes: Uint8Array): Promise<Uint8Arra
   return bytes;
 }
 
-/** Takes a body that does not say how long it is, and memory as it grows. */
+/** Reads a body of unknown length, and grows its reservation as it arrives. */
 async function readToEnd(
   next: NextPiece,
   allocate: Allocate,
@@ -91,7 +91,7 @@ async function readToEnd(
     length += piece.length;
     if (length > maxBytes) throw tooLarge(maxBytes);
     if (length > granted) {
-      // In large steps: else many would arrive side by side, only to be refused half-way.
+      // Grow in large steps, or many bodies would be admitted together only to be refused halfway.
       const wanted = Math.min(maxBytes, length * GROWTH);
       if (!reservation.grow(wanted - granted)) throw noMemory(NO_MEMORY);
       granted = wanted;

@@ -12,12 +12,12 @@ export interface Route extends RouteConfig {
   readonly errors?: readonly HttpErrorCode[];
 }
 
-const EVERYWHERE: readonly HttpErrorCode[] = ['invalid_request', 'busy', 'shutting_down', 'internal'];
+const COMMON_ERRORS: readonly HttpErrorCode[] = ['invalid_request', 'busy', 'shutting_down', 'internal'];
 
-/** The answers that errors are, by status. */
+/** The OpenAPI error responses, grouped by status. */
 function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'] {
   const codes = new Map<number, HttpErrorCode[]>();
-  for (const code of [...EVERYWHERE, ...errors])
+  for (const code of [...COMMON_ERRORS, ...errors])
     codes.set(statusOf(code), [...(codes.get(statusOf(code)) ?? []), code]);
   const content = { 'application/json': { schema: errorBody } };
   const answers: RouteConfig['responses'] = { default: { description: 'An error', content } };
@@ -26,8 +26,8 @@ function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'
 }
 
 /**
- * Routes and their documentation, from the same schemas. Bodies are read and checked by the handlers, which thereby
- * decide how every mistake is answered.
+ * Registers routes and their OpenAPI description from the same schemas. The handlers read and validate bodies
+ * themselves, so they control every error response.
  */
 export class Router {
   readonly app = new OpenAPIHono({ strict: true });
@@ -46,7 +46,7 @@ export class Router {
     this.#methods.set(path, methods);
   }
 
-  /** Answers whatever no route answers. Called after all routes were added. */
+  /** Adds the fallbacks for 404, 405 and errors. Call it after all routes are added. */
   finish(onInternal: (error: unknown) => void): void {
     for (const [path, methods] of this.#methods) {
       const allow = [...methods].sort().join(', ');

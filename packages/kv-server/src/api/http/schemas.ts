@@ -30,12 +30,15 @@ export const getQuery = z.strictObject({
   revision: positive.optional().openapi({ description: 'The key as it was at this revision of the store.' }),
 });
 
-/** Others are passed over, as they always were. */
+/** Unknown parameters are ignored, for backward compatibility. */
 export const putQuery = z.object({
   lease: positive.optional().openapi({ description: 'The key is deleted when this lease ends.' }),
 });
 
-/** Headers that make a write one of a session's; without them, a write whose answer is lost may have happened. */
+/**
+ * Headers that put a write in a session, which makes retries safe. Without them, a write whose response is
+ * lost has an unknown outcome.
+ */
 export const sessionHeaders = z.object({
   'seaworthy-session': number(Number.MAX_SAFE_INTEGER).optional(),
   'seaworthy-sequence': number(UINT32_MAX).optional(),
@@ -107,7 +110,7 @@ export const sessionAnswer = z.object({ session: z.int().min(1), revision }).ope
 
 export const errorBody = z
   .object({
-    error: z.string().openapi({ description: 'For people.' }),
+    error: z.string().openapi({ description: 'Human-readable message.' }),
     code: z
       .enum([...ERROR_CODES, ...API_ERROR_CODES])
       .openapi({ description: 'Stable error code for programs.' }),
@@ -142,11 +145,11 @@ export const readinessAnswer = z
     conditions: z
       .array(check)
       .optional()
-      .openapi({ description: 'What an operator should see to, though the server is ready all the same.' }),
+      .openapi({ description: 'Conditions that need attention but do not affect readiness.' }),
   })
   .openapi('Readiness');
 
-/** The answer to what was done, for those whose request was for the leader. */
+/** The success response of a route that needs the leader, together with the redirect. */
 export function ok(schema: z.ZodType, description: string, status = 200): RouteConfig['responses'] {
   return { [status]: { description, content: { 'application/json': { schema } } }, ...NOT_LEADER };
 }

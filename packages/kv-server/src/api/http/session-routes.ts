@@ -17,7 +17,7 @@ export function addSessionRoutes(router: Router, service: KvService): void {
     {
       method: 'post',
       path: '/v1/sessions',
-      summary: 'Open a session, in which repeated writes take effect once',
+      summary: 'Open a session, in which a retried write takes effect only once',
       description:
         'Send writes with the headers Seaworthy-Session, Seaworthy-Sequence (from 1, unique for each write) and ' +
         'optionally Seaworthy-Floor (you have received the answers to all lower sequence numbers).',

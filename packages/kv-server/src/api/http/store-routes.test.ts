@@ -67,7 +67,7 @@ describe('ranges over HTTP', () => {
     });
   });
 
-  it('are deleted only where somebody says which', async () => {
+  it('are deleted only if the request bounds them', async () => {
     const { call, machine } = await withKeys('a', 'b1', 'b2');
     for (const query of ['', '?', '?prefix=', '?from=', '?prefix=&to=b', '?x=1', '?from=b&to=a'])
       expect(await call('DELETE', `/v1/kv${query}`)).toMatchObject({
@@ -82,8 +82,8 @@ describe('ranges over HTTP', () => {
   });
 });
 
-describe('the past over HTTP', () => {
-  it('is read until it is forgotten', async () => {
+describe('history over HTTP', () => {
+  it('can be read until it is compacted', async () => {
     const { call, get, post } = await withKeys('a');
     await call('PUT', '/v1/kv/a', { value: 'second' });
     await call('DELETE', '/v1/kv/a');
@@ -115,7 +115,7 @@ describe('the past over HTTP', () => {
 });
 
 describe('a transaction over HTTP', () => {
-  it('does all or nothing, and tells what it did', async () => {
+  it('does all or nothing, and returns its results', async () => {
     const { post, get } = await withKeys('a', 'b');
     const plan = {
       if: [

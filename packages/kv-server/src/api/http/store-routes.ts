@@ -15,29 +15,29 @@ import type { Handler, Router } from './router.ts';
 import { jsonBody, ok, sessionHeaders } from './schemas.ts';
 import * as schemas from './store-schemas.ts';
 
-const OF_READS = [
+const READ_ERRORS = [
   'not_leader',
   'key_too_long',
   'compacted',
   'future_revision',
   'upgrade_incomplete',
 ] as const;
-const { OF_BODIES, OF_WRITES } = schemas;
+const { BODY_ERRORS, WRITE_ERRORS } = schemas;
 
-/** The routes of more than a single key: ranges, transactions, and what is remembered. */
+/** The routes of ranges, transactions and compaction. */
 export function addStoreRoutes(router: Router, service: KvService): void {
   addRangeRoutes(router, service);
   router.add(
     {
       method: 'post',
       path: '/v1/txn',
-      summary: 'Do several things at one revision, or none of them',
-      description: 'Does `then` if all conditions in `if` hold, else `else`. No key may change twice.',
+      summary: 'Run a transaction atomically, at one revision',
+      description: 'Runs `then` if all conditions in `if` hold, otherwise `else`. No key may change twice.',
       request: { headers: sessionHeaders, body: jsonBody(transactionBody) },
       errors: [
-        ...OF_READS,
-        ...OF_WRITES,
-        ...OF_BODIES,
+        ...READ_ERRORS,
+        ...WRITE_ERRORS,
+        ...BODY_ERRORS,
         'value_too_large',
         'changed_twice',
         'not_a_number',
@@ -46,7 +46,7 @@ export function addStoreRoutes(router: Router, service: KvService): void {
         'lease_exists',
         'quota_exceeded',
       ],
-      responses: ok(schemas.transactionAnswer, 'What was done'),
+      responses: ok(schemas.transactionAnswer, 'The result of the transaction'),
     },
     transactionHandler(service),
   );
@@ -54,10 +54,10 @@ export function addStoreRoutes(router: Router, service: KvService): void {
     {
       method: 'post',
       path: '/v1/compact',
-      summary: 'Forget what was before a revision',
+      summary: 'Compact the history before a revision',
       request: { headers: sessionHeaders, body: jsonBody(schemas.compactBody) },
-      errors: [...OF_WRITES, ...OF_BODIES, 'compacted', 'future_revision'],
-      responses: ok(schemas.compactAnswer, 'Forgotten'),
+      errors: [...WRITE_ERRORS, ...BODY_ERRORS, 'compacted', 'future_revision'],
+      responses: ok(schemas.compactAnswer, 'Compacted'),
     },
     async (context) =>
       await withJson(service, context, schemas.compactBody, async ({ revision }) =>
@@ -72,9 +72,9 @@ function addRangeRoutes(router: Router, service: KvService): void {
     {
       method: 'get',
       path,
-      summary: 'List keys in the order of their bytes, page by page',
+      summary: 'List keys in byte order, with pagination',
       request: { query: schemas.listQuery },
-      errors: OF_READS,
+      errors: READ_ERRORS,
       responses: ok(schemas.listAnswer, 'A page'),
     },
     listHandler(service),
@@ -86,7 +86,7 @@ function addRangeRoutes(router: Router, service: KvService): void {
       summary: 'Delete a range of keys at one revision',
       description: 'The range must have a `prefix`, `from` or `to` that is not empty.',
       request: { headers: sessionHeaders, query: schemas.deleteQuery },
-      errors: [...OF_WRITES, 'key_too_long'],
+      errors: [...WRITE_ERRORS, 'key_too_long'],
       responses: ok(schemas.deleteAnswer, 'The range is empty now'),
     },
     async (context) => {
@@ -129,7 +129,7 @@ function transactionHandler(service: KvService): Handler {
       const form = { encoding, keyEncoding };
       const transaction = await runInSteps(readTransaction(document, plain, form), throttleOf(service));
       const executor = executorOf(service, context, idempotencyKey);
-      // What a session asks for is answered the same way whenever it is repeated, which only the log can do.
+      // A retry within a session must get the same response, which requires going through the log.
       const isRead = idempotencyKey.session === 0 && isReadOnly(transaction);
       const throttle = throttleOf(service);
       const done = isRead

@@ -3,15 +3,15 @@ import { z } from '@hono/zod-openapi';
 import { consistency, encoding } from '../shared/schemas.ts';
 import { keyState, positive, revision, writeAnswer } from './schemas.ts';
 
-/** Errors of everything that writes, and of what has a body. */
-export const OF_WRITES = [
+/** Error codes common to all writes, and to all requests with a body. */
+export const WRITE_ERRORS = [
   'not_leader',
   'session_expired',
   'transaction_too_large',
   'upgrade_incomplete',
   'outcome_unknown',
 ] as const;
-export const OF_BODIES = ['frame_too_large', 'unsupported_media_type'] as const;
+export const BODY_ERRORS = ['frame_too_large', 'unsupported_media_type'] as const;
 
 const bytes = (description: string) =>
   z
@@ -35,10 +35,12 @@ export const deleteQuery = z.strictObject(range);
 
 export const listQuery = z.strictObject({
   ...range,
-  limit: positive.optional().openapi({ description: 'Maximum number of keys. Long pages end earlier.' }),
-  reverse: flag.openapi({ description: 'The last key first.' }),
-  keysOnly: flag.openapi({ description: 'Without values.' }),
-  count: flag.openapi({ description: 'Only the number of all keys in the range.' }),
+  limit: positive
+    .optional()
+    .openapi({ description: 'Maximum number of keys. A page that reaches the size limit has fewer.' }),
+  reverse: flag.openapi({ description: 'List the keys in descending order.' }),
+  keysOnly: flag.openapi({ description: 'Omit the values.' }),
+  count: flag.openapi({ description: 'Return only the number of keys in the range.' }),
   revision: positive
     .optional()
     .openapi({ description: 'The keys as they were at this revision of the store.' }),
@@ -53,7 +55,7 @@ export const watchQuery = z.strictObject({
     description:
       'First revision to report. Default: changes after the request. `Last-Event-ID` overrides it.',
   }),
-  previous: flag.openapi({ description: 'With the key as it was before each change.' }),
+  previous: flag.openapi({ description: 'Include the state of the key before each change.' }),
   only: z.enum(['puts', 'deletes']).optional(),
   encoding: encoding.default('utf8').openapi({ description: 'Encoding of the values.' }),
 });
@@ -65,14 +67,22 @@ export const keyItem = keyState
       .enum(['base64'])
       .optional()
       .openapi({ description: 'Present if the key is not valid UTF-8.' }),
-    lease: z.int().min(1).optional().openapi({ description: 'The lease that the key ends with, if any.' }),
+    lease: z
+      .int()
+      .min(1)
+      .optional()
+      .openapi({ description: 'The lease that the key is attached to, if any.' }),
   })
   .openapi('KeyItem');
 
 export const listAnswer = z
   .object({
     revision: revision.openapi({ description: 'The revision of the store that was read.' }),
-    count: z.int().min(0).optional().openapi({ description: 'With `count=true`, instead of the rest.' }),
+    count: z
+      .int()
+      .min(0)
+      .optional()
+      .openapi({ description: 'With `count=true`, replaces `items` and `next`.' }),
     items: z.array(keyItem).optional(),
     next: z
       .string()
@@ -90,11 +100,11 @@ export const transactionAnswer = z
   .object({
     succeeded: z
       .boolean()
-      .openapi({ description: 'All conditions held and `then` was done; false: `else` was.' }),
+      .openapi({ description: 'True if all conditions held and `then` ran; false if `else` ran.' }),
     revision,
     results: z
       .array(z.looseObject({ did: z.string() }))
-      .openapi({ description: 'What each action came to, in their order.' }),
+      .openapi({ description: 'The result of each action, in order.' }),
   })
   .openapi('TransactionAnswer');
 
@@ -104,18 +114,27 @@ export const leaseParameters = z.object({
 
 export const leaseBody = z
   .strictObject({
-    ttlMs: z.int().min(1).openapi({ description: 'The lease ends if it is not renewed for so long.' }),
-    lease: z.int().min(1).optional().openapi({ description: 'Its number. Default: the store chooses one.' }),
+    ttlMs: z
+      .int()
+      .min(1)
+      .openapi({ description: 'The lease expires unless it is renewed within this time.' }),
+    lease: z
+      .int()
+      .min(1)
+      .optional()
+      .openapi({ description: 'The id of the lease. Default: the store chooses one.' }),
   })
   .openapi('NewLease', { example: { ttlMs: 30_000 } });
 
-export const leaseQuery = z.strictObject({ keys: flag.openapi({ description: 'With its keys.' }) });
+export const leaseQuery = z.strictObject({
+  keys: flag.openapi({ description: 'Include the keys attached to the lease.' }),
+});
 
 export const leaseAnswer = z
   .object({
     lease: z.int().min(1),
     ttlMs: z.int(),
-    leftMs: z.int().openapi({ description: 'Time until it ends.' }),
+    leftMs: z.int().openapi({ description: 'Time until the lease expires.' }),
     revision,
     keys: z.array(z.string()).optional(),
     keyEncoding: z.enum(['base64']).optional(),

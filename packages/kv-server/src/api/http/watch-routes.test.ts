@@ -53,7 +53,7 @@ function eventsIn({ text }: Peer): { id: number; data: unknown }[] {
   return [...found].map(([, id, data]) => ({ id: Number(id), data: JSON.parse(data ?? '') as unknown }));
 }
 
-it('tells the changes of each revision together, and goes on exactly behind the last one', async () => {
+it('sends the changes of each revision together, and resumes exactly after the last one', async () => {
   const apis = await open();
   const all = watch(apis, 'prefix=a&previous=true');
   await all.received('id: 0\n\n');
@@ -97,7 +97,7 @@ it('tells the changes of each revision together, and goes on exactly behind the 
   }
 });
 
-it('says that nothing happened, so that a later start is possible', async () => {
+it('reports progress without changes, so that a client can resume later', async () => {
   const apis = await open({ clock: HASTY });
   const peer = watch(apis, 'key=a');
   await peer.received('id: 0\n\n');
@@ -106,7 +106,7 @@ it('says that nothing happened, so that a later start is possible', async () => 
   expect(eventsIn(peer)).toEqual([]);
 });
 
-it('says from where on there is history, before it begins, and where it cannot go on', async () => {
+it('names the oldest available revision when a watch cannot start or continue', async () => {
   const apis = await open();
   for (const value of '123') await change(apis, { put: 'a', value });
   await change(apis, { compact: 3 });
@@ -119,7 +119,7 @@ it('says from where on there is history, before it begins, and where it cannot g
   expect(await watch(apis, 'key=a&prefix=a').answer()).toMatch(/^HTTP\/1\.1 400 .*either/s);
 });
 
-it('has a place for so many, which is free as soon as a connection ends', async () => {
+it('limits open watches, and frees a slot as soon as a connection ends', async () => {
   const apis = await open({ watchers: new WatchLimiter(1) });
   const first = await watch(apis, '').received('id: ');
   expect(await watch(apis, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);
@@ -133,7 +133,7 @@ it('has a place for so many, which is free as soon as a connection ends', async 
   await watch(apis, '').received('id: ');
 });
 
-it('asks for nothing that its reader does not take, and leaves out nothing', async () => {
+it('reads changes only as fast as its client, and skips none', async () => {
   const apis = await open();
   for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
   const peer = watch(apis, 'since=1');
@@ -152,7 +152,7 @@ it('asks for nothing that its reader does not take, and leaves out nothing', asy
   expect(peer.text.match(/id: \d+\n/g)).toHaveLength(COUNT);
 });
 
-it('gives up a reader that takes nothing for long', async () => {
+it('disconnects a client that reads nothing for too long', async () => {
   const apis = await open({ clock: HASTY });
   for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
   const peer = watch(apis, 'since=1');

@@ -18,16 +18,16 @@ import type { Handler, Router } from './router.ts';
 import { watchEvent, watchQuery } from './store-schemas.ts';
 
 const EVENTS = 'text/event-stream';
-/** Who takes nothing for so long is given up, and can go on later where it was. */
+/** A client that reads nothing for this long is disconnected. It can resume with `Last-Event-ID`. */
 export const SLOW_READER_MS = 30_000;
 const HEADERS = {
   'content-type': EVENTS,
   'cache-control': 'no-store',
-  // Proxies would keep events until there are many.
+  // Without this, proxies buffer the events.
   'x-accel-buffering': 'no',
 };
 
-/** The route that tells changes as they happen. */
+/** The watch route, which streams changes as server-sent events. */
 export function addWatchRoutes(
   router: Router,
   service: KvService,
@@ -61,7 +61,8 @@ function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock):
     const leave = admitWatch(watchers);
     try {
       const first = await feed.begin().catch((error: unknown) => {
-        // Browsers give up for good where a stream cannot go on with status 200, and nobody hears why.
+        // If a reconnect gets a status other than 200, EventSource stops for good and hides the reason. Send
+        // the error as an event instead.
         if (last !== null && error instanceof ApiError) return error;
         throw error;
       });
@@ -77,7 +78,7 @@ function watchHandler(service: KvService, watchers: WatchLimiter, clock: Clock):
   };
 }
 
-/** The revision that a client had last, which is to go on behind it. */
+/** The last revision that a reconnecting client received; the watch resumes after it. */
 function lastSeen({ req }: Context): number | null {
   const id = req.header('last-event-id');
   if (id === undefined) return null;
@@ -105,7 +106,7 @@ async function* eventsOf(
       throw error;
     });
   }
-  // Otherwise, it is worth coming back, as those who lose a connection do.
+  // After a retryable error the stream just ends, so the client reconnects as after a lost connection.
   if (!page.retryable) yield `event: ${page.code}\ndata: ${JSON.stringify(page.body)}\n\n`;
 }
 
@@ -120,7 +121,7 @@ function* pageText({ through, changes }: FeedPage, form: Form, withPrevious: boo
   if (changes.length === 0 || last < through) yield `id: ${through}\n\n`;
 }
 
-/** Sends texts as fast as the client takes them. */
+/** Streams the texts with backpressure, and disconnects a slow reader. */
 function streamOf(
   { env }: Context,
   texts: AsyncGenerator<string, void>,
@@ -141,7 +142,7 @@ function streamOf(
       pull: async (controller) => {
         cancelWait();
         const { done, value } = await texts.next().catch((error: unknown) => {
-          // A stream that fails is not cancelled, and would keep its place among the watchers.
+          // A failed stream is not cancelled, so its watch slot must be released here.
           end();
           throw error;
         });

@@ -5,14 +5,17 @@ import type { KvService } from '../../service/kv-service.ts';
 import { refusal, tooFast } from '../../service/refusals.ts';
 import { HttpError } from './http-error.ts';
 
-/** What is found out about a request before anything is done for it; hundreds may come at a time. */
+/**
+ * Load shedding before a body is read: returns the error if the request exceeds the rate limit or the
+ * available memory. Must be cheap, as hundreds of requests may arrive at once.
+ */
 export function whyUnread(
   { headers, socket, url = '' }: IncomingMessage,
   service: KvService,
 ): HttpError | null {
   const { memory, limits, rates } = service;
   const length = Number(headers['content-length'] ?? 0);
-  // Whoever looks after the server does so at other paths.
+  // Health checks and metrics are outside /v1 and /v3, and are not rate limited.
   const waitMs = /^\/v[13]/.test(url) ? (rates?.take(socket.remoteAddress ?? '', length) ?? 0) : 0;
   if (waitMs > 0) {
     const { code, message, retryAfterMs } = service.refused(tooFast(waitMs));

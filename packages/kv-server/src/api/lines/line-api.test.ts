@@ -101,7 +101,7 @@ async function open(options: Partial<KvServiceOptions> & { limiter?: number; wat
 }
 
 describe('a line', () => {
-  it('asks for each operation', async () => {
+  it('can request each operation', async () => {
     const { client } = await open();
     const history = { createRevision: 1, modRevision: 1, version: 1 };
     const expected: [object, object][] = [
@@ -205,7 +205,7 @@ describe('a line', () => {
     expect(node.proposals - before).toBe(200);
   });
 
-  it('that reads waits for the writes before it, which a follower only passes on', async () => {
+  it('that reads waits for the writes before it, which a follower only forwards', async () => {
     const { client, node } = await open();
     const propose = node.propose.bind(node);
     node.propose = (command, respond) => {
@@ -289,7 +289,7 @@ describe('a connection', () => {
     expect(await peer.end()).toMatchObject([{ revision: 1 }, { value: '1' }]);
   });
 
-  it('has a place among all, and hears if there is none', async () => {
+  it('counts toward the connection limit, and gets an error beyond it', async () => {
     const { client, api } = await open({ limiter: 1 });
     await client().ask({ op: 'count' });
     expect(await client().end()).toMatchObject([{ code: 'busy', retryable: true }]);
@@ -327,7 +327,7 @@ describe('a connection', () => {
 });
 
 describe('a watch', () => {
-  it('tells changes between answers until somebody ends it', async () => {
+  it('sends changes between responses until the client ends it', async () => {
     const { client } = await open();
     const [watcher, writer] = [client(), client()];
     expect(await watcher.ask({ op: 'watch', prefix: 'a', previous: true, id: 1 })).toEqual([
@@ -366,7 +366,7 @@ describe('a watch', () => {
     await until('9 answers', () => all.answers.length === 9);
     all.socket.destroy();
     await until('the connection to end', () => all.hasEnded);
-    // Only what is sent tells the server that nobody is there.
+    // The server notices that the client is gone only when it sends something.
     const again = [{ op: 'put', key: 'a', value: 'y' }, { op: 'watch' }];
     const answers = await until('a watch to be admitted', () => writer.ask(...again), {
       accept: ([, watch]) => watch?.['code'] !== 'busy',
@@ -374,7 +374,7 @@ describe('a watch', () => {
     expect(answers[1]).toMatchObject({ watch: 1 });
   });
 
-  it('cannot begin in what is forgotten or still to come', async () => {
+  it('cannot begin at a compacted or future revision', async () => {
     const { client } = await open();
     const put = (value: string): object => ({ op: 'put', key: 'a', value });
     const answers = await client().ask(
@@ -388,7 +388,7 @@ describe('a watch', () => {
   });
 });
 
-it('gives the place of a watch back whose client left while it began', async () => {
+it('frees the slot of a watch whose client disconnected while it was starting', async () => {
   const watchers = new WatchLimiter();
   const leave = vi.fn();
   const enter = vi.spyOn(watchers, 'enter').mockReturnValue(leave);

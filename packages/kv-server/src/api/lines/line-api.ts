@@ -19,16 +19,16 @@ import { listenAt } from '../../util/listen.ts';
 import { ApiError } from '../shared/api-error.ts';
 import { LineConnection } from './line-connection.ts';
 
-/** A line takes some hundredths of a millisecond. */
+/** Handling a line takes a few tens of microseconds. */
 const LINES_PER_TICK = 64;
-/** So often, a connection on which nothing happens is asked whether its client is still there. */
+/** Idle time before TCP keepalive probes start. */
 const KEEP_ALIVE_MS = 30_000;
 
 export interface LineApiOptions {
   readonly listen: Address;
   readonly service: KvService;
   readonly clock: Clock;
-  /** Those of all connections of clients. */
+  /** The limiter shared by all client connections. */
   readonly limiter: ConnectionLimiter;
   readonly watchers: WatchLimiter;
   /** Called with an error that no client caused. */
@@ -37,13 +37,13 @@ export interface LineApiOptions {
   readonly tls?: ListenerTls | undefined;
 }
 
-/** A port that takes a JSON object in each line. */
+/** The line protocol: newline-delimited JSON over TCP, on its own port. */
 export class LineApi {
   readonly #server: Server;
   readonly #options: LineApiOptions;
   readonly #budget: TickBudget;
   readonly #open = new Map<Socket, LineConnection>();
-  /** Connections for which there was no room, so far. */
+  /** Total number of connections rejected at the limit. */
   turnedAway = 0;
 
   private constructor(options: LineApiOptions) {
@@ -74,13 +74,13 @@ export class LineApi {
     return api;
   }
 
-  /** Where it listens. */
+  /** The bound address. */
   get address(): Address {
     const { address: host, port } = this.#server.address() as { address: string; port: number };
     return { host, port };
   }
 
-  /** Takes no new connections and resolves when the open ones have had their answers. */
+  /** Stops accepting connections, and resolves when the open ones have drained. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const connection of this.#open.values()) connection.close();

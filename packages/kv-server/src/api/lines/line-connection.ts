@@ -19,16 +19,19 @@ import { admitWatch, type FeedPage, type WatchFeed } from '../shared/watch-feed.
 import { operationOf, type Kind, type LineClient } from './line-operations.ts';
 import { LineSplitter } from './line-splitter.ts';
 
-/** Requests that are under way together. */
-const MAX_TOGETHER = 256;
-/** A connection with no more under way does not keep others waiting. */
+/** Maximum number of pipelined requests executed as one batch. */
+const MAX_BATCH = 256;
+/**
+ * A connection with at most this many requests in flight is a light client, and is served ahead of heavy
+ * ones.
+ */
 const LIGHT_CLIENT_REQUESTS = 32;
-/** Longer ones take turns, and so would come too late for those behind them. */
+/** A longer line runs alone: it is processed in steps, so later requests of its batch could overtake it. */
 const SMALL_BYTES = 16_384;
 const MAX_ID_CHARACTERS = 64;
-/** Who takes nothing for so long is given up. */
+/** A client that reads nothing for this long is disconnected. */
 export const SLOW_READER_MS = 30_000;
-/** For so long a client may take its last answer, and send what nobody wants. */
+/** Lingering close: time for the client to read the last response, during which its input is discarded. */
 const LINGER_MS = 1_000;
 const OPENING_BRACE = 0x7b;
 
@@ -36,7 +39,7 @@ export interface LineConnectionOptions {
   readonly socket: Socket;
   readonly service: KvService;
   readonly clock: Clock;
-  /** Counts the lines of all connections that are read in one turn of the event loop. */
+  /** The per-tick line budget shared by all connections. */
   readonly budget: TickBudget;
   readonly watchers: WatchLimiter;
   /** Called with an error that no client caused. */
@@ -44,7 +47,7 @@ export interface LineConnectionOptions {
 }
 
 interface LineRequest {
-  /** What the client calls it. */
+  /** The client's request id, echoed in the response. */
   readonly id: unknown;
   readonly kind: Kind;
   readonly run: () => Promise<Members>;
@@ -56,17 +59,17 @@ interface Watch {
   readonly leave: () => void;
 }
 
-/** One client that sends a request in each line, and gets the answers in the order of the requests. */
+/** One connection of the line protocol. Each line is a request; responses are sent in request order. */
 export class LineConnection implements LineClient {
   readonly execute: Execute = (operation) => {
-    // Small ones are handed over in the order in which they were asked for.
+    // Small commands are submitted synchronously, which preserves their order.
     if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation));
     return encodeCommandInSteps(operation, NO_SESSION, this.throttle).then((encoded) => this.#send(encoded));
   };
   readonly throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
   readonly #options: LineConnectionOptions;
   readonly #splitter: LineSplitter;
-  /** Replaced when the client logs in, or begins or ends to be a light one. */
+  /** Replaced when the client logs in, or when `isLightClient` changes. */
   #context: Omit<RequestContext, 'caller'> & { readonly caller: Caller };
   readonly #watches = new Map<number, Watch>();
   /** Watches that begin when their requests are answered. */
@@ -102,11 +105,11 @@ export class LineConnection implements LineClient {
     return false;
   }
 
-  /** Answers all requests until the client ends the connection, or sends what is no request. */
+  /** Serves requests until the client closes the connection or sends a line that is not a request. */
   async serve(): Promise<void> {
     const { socket, onInternal } = this.#options;
     try {
-      // Who has sent everything may still wait for answers.
+      // A client that has half-closed the connection may still wait for responses.
       for await (const piece of socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>)
         await this.#take(this.#splitter.push(piece));
       await this.#take([this.#splitter.rest()]);
@@ -114,7 +117,7 @@ export class LineConnection implements LineClient {
       this.#endIfDone();
     } catch (error) {
       if (error instanceof ApiError) return this.#fail(error);
-      // That the client is gone is no news.
+      // A disconnect is not an internal error.
       if (!socket.destroyed) onInternal(error);
       socket.destroy();
     } finally {
@@ -122,12 +125,12 @@ export class LineConnection implements LineClient {
     }
   }
 
-  /** Says why there is no place for this client. */
+  /** Sends the error and closes, for a connection over the limit. */
   refuse(error: ApiError): void {
     this.#fail(error);
   }
 
-  /** Ends the connection, on which nothing is under way, to make room for another. */
+  /** Closes this idle connection to free its slot. */
   evict(): void {
     this.#end();
   }
@@ -151,7 +154,7 @@ export class LineConnection implements LineClient {
     const watch = ++this.#lastWatch;
     const write = ({ changes }: FeedPage): JsonText => linesOf(watch, changes, form, withPrevious);
     this.#watches.set(watch, { feed, write, leave });
-    // The client left while the watch began, and nobody will tell again.
+    // If the socket closed while the watch was starting, the `close` handler has missed this watch.
     if (this.#options.socket.destroyed) this.unwatch(watch);
     this.#beginning.push(() => void this.#follow(watch, first));
     return { watch, since: first.since };
@@ -166,7 +169,10 @@ export class LineConnection implements LineClient {
     return this.#watches.delete(watch);
   }
 
-  /** Sends changes for as long as somebody wants them, and asks for more when the client has taken them. */
+  /**
+   * Streams changes until the watch ends. The next page is read only after the previous one is written
+   * (backpressure).
+   */
   async #follow(watch: number, first: FeedPage): Promise<void> {
     const known = this.#watches.get(watch);
     try {
@@ -199,9 +205,13 @@ export class LineConnection implements LineClient {
     }
   }
 
-  /** Reads a request. What is wrong with it is its answer, unless nobody knows what the next line would be. */
+  /**
+   * Parses a request. An invalid request gets an error response; a line that is not a JSON object throws,
+   * which closes the connection.
+   */
   async #read(line: Uint8Array): Promise<LineRequest> {
-    // A web page can have a browser send HTTP here, with lines of its own in it.
+    // Prevents a cross-protocol attack: a web page can make a browser send HTTP to this port, with commands
+    // in the body.
     if (line.find((byte) => !isSpace(byte)) !== OPENING_BRACE)
       throw new ApiError('invalid_request', 'expected a JSON object in each line');
     let id: unknown;
@@ -268,7 +278,7 @@ export class LineConnection implements LineClient {
     return new ApiError('internal', 'internal server error; see the log of the server').body;
   }
 
-  /** Sends lines behind all others, as fast as the client takes them. Never rejects. */
+  /** Queues lines behind earlier output and writes them with backpressure. Never rejects. */
   #write(text: Iterable<string>): Promise<void> {
     const { socket, onInternal } = this.#options;
     this.#written = this.#written
@@ -279,7 +289,7 @@ export class LineConnection implements LineClient {
         }
       })
       .catch((error: unknown) => {
-        // Half a line may have left.
+        // A partial line may have been sent, so the connection is unusable.
         onInternal(error);
         socket.destroy();
       });
@@ -310,7 +320,7 @@ export class LineConnection implements LineClient {
   #end(): void {
     const { socket, clock } = this.#options;
     socket.end();
-    // To close while the client still sends would take the last answer from it.
+    // Closing with unread input resets the connection, which may discard the last response.
     socket.on('data', () => undefined).resume();
     const cancel = clock.schedule(LINGER_MS, () => socket.destroy());
     socket.once('close', cancel);
@@ -318,13 +328,13 @@ export class LineConnection implements LineClient {
 }
 
 /**
- * Whether a request can be handed over at once with others, and still come after all that they do. A read cannot come with writes:
- * on a follower, it may be answered before they are done.
+ * Whether a request can join a batch and still take effect after the earlier requests in it. A read cannot
+ * join writes: on a follower, it may be answered before they are applied.
  */
 function mayJoin(together: readonly LineRequest[], { kind }: LineRequest): boolean {
   const [first] = together;
   if (first === undefined) return true;
-  return together.length < MAX_TOGETHER && first.kind === kind && kind !== 'alone';
+  return together.length < MAX_BATCH && first.kind === kind && kind !== 'alone';
 }
 
 function idOf(given: unknown): unknown {

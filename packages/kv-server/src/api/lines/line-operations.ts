@@ -24,27 +24,30 @@ import { fromBytes } from '../shared/values.ts';
 import { WatchFeed } from '../shared/watch-feed.ts';
 import { runInSteps, type Throttle } from '../shared/work.ts';
 
-/** Writes may be under way together, as they are done in their order, and so may reads. All else is alone. */
+/**
+ * How a request may be pipelined. Consecutive writes run concurrently, because they are applied in order, and
+ * so do consecutive reads. Every other request runs alone.
+ */
 export type Kind = 'write' | 'read' | 'alone';
 
-/** Whom an operation is carried out for. */
+/** The connection on which an operation runs. */
 export interface LineClient {
   readonly execute: Execute;
   readonly throttle: Throttle;
-  /** Begins to send changes once the request is answered, and returns the number of the watch. */
+  /** Opens a watch and returns its id. Changes are sent only after the response to the request. */
   watch(feed: WatchFeed, form: Form, withPrevious: boolean): Promise<{ watch: number; since: number }>;
-  /** Makes itself known for all that follows, as the header `Authorization` does. */
+  /** Sets the credentials for all later requests, in the format of the `Authorization` header. */
   login(authorization: string): void;
-  /** Says whether there was such a watch. */
+  /** Ends a watch. Returns whether it existed. */
   unwatch(watch: number): boolean;
 }
 
-/** An operation that people ask for in a line. */
+/** An operation of the line protocol. */
 export interface LineOperation {
   readonly kind: Kind;
   /** The schemas of its fields. */
   readonly fields: z.ZodRawShape;
-  /** Checks what was given with it, and returns what carries it out. Throws {@link ApiError}. */
+  /** Validates the fields and returns the function that executes the operation. Throws {@link ApiError}. */
   prepare(name: string, given: unknown, document: JsonDocument): (client: LineClient) => Promise<Members>;
 }
 
@@ -207,7 +210,7 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
           throw new ApiError('invalid_request', 'login: expected `user` and `password`, or `token`');
         const basic = Buffer.from(`${user}:${password}`).toString('base64');
         client.login(token === undefined ? `Basic ${basic}` : `Bearer ${token}`);
-        // Fails at once if that is not right.
+        // An empty query verifies the credentials immediately.
         await query(client.execute, only());
         return { succeeded: true };
       },

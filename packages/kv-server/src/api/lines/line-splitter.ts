@@ -3,10 +3,10 @@ import { addPiece } from '../shared/add-piece.ts';
 import { ApiError } from '../shared/api-error.ts';
 
 const LINE_FEED = 0x0a;
-/** What a connection holds of a line that is shorter counts for nothing. */
+/** A line up to this length does not count against request memory. */
 const UNCOUNTED_BYTES = 65_536;
 
-/** Cuts what arrives into lines, and takes memory for long ones. */
+/** Splits the input into lines, and reserves request memory for long ones. */
 export class LineSplitter {
   readonly #maxBytes: number;
   readonly #memory: RequestMemory;
@@ -15,14 +15,17 @@ export class LineSplitter {
   #length = 0;
   #reservation: MemoryReservation | null = null;
 
-  /** `onRevoked` is called when a line takes too long to arrive while others wait for memory. */
+  /** `onRevoked` is called if a line arrives too slowly while other requests wait for memory. */
   constructor(maxBytes: number, memory: RequestMemory, onRevoked: () => void) {
     this.#maxBytes = maxBytes;
     this.#memory = memory;
     this.#onRevoked = onRevoked;
   }
 
-  /** The lines that end in `piece`; nobody needs the last ones any more. Throws {@link ApiError} if one is too long. */
+  /**
+   * Returns the lines that end in `piece`. The caller must be done with the lines of the previous call, whose
+   * memory may be released. Throws {@link ApiError} if a line is too long.
+   */
   push(piece: Uint8Array): readonly Uint8Array[] {
     if (this.#length === 0) this.free();
     const lines: Uint8Array[] = [];
@@ -36,12 +39,12 @@ export class LineSplitter {
     return lines;
   }
 
-  /** What is left where nothing more comes: the last line may lack its end. */
+  /** The remainder at the end of the input: the last line may lack its line feed. */
   rest(): Uint8Array {
     return this.#take();
   }
 
-  /** Gives the memory back. */
+  /** Releases the reservation. */
   free(): void {
     this.#reservation?.free();
     this.#reservation = null;

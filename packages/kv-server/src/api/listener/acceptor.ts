@@ -8,19 +8,27 @@ import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
 import { HttpConnection } from './http-connection.ts';
 
-/** So many connections that have no place may be told so at a time; more are closed without a word. */
+/** Connections over the limit that may be sent a `busy` error at one time; further ones are dropped. */
 export const MAX_REJECTING = 64;
-/** How long who has no place may take to ask, to take its answer, and to do so without having asked. */
+/**
+ * Timeouts for a connection over the limit: to send its request, to read the rejection, and to read the
+ * rejection if it sent nothing.
+ */
 const FIRST_BYTES_TIMEOUT_MS = 20;
 const LINGER_MS = 1_000;
 const SILENT_LINGER_MS = 50;
-/** Whoever hears nothing on its question whether this server lives may start it again. */
+/**
+ * Health checks are served even over the limit: a supervisor that gets no response may restart the server.
+ */
 const HEALTH_CHECK = /^(?:GET|HEAD) \/(?:livez|readyz)[ ?]/;
 
-/** Gives connections their places, and tells those for which there is none. */
+/**
+ * Admission control for new connections: takes a slot for each, and rejects connections over the limit with
+ * `busy`.
+ */
 export class Acceptor {
   readonly limiter: ConnectionLimiter;
-  /** Connections that found no place, so far. */
+  /** Total number of connections rejected at the limit. */
   turnedAway = 0;
   readonly #clock: Clock;
   readonly #connections = new WeakMap<object, HttpConnection>();
@@ -31,9 +39,12 @@ export class Acceptor {
     this.#clock = clock;
   }
 
-  /** Calls `serve` if a connection has a place; if not, it hears so and ends, unless it only asks whether this server lives. */
+  /**
+   * Calls `serve` if the connection gets a slot or sends a health check. Otherwise sends `busy` and closes
+   * it.
+   */
   receive(socket: Socket, serve: () => void): void {
-    // Health checks of load balancers reset a connection before any door has taken it.
+    // A load balancer's health check may reset the connection before any API has attached an error handler.
     socket.on('error', () => socket.destroy());
     const tracked = new HttpConnection(socket, this.#clock);
     if (!this.limiter.take(tracked)) return this.#serveHealthCheckOnly(socket, serve);
@@ -42,7 +53,10 @@ export class Acceptor {
     serve();
   }
 
-  /** A connection has said nothing yet, so nobody else knows of it. Returns what is to be called when it has. */
+  /**
+   * Tracks a connection that has sent nothing, and so belongs to no API yet. Returns the function to call
+   * once its protocol is known.
+   */
   trackSilent(socket: Socket): () => void {
     const onFirstBytes = (): void => void this.#silent.delete(socket);
     this.#silent.add(socket);
@@ -50,15 +64,15 @@ export class Acceptor {
     return onFirstBytes;
   }
 
-  /** Ends connections that have said nothing yet. */
+  /** Closes the connections that have sent nothing yet. */
   closeSilent(): void {
     for (const socket of this.#silent) socket.destroy();
   }
 
-  /** A request came over `socket`, which `response` will answer. */
+  /** Counts a request on `socket` as in flight until `response` closes. */
   onRequest(socket: Socket, response: ServerResponse): void {
     const tracked = this.connectionAt(socket);
-    // It has no place, so this is its only request.
+    // The connection is over the limit, so it is closed after this request.
     if (tracked === undefined) response.shouldKeepAlive = false;
     if (tracked === undefined) return;
     tracked.onRequest(response);
@@ -67,21 +81,21 @@ export class Acceptor {
     });
   }
 
-  /** Who has the place of an open connection. */
+  /** The tracked connection of a socket; undefined if it has no slot. */
   connectionAt(socket: object): HttpConnection | undefined {
     return this.#connections.get(socket);
   }
 
   /**
-   * Waits a moment for the request, as everybody may ask at any time whether this server lives. Whoever sends none would keep the
-   * place of somebody else who may be told.
+   * Waits briefly for the request of a connection over the limit, in case it is a health check. The wait is
+   * short because a silent connection occupies one of the {@link MAX_REJECTING} slots.
    */
   #serveHealthCheckOnly(socket: Socket, serve: () => void): void {
     let hasReceived = false;
     const giveUp = (): void => {
       if (!hasReceived && !socket.destroyed) this.#reject(socket, SILENT_LINGER_MS);
     };
-    // After a long turn of the event loop, what has come meanwhile is read first.
+    // Deferred, so that after a long tick of the event loop, data that arrived meanwhile is read first.
     const cancel = this.#clock.schedule(FIRST_BYTES_TIMEOUT_MS, () => this.#clock.defer(giveUp));
     socket.once('close', cancel);
     socket.once('data', (piece: Buffer) => {
@@ -98,7 +112,7 @@ export class Acceptor {
     this.turnedAway++;
     const cancel = this.#clock.schedule(withinMs, () => socket.destroy());
     socket.once('close', cancel);
-    // What is not read when the connection closes would take the answer with it.
+    // Drain the input: closing with unread data resets the connection, which may discard the response.
     socket.resume();
     socket.end(rawResponse(new HttpError('busy', 'the maximum number of connections is reached')));
   }

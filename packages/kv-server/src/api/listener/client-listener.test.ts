@@ -23,7 +23,7 @@ const RAW = { 'content-type': 'application/octet-stream' };
 const asks = async (peer: Peer): Promise<string> => await peer.begin('GET', '/livez').answer();
 
 describe('when all connections are in use', () => {
-  it('a newcomer is refused at once, though it has not asked for anything', async () => {
+  it('a new connection is refused at once, before it sends a request', async () => {
     const apis = await openApis({ maxConnections: 1 });
     await asks(new Peer(apis));
     const late = await new Peer(apis).ended();
@@ -33,7 +33,7 @@ describe('when all connections are in use', () => {
     expect(apis.listener).toMatchObject({ connections: 1, turnedAway: 1 });
   });
 
-  it('a newcomer gets the place of one that never asked for anything', async () => {
+  it('a new connection evicts one that never sent a request', async () => {
     const apis = await openApis({ maxConnections: 2 });
     const polite = new Peer(apis);
     await asks(polite);
@@ -46,7 +46,7 @@ describe('when all connections are in use', () => {
     expect(apis.listener.turnedAway).toBe(0);
   });
 
-  it('a newcomer gets the place of a WebSocket that does nothing, which is told why it ends', async () => {
+  it('a new connection evicts an idle WebSocket, which gets a close reason', async () => {
     const apis = await openApis({ maxConnections: 1 });
     const idle = new WebSocket(`ws://127.0.0.1:${apis.listener.address.port}${NATIVE_PATH}`, NATIVE_PROTOCOL);
     const closed = once(idle, 'close');
@@ -57,7 +57,7 @@ describe('when all connections are in use', () => {
     expect([code, reason.toString()]).toEqual([1013, expect.stringMatching(/^busy: /)]);
   });
 
-  it('whoever waits for an answer keeps its place, however long that takes', async () => {
+  it('a connection that waits for a response is never evicted', async () => {
     const apis = await openApis({ maxConnections: 1 });
     apis.node.held = true;
     const waiting = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': 1 }, 'x');
@@ -76,7 +76,7 @@ it('reads every header, however many there are', async () => {
   expect(await peer.answer()).toMatch(/"revision":1/);
 });
 
-it('does not let others wait for all that one connection asks for ahead of its answers', async () => {
+it('does not let the pipelined requests of one connection delay other clients', async () => {
   const apis = await openApis();
   const greedy = new Peer(apis);
   const answers = (): number => greedy.text.split('HTTP/1.1 404').length - 1;
@@ -119,7 +119,7 @@ describe('a body that is not worth reading', () => {
       /^HTTP\/1\.1 413 .*value_too_large/s,
       (apis) => put(apis, '/v1/kv/a', { 'content-length': 2 * MIB }),
     ],
-    ['for nobody', /^HTTP\/1\.1 404 /, (apis) => put(apis, '/v2/kv/a')],
+    ['for an unknown path', /^HTTP\/1\.1 404 /, (apis) => put(apis, '/v2/kv/a')],
     [
       'without memory for it',
       /^HTTP\/1\.1 503 .*retry-after: 1\r\n.*"code":"busy"/is,
@@ -136,7 +136,7 @@ describe('a body that is not worth reading', () => {
     expect(apis.internal).toEqual([]);
   });
 
-  it('is not asked for by a server that was asked first', async () => {
+  it('gets no 100 Continue', async () => {
     const apis = await openApis();
     const expecting = { ...RAW, expect: '100-continue', 'content-length': 1 };
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', expecting);
@@ -179,7 +179,7 @@ describe('a body', () => {
     expect(apis.machine.keys).toBe(0);
   });
 
-  it('may come in pieces that do not say how many there are', async () => {
+  it('may be chunked, without a length', async () => {
     const apis = await openApis();
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'transfer-encoding': 'chunked' });
     for (let piece = 0; piece < 3; piece++) peer.socket.write(`10000\r\n${'x'.repeat(65_536)}\r\n`);
@@ -190,11 +190,11 @@ describe('a body', () => {
   });
 });
 
-describe('whoever sends more than it may per second', () => {
+describe('a client over its rate limit', () => {
   // Two in so many hours.
   const rates = { requestsEach: 0.0001, burstMs: 1 };
 
-  it('hears over HTTP when to try again, and may still look after the server', async () => {
+  it('gets Retry-After over HTTP, and can still reach the health routes', async () => {
     const apis = await openApis({ rates });
     const peer = new Peer(apis);
     expect(await peer.begin('GET', '/v1/kv/a').answer()).toMatch(/^HTTP\/1\.1 404 /);
@@ -206,7 +206,7 @@ describe('whoever sends more than it may per second', () => {
     expect(apis.service.refusals.get('busy')).toBe(1);
   });
 
-  it('hears so over WebSocket, too', async () => {
+  it('is refused over WebSocket, too', async () => {
     const apis = await openApis({ rates });
     const socket = new WebSocket(
       `ws://127.0.0.1:${apis.listener.address.port}${NATIVE_PATH}`,

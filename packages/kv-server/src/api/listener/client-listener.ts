@@ -46,21 +46,21 @@ export interface ClientListenerOptions {
   /** `bindings.incoming`: the request as Node has it, which a `fetch` of Hono takes as its environment. */
   readonly fetch: (request: Request, bindings: HttpBindings) => Response | Promise<Response>;
   readonly native: NativeApi;
-  /** Takes the WebSockets of live pages. Default: there are none. */
+  /** Serves the WebSockets of the live page. Default: none. */
   readonly live?: LiveSockets | undefined;
-  /** Takes who speaks HTTP/2. Default: nobody does. */
+  /** Serves HTTP/2 connections. Default: HTTP/2 is not served. */
   readonly grpc?: GrpcApi | undefined;
-  /** Refuses requests before anything is done for them. Default: none. */
+  /** Rejects a request before any work is done for it. Default: none is rejected. */
   readonly refuse?: (request: IncomingMessage) => HttpError | null;
-  /** The same for requests for a WebSocket. */
+  /** Like `refuse`, for WebSocket upgrades. */
   readonly refuseUpgrade?: (request: IncomingMessage) => HttpError | null;
-  /** Who comes when all of them are busy is refused with `busy`. */
+  /** At this limit, a new connection is refused with `busy` unless an idle one can be evicted. */
   readonly maxConnections: number;
-  /** Where health checks and metrics are answered as well. Default: nowhere. */
+  /** An additional address for health checks and metrics. Default: none. */
   readonly health?: Address | undefined;
   /** Default: the clock of this machine. */
   readonly clock?: Clock;
-  /** Tells when the requests of busy connections have their turn. Default: they give way to nobody. */
+  /** Schedules the requests of heavy clients. Default: the clock, without throttling. */
   readonly scheduler?: Scheduler;
   /** @deprecated Use {@link ClientListenerOptions.scheduler}. */
   readonly backlog?: Scheduler;
@@ -72,21 +72,21 @@ export const HEADERS_TIMEOUT_MS = 10_000;
 export const REQUEST_TIMEOUT_MS = 60_000;
 export const MAX_HEADER_BYTES = 32_768;
 
-/** Where clients come in. */
+/** The listeners that serve clients. */
 export interface ClientApis {
-  /** Where it listens. */
+  /** The bound address. */
   readonly address: { readonly host: string; readonly port: number };
-  /** Open connections, where that is known. */
+  /** Number of open connections, if they are counted. */
   readonly connections?: number;
-  /** Connections for which there was no room, so far. */
+  /** Total number of connections rejected at the limit. */
   readonly turnedAway?: number;
-  /** Takes no new connections and resolves when the open ones have had their answers. */
+  /** Stops accepting connections, and resolves when the open ones have drained. */
   close(): Promise<void>;
   /** Ends the connections that are still open. */
   closeNow(): void;
 }
 
-/** The one port for clients: HTTP, and WebSockets for whoever upgrades. */
+/** The client port, which multiplexes HTTP, WebSockets and gRPC. */
 export class ClientListener implements ClientApis {
   readonly #server: Server;
   readonly #acceptor: Acceptor | null;
@@ -105,7 +105,7 @@ export class ClientListener implements ClientApis {
     this.#grpc = grpc;
   }
 
-  /** Where it listens. */
+  /** The bound address. */
   get address(): { readonly host: string; readonly port: number } {
     const { address, port } = this.#server.address() as AddressInfo;
     return { host: address, port };
@@ -115,7 +115,7 @@ export class ClientListener implements ClientApis {
     return this.#acceptor?.limiter.taken ?? 0;
   }
 
-  /** The places of all connections of clients; null where nobody counts them. */
+  /** The limiter of all client connections; null if they are not counted. */
   get limiter(): ConnectionLimiter | null {
     return this.#acceptor?.limiter ?? null;
   }
@@ -129,7 +129,7 @@ export class ClientListener implements ClientApis {
     return this.#acceptor?.turnedAway ?? 0;
   }
 
-  /** Takes no new connections and resolves when the open ones have had their answers, or at once with `now`. */
+  /** Stops accepting connections, and resolves when the open ones have drained. */
   async close(): Promise<void> {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
@@ -165,7 +165,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     scheduler = options.backlog ?? clock,
   } = options;
   const acceptor = new Acceptor(clock, maxConnections);
-  // Replacing the global Request and Response would be felt by the program that this server is embedded in.
+  // Replacing the global Request and Response would affect a program that embeds this server.
   const listen = getRequestListener((request, bindings) => options.fetch(request, bindings as HttpBindings), {
     overrideGlobalObjects: false,
   });
@@ -203,7 +203,8 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   if (options.tls !== undefined) followCertificates(server as Server & TlsServer, options.tls);
   if (options.tls?.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
   server.maxConnections = maxConnections + MAX_REJECTING;
-  // Node would drop those after the thousandth without a word, be it the session of a write. Their bytes are limited.
+  // By default Node silently drops headers after the thousandth, even the session of a write. Their total
+  // size is still limited.
   server.maxHeadersCount = 0;
   server.on('upgrade', (request, socket, head) => {
     const tracked = acceptor.connectionAt(socket);
@@ -213,7 +214,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     const api = options.live?.isFor(request) === true ? options.live : native;
     enqueue(() => api.upgrade(request, socket, head, (connection) => tracked?.upgradeTo(connection)));
   });
-  server.on('clientError', answerGarbage);
+  server.on('clientError', answerMalformed);
   await listenAt(server, { host, port });
   const { grpc = null } = options;
   if (options.health === undefined) return new ClientListener(server, acceptor, null, grpc);
@@ -229,7 +230,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
 
 function createServerFor(tls: ListenerTls | undefined, options: ServerOptions): Server {
   if (tls === undefined) return createServer(options);
-  // Who speaks either gets HTTP/1.1, as HTTP/2 is there for gRPC alone.
+  // Prefer HTTP/1.1 if the client offers both: HTTP/2 serves only gRPC.
   const ALPNCallback = ({ protocols }: { readonly protocols: readonly string[] }): string | undefined =>
     ['http/1.1', 'h2'].find((protocol) => protocols.includes(protocol));
   return createTlsServer({ ...options, ...serverTls(tls), ALPNCallback });
@@ -242,7 +243,7 @@ interface AcceptOptions {
   readonly enqueue: (work: () => void) => void;
 }
 
-/** Lets Node's server have only those connections that have a place, and a few at a time. */
+/** Intercepts new connections, so that Node's server gets only admitted ones, and only a few per tick. */
 function acceptAt(
   server: Server,
   { tls, grpc }: ClientListenerOptions,
@@ -252,7 +253,8 @@ function acceptAt(
   const event = isEncrypted ? 'secureConnection' : 'connection';
   const serve = server.listeners(event) as ((socket: Socket) => void)[];
   server.removeAllListeners(event);
-  // An option of `net.Server` that `http.Server` does not hand on: nothing is read before its turn.
+  // A `net.Server` option that `http.Server` does not forward: nothing is read until the connection is
+  // dequeued.
   if (!isEncrypted) Object.assign(server, { pauseOnConnect: true });
   const serveHttp = (socket: Socket): void => {
     handToHttp(socket, () => {
@@ -282,7 +284,9 @@ function acceptAt(
   server.on('drop', () => acceptor.turnedAway++);
 }
 
-/** Whoever asks whether the server lives, and hears nothing for a second, may start it again. */
+/**
+ * Health checks bypass the queues: a supervisor that gets no response for a second may restart the server.
+ */
 function isHealthCheck({ url }: IncomingMessage): boolean {
   return url !== undefined && /^\/(?:livez|readyz)(?:\?|$)/.test(url);
 }
@@ -294,7 +298,7 @@ function answerAtOnce(response: ServerResponse, { status, headers, body }: HttpE
   response.end(text);
 }
 
-function answerGarbage(error: NodeJS.ErrnoException, socket: Duplex): void {
+function answerMalformed(error: NodeJS.ErrnoException, socket: Duplex): void {
   if (error.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();
     return;

@@ -1,8 +1,9 @@
 import { IncomingMessage } from 'node:http';
 
 /**
- * A request that leaves HTTP/1.1 only for a WebSocket. Java's HTTP client and `curl --http2` offer `Upgrade: h2c` with ordinary requests,
- * and Node 20 has no other way to decline that than this property, which its parser sets and reads.
+ * A request that accepts an upgrade only to WebSocket. Java's HTTP client and `curl --http2` offer `Upgrade:
+ * h2c` with ordinary requests, and the only way to decline that in Node 20 is this property, which its parser
+ * sets and reads.
  */
 export class ClientRequest extends IncomingMessage {
   /** Set while the constructor of Node's class runs. */

@@ -6,12 +6,12 @@ import { HttpError } from '../http/http-error.ts';
 import type { ClientListenerOptions } from './client-listener.ts';
 
 const PATHS: ReadonlySet<string> = new Set(['/livez', '/readyz', '/metrics']);
-/** Few ask, and none of them needs to stay connected. */
+/** Probes and scrapers are few, and do not need persistent connections. */
 const MAX_CONNECTIONS = 32;
 
 /**
- * Answers health checks and metrics for a port of their own. Node.js accepts one connection of a port in each turn of the event
- * loop, so at the port for clients a check may wait behind hundreds of them.
+ * Serves health checks and metrics on a separate port. Node.js accepts one connection per port in each tick
+ * of the event loop, so on the client port a check may wait behind hundreds of connections.
  */
 export function createHealthServer(fetch: ClientListenerOptions['fetch']): Server {
   const listen = getRequestListener(

@@ -34,7 +34,7 @@ describe('keys over HTTP', () => {
     expect((await call('GET', '/v1/kv/b')).body).toMatchObject({ value: 'raw' });
   });
 
-  it('stores no body that stands for something else', async () => {
+  it('stores no compressed or partial body', async () => {
     const { call } = setUp();
     const raw = { 'content-type': RAW };
     expect(await call('PUT', '/v1/kv/a', 'x', { ...raw, 'content-encoding': 'gzip' })).toMatchObject({
@@ -101,7 +101,7 @@ describe('keys over HTTP', () => {
       value: 'w7w=',
       encoding: 'base64',
     });
-    // A missing key is told in JSON also to whoever wants raw bytes.
+    // A missing key is reported in JSON even if the client accepts raw bytes.
     expect((await call('GET', '/v1/kv/none', undefined, { accept: RAW })).body).toMatchObject({
       code: 'key_not_found',
     });
@@ -259,7 +259,7 @@ describe('what Raft refuses, over HTTP', () => {
     expect(answer.headers.get('location')).toBe('http://two:7400/v1/kv/a%2Fb?encoding=base64');
   });
 
-  it('asks for patience where no leader is known', async () => {
+  it('tells clients to retry while no leader is known', async () => {
     const { call, node } = setUp();
     node.error = notLeader(null);
     const answer = await call('PUT', '/v1/kv/a', { value: 'x' });
@@ -298,7 +298,7 @@ describe('operations over HTTP', () => {
     expect((await call('GET', '/v1/status')).status).toBe(503);
   });
 
-  it('hides what went wrong inside, and tells whoever runs it', async () => {
+  it('hides internal errors from the client, and reports them to onInternal', async () => {
     const { call, internal, operations } = setUp();
     operations.metrics = () => Promise.reject(new Error('secret'));
     expect(await call('GET', '/metrics')).toMatchObject({ status: 500, body: { code: 'internal' } });

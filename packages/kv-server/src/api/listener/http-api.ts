@@ -26,32 +26,32 @@ import { addLiveRoutes } from '../live/live-routes.ts';
 export interface HttpApiOptions {
   readonly service: KvService;
   readonly operations: Operations;
-  /** Shows and changes the members. Default: there are no such routes. */
+  /** Lists and changes the members. Default: no member routes. */
   readonly changeMembers?: ChangeMembers;
-  /** Tells how each member is. Default: there is no such route. */
+  /** Fetches the status of each member. Default: no member status route. */
   readonly probes?: () => readonly NodeProbe[];
   /** @deprecated Use {@link HttpApiOptions.probes}. */
   readonly sights?: () => readonly NodeProbe[];
-  /** Shows and changes who may do what. Default: there are no such routes. */
+  /** Manages users, roles and tokens. Default: no access control routes. */
   readonly accounts?: Accounts;
-  /** Lets the whole state be read. Default: there are no such routes. */
+  /** Serves backups. Default: no backup routes. */
   readonly backups?: Backups;
-  /** Answers clients of etcd. Default: there are no such routes. */
+  /** The methods of etcd's JSON gateway. Default: no gateway. */
   readonly etcd?: ReadonlyMap<string, Method>;
-  /** Shows the cluster as it lives. Default: there is no such page. */
+  /** The data sources of the live page. Default: no page. */
   readonly live?: { readonly feed: LiveFeed; readonly look: (since: number) => NodeReport };
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
-  /** Counts who watches. Default: those of this door alone. */
+  /** Limits open watches. Default: a limiter for this API alone. */
   readonly watchers?: WatchLimiter;
   /** Default: the clock of this machine. */
   readonly clock?: Clock;
 }
 
-/** By the routes that there are. Making one takes a while, and it never changes. */
+/** OpenAPI documents, cached by the set of enabled routes: generating one is slow. */
 const descriptions = new Map<string, string>();
 
-/** The HTTP door as a Hono application. */
+/** The HTTP API as a Hono application. */
 export function createHttpApi({
   service,
   operations,
@@ -81,7 +81,7 @@ export function createHttpApi({
     {
       method: 'get',
       path: '/openapi.json',
-      summary: 'This description',
+      summary: 'This OpenAPI document',
       responses: { 200: { description: 'OpenAPI 3.1' } },
     },
     () => {

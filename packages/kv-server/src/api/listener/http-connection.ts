@@ -6,7 +6,10 @@ import type { Clock } from '@seaworthy/core';
 import { creditOf } from '../../admission/client-credit.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 
-/** A connection that speaks HTTP, until it becomes a WebSocket. */
+/**
+ * Tracks an HTTP connection for the connection limiter. After an upgrade, it delegates to the WebSocket or
+ * gRPC connection.
+ */
 export class HttpConnection implements TrackedConnection {
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -31,7 +34,7 @@ export class HttpConnection implements TrackedConnection {
     return this.#socket.isPaused();
   }
 
-  /** A request came, which `response` will answer. */
+  /** Counts a request as in flight until `response` closes. */
   onRequest(response: ServerResponse): void {
     this.#waiting++;
     this.#lastRequestAt = this.#clock.monotonicNow();

@@ -44,7 +44,7 @@ describe('the first bytes of a connection', () => {
       handToHttp(server, () => http.emit('connection', server)),
     );
     const [request] = (await once(http, 'request')) as [IncomingMessage];
-    for (let turn = 0; turn < 200; turn++) await new Promise((resolve) => setImmediate(resolve));
+    for (let tick = 0; tick < 200; tick++) await new Promise((resolve) => setImmediate(resolve));
     expect(server.bytesRead).toBeLessThanOrEqual(4 * 65_536);
     expect(Buffer.concat((await request.toArray()) as Buffer[]).equals(body)).toBe(true);
   });

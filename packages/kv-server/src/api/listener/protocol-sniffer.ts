@@ -4,12 +4,17 @@ import type { Clock } from '@seaworthy/core';
 
 import { PREFACE } from '../grpc/http2/frames.ts';
 
-/** A method of HTTP/1.1 may begin with the first two as well. */
+/** Two bytes of the preface are not enough: HTTP/1.1 methods such as PROPFIND also start with "PR". */
 const SNIFFED_BYTES = 3;
-/** Who speaks HTTP/2 does so at once. */
+/**
+ * An HTTP/2 client sends its preface at once, so a connection that is silent this long is taken for HTTP/1.1.
+ */
 const TIMEOUT_MS = 3_000;
 
-/** Calls `onProtocol` once, with whether a connection that is not encrypted speaks HTTP/2; what was read can be read again. */
+/**
+ * Protocol sniffing: calls `onProtocol` once with whether a plaintext connection speaks HTTP/2. The inspected
+ * bytes are put back into the socket.
+ */
 export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2: boolean) => void): void {
   let received: Buffer = Buffer.alloc(0);
   const finish = (isHttp2: boolean): void => {
@@ -26,7 +31,7 @@ export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2
     const mayBe = received.subarray(0, length).equals(PREFACE.subarray(0, length));
     if (!mayBe || length === SNIFFED_BYTES) finish(mayBe);
   };
-  // Whoever goes without a word is not handed on: nobody would hear of its end any more.
+  // A socket that ends this early is not handed on: its next owner would miss the `end` event.
   const leave = (): void => {
     cancel();
     socket.destroy();
@@ -36,11 +41,12 @@ export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2
 }
 
 /**
- * Lets Node's HTTP server, which `attach` gives a paused connection to, have what was read of it already. Were that left in the stream,
- * the stream would fill up again by itself, though the server has paused it: a body of any length would arrive in memory unasked.
+ * Hands a paused socket to Node's HTTP server (`attach`) and replays the bytes already read. If they stayed
+ * in the stream's buffer, the stream would keep refilling although the server has paused it, and a body of
+ * any length would be read into memory.
  */
 export function handToHttp(socket: Socket, attach: () => void): void {
-  // First, so that this is heard of before an end that has come already.
+  // Resume first, so that the `resume` event precedes an `end` that has already arrived.
   socket.resume();
   const early = socket.readableLength === 0 ? null : (socket.read(socket.readableLength) as Buffer);
   attach();

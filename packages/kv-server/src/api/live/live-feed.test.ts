@@ -14,7 +14,7 @@ const linesIn = (text = ''): LiveLine[] =>
 const respond = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('the live feed', () => {
-  it('sends all of a round in one piece, and does not wait for who is slow', async () => {
+  it('sends all of a round in one piece, and does not wait for a slow node', async () => {
     const clock = new VirtualClock();
     const asked: number[] = [];
     let answer = (): void => undefined;
@@ -47,14 +47,14 @@ describe('the live feed', () => {
       ['node', 'events', 'node', 'tick'],
       ['node', 'tick'],
     ]);
-    // The third look found another process, which counts from 1.
+    // The third poll found a new process, which numbers its events from 1.
     expect(asked).toEqual([0, 1, 2, 0]);
     leave();
     clock.advance(1_000);
     expect(asked).toHaveLength(4);
   });
 
-  it('tells those who come later how leaders were elected', async () => {
+  it('sends past elections to viewers that join later', async () => {
     const clock = new VirtualClock();
     const messages = [{ type: 'heartbeat-request' }, { type: 'vote-request' }].map((message, at) => ({
       ...message,
@@ -77,7 +77,7 @@ describe('the live feed', () => {
     expect(lastRound.map(({ kind }) => kind)).toEqual(['node', 'messages', 'tick']);
   });
 
-  it('has a picture at once for those who were expected, if it is not old', async () => {
+  it('sends a prepared round to a new viewer at once, if it is recent', async () => {
     const clock = new VirtualClock();
     let looks = 0;
     const look = (): Promise<NodeReport> => Promise.resolve(lookOf(++looks, []));
@@ -88,7 +88,7 @@ describe('the live feed', () => {
       await respond();
       clock.advance(laterMs);
       feed.join({ send: (text) => told.push(text), end: () => undefined })();
-      // Nobody is left to look for.
+      // No viewer is left, so polling stops.
       clock.advance(250);
     }
     expect(told.map((text) => linesIn(text).map(({ kind }) => kind))).toEqual([['node', 'tick'], []]);

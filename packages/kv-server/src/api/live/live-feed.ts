@@ -7,40 +7,40 @@ import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 /** @internal */
 export interface LiveFeedOptions {
   readonly clock: Clock;
-  /** This node, and the others as far as they are known. Default: none. */
+  /** One probe for each known node, including this one. Default: none. */
   readonly probes?: () => readonly NodeProbe[];
   /** @deprecated Use {@link LiveFeedOptions.probes}. */
   readonly sights?: () => readonly NodeProbe[];
-  /** Whether the server stops, so that nobody can watch any longer. */
+  /** Whether the server is stopping, which disconnects all viewers. */
   readonly isOver: () => boolean;
 }
 
-/** How often those who watch hear of the nodes. */
+/** The interval at which nodes are polled and viewers are updated. */
 const TICK_MS = 250;
-/** A picture that is no older is shown to those who come, until there is a new one. */
+/** A new viewer is sent the last round if that is younger than this. */
 const FRESH_MS = 1_000;
-/** What is remembered for those who come later, of all nodes. */
+/** The history kept for viewers that join later, across all nodes. */
 const KEPT_EVENTS = 4_000;
 const KEPT_NOTES = 500;
 const KEPT_VOTES = 500;
 
-/** A node without what happened there. */
+/** A node's report without its events and messages. */
 export type State = Omit<NodeReport, 'events' | 'messages'>;
 
-/** @internal What viewers are sent, a line of JSON each. */
+/** @internal One JSON line of the feed. The field `look` holds a node's report. */
 export type LiveLine =
   | { readonly kind: 'node'; readonly node: string; readonly at: number; readonly look: State }
-  /** It did not answer. */
+  /** The node did not respond. */
   | { readonly kind: 'silent'; readonly node: string; readonly at: number; readonly why: string }
   | { readonly kind: 'events'; readonly node: string; readonly events: readonly SeenEvent[] }
-  /** What it sent to others. */
+  /** Raft messages that the node sent to its peers. */
   | { readonly kind: 'messages'; readonly node: string; readonly messages: readonly SeenMessage[] }
-  /** Something that was done to the cluster, in words. */
+  /** A note about an action on the cluster, such as an injected fault. */
   | { readonly kind: 'deed'; readonly at: number; readonly text: string }
-  /** All nodes were looked at. */
+  /** The end of a polling round. */
   | { readonly kind: 'tick'; readonly at: number; readonly nodes: readonly string[] };
 
-/** So much may a viewer leave unread before it is ended; it comes back and goes on. */
+/** A viewer with this many unread bytes is disconnected. The page reconnects and resumes. */
 export const MAX_UNREAD_BYTES = 4 * 1_048_576;
 export const MAX_VIEWERS = 100;
 
@@ -50,23 +50,26 @@ export interface Viewer {
   end(): void;
 }
 
-/** @internal Looks at all nodes as long as somebody watches: once for all of them, however many they are. */
+/**
+ * @internal Polls all nodes while at least one viewer is connected, and fans each round out to all viewers,
+ * so that the load on the nodes does not grow with their number.
+ */
 export class LiveFeed {
   readonly #options: LiveFeedOptions;
   readonly #viewers = new Set<Viewer>();
-  /** The newest event of each node, and the start of its process that it belongs to. */
+  /** For each node, the number of its newest event, and the process start (`boot`) that numbered it. */
   readonly #seen = new Map<string, { boot: number; number: number }>();
   readonly #open = new Set<string>();
   #events: { readonly node: string; readonly seen: SeenEvent }[] = [];
   #notes: LiveLine[] = [];
-  /** Messages that decided who leads. */
+  /** Election messages. */
   #votes: LiveLine[] = [];
   #cancel: Cancel | null = null;
-  /** What viewers are not sent yet: they get all of a round in one piece. */
+  /** Lines buffered until the round ends, so that viewers get a round in one write. */
   #unsent: LiveLine[] = [];
-  /** The nodes of the round that is not over; null between rounds. */
+  /** The nodes of the round in progress; null between rounds. */
   #round: readonly string[] | null = null;
-  /** What the last round told. */
+  /** The output of the last round. */
   #last: { readonly at: number; readonly text: string } | null = null;
 
   constructor(options: LiveFeedOptions) {
@@ -77,7 +80,7 @@ export class LiveFeed {
     return this.#viewers.size;
   }
 
-  /** Sends somebody what is known, and then what happens. Returns what ends it. */
+  /** Sends a viewer the history and subscribes it. Returns the function that unsubscribes it. */
   join(viewer: Viewer): () => void {
     const byNode = new Map<string, SeenEvent[]>();
     for (const { node, seen } of this.#events) byNode.set(node, [...(byNode.get(node) ?? []), seen]);
@@ -88,27 +91,27 @@ export class LiveFeed {
       linesOf([...events, ...this.#notes, ...this.#votes]) + (isFresh ? (this.#last?.text ?? '') : ''),
     );
     this.#viewers.add(viewer);
-    // A round that was begun for this viewer goes on.
+    // Do not cut short a round that `prepare` started for this viewer.
     this.#cancel ??= clock.schedule(this.#round === null ? 0 : TICK_MS, () => this.#tick());
     return () => this.#viewers.delete(viewer);
   }
 
-  /** Somebody is about to join, and is to find a picture. */
+  /** Starts a round when the page is requested, so that data is ready when the viewer joins. */
   prepare(): void {
     if (this.#cancel === null && this.#round === null) this.#begin();
   }
 
-  /** Tells that something was done to the cluster. */
+  /** Publishes a note about an action on the cluster. */
   note(text: string): void {
     const note: LiveLine = { kind: 'deed', at: this.#options.clock.wallNow(), text };
     this.#notes = [...this.#notes, note].slice(-KEPT_NOTES);
-    // Whoever comes later is told of it then.
+    // Viewers that join later get the note from the history.
     if (this.#viewers.size > 0) this.#unsent.push(note);
   }
 
   #tick(): void {
     const { clock, isOver } = this.#options;
-    // Some were slow.
+    // End the previous round if it still waits for slow nodes.
     this.#endRound();
     if (isOver()) for (const viewer of [...this.#viewers]) viewer.end();
     this.#cancel = this.#viewers.size === 0 ? null : clock.schedule(TICK_MS, () => this.#tick());
@@ -118,11 +121,11 @@ export class LiveFeed {
   #begin(): void {
     const all = this.#options.probes?.() ?? this.#options.sights?.() ?? [];
     this.#round = all.map(({ node }) => node);
-    // Whoever is slow is asked again when it has answered.
+    // A slow node is not polled again until it has responded.
     for (const probe of all) if (!this.#open.has(probe.node)) void this.#probe(probe);
   }
 
-  /** Sends what was seen, with the moment that it belongs to. */
+  /** Sends the buffered lines of the round, followed by its timestamp. */
   #endRound(): void {
     if (this.#round === null) return;
     const { clock } = this.#options;
@@ -148,7 +151,7 @@ export class LiveFeed {
           : Math.max(before?.number ?? 0, ...[events, messages].map((all) => all.at(-1)?.number ?? 0)),
       });
       this.#unsent.push({ kind: 'node', node, at: clock.wallNow(), look: state });
-      // What came before the restart was counted by another process: all is asked for again.
+      // `since` counted the events of the previous process, so the next round fetches all events again.
       if (isRestarted) return;
       if (events.length > 0) this.#addEvents(node, events);
       if (messages.length > 0) this.#addMessages(node, messages);

@@ -1,4 +1,4 @@
-/** @internal What the bundler made of a page. */
+/** @internal The bundled script and style of a page, with their hashes. */
 export interface PageParts {
   readonly pageScript: string;
   readonly pageScriptHash: string;
@@ -6,7 +6,10 @@ export interface PageParts {
   readonly pageStyleHash: string;
 }
 
-/** @internal A page in one piece. Nothing but its own script runs in it, and talks to nobody but its server. */
+/**
+ * @internal A self-contained page. Its content security policy allows only its own script, and connections
+ * only to its own server.
+ */
 export function livePage(
   { pageScript, pageScriptHash, pageStyle, pageStyleHash }: PageParts,
   head = '',
@@ -31,7 +34,7 @@ export function livePage(
 ${head}<style>${pageStyle}</style>
 </head>
 <body>
-<noscript>This page needs JavaScript. The same is told by the commands seaworthy status and seaworthy member list.</noscript>
+<noscript>This page needs JavaScript. The commands seaworthy status and seaworthy member list show the same information.</noscript>
 <script>${pageScript}</script>
 </body>
 </html>

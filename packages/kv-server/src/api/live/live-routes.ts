@@ -6,7 +6,7 @@ import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 import { livePage } from './live-page.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
 
-/** The live page, what it shows as it happens, and how this server describes itself. */
+/** The routes of the live page, its feed, and this node's report. */
 export function addLiveRoutes(
   app: Pick<Hono, 'get'>,
   feed: LiveFeed,
@@ -29,7 +29,7 @@ function streamTo({ req }: Context, feed: LiveFeed): Response {
   const headers = {
     'content-type': 'application/x-ndjson',
     'cache-control': 'no-store',
-    // Proxies would keep lines until there are many.
+    // Without this, proxies buffer the lines.
     'x-accel-buffering': 'no',
   };
   if (req.method === 'HEAD') return new Response(null, { headers });

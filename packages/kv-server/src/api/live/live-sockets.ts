@@ -14,10 +14,10 @@ const PATH = '/v1/live';
 /** Viewers only listen. */
 const MAX_MESSAGE_BYTES = 1_024;
 const GOING_AWAY = 1001;
-/** So long a viewer may take to say good-bye. */
+/** Timeout of the closing handshake. */
 const CLOSE_MS = 500;
 
-/** @internal The lines of `GET /v1/live` over WebSockets, which no proxy holds back until there are many. */
+/** @internal Serves the lines of `GET /v1/live` over WebSockets, which proxies do not buffer. */
 export class LiveSockets {
   readonly #feed: LiveFeed;
   readonly #clock: Clock;
@@ -33,7 +33,7 @@ export class LiveSockets {
     this.#clock = clock;
   }
 
-  /** Whether a request for a WebSocket asks for one of these. */
+  /** Whether an upgrade request is for the live feed. */
   isFor({ url = '' }: IncomingMessage): boolean {
     return url.split('?')[0] === PATH;
   }
@@ -53,7 +53,9 @@ export class LiveSockets {
 
   #whyRefused(request: IncomingMessage): HttpError | null {
     if (isCrossOrigin(request))
-      return new HttpError('invalid_request', 'pages of other origins may not look', { status: 403 });
+      return new HttpError('invalid_request', 'connections from web pages of other origins are refused', {
+        status: 403,
+      });
     if (this.#feed.viewers < MAX_VIEWERS) return null;
     return new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
   }

@@ -7,14 +7,14 @@ import { membersOf } from '../../members/member-reconciler.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { ApiError } from '../shared/api-error.ts';
 
-/** What a node knows of itself. */
+/** The components from which a node's report is built. */
 export interface NodeReportSources {
   readonly monitor: NodeMonitor;
   readonly service: KvService;
   readonly machine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes' | 'store'>;
 }
 
-/** This node, and what happened after the event `since`. Throws while it recovers. */
+/** The report of this node, with the events after number `since`. Throws while the node recovers. */
 export function reportNode({ monitor, service, machine }: NodeReportSources, since: number): NodeReport {
   const { node } = monitor;
   const status = monitor.status(false);
@@ -40,7 +40,7 @@ export function reportNode({ monitor, service, machine }: NodeReportSources, sin
   };
 }
 
-/** This node and the other members, as it can look at them. */
+/** One probe for each member, including this node. */
 export function probesFrom(options: NodeReportSources): readonly NodeProbe[] {
   const { node, membership } = options.monitor;
   if (node === null) return [];
@@ -57,19 +57,19 @@ async function requestReport(
   member: NodeId,
   since: number,
 ): Promise<NodeReport> {
-  if (membership === null) throw new Error('this server cannot ask the others');
+  if (membership === null) throw new Error('this server cannot query other members');
   return (await membership.requestReport(member, since)) as NodeReport;
 }
 
-/** More are not shown apart. */
-const MAX_STRETCHES = 40;
+/** Maximum number of terms in a report. */
+const MAX_TERMS = 40;
 
-/** Finds the newest stretches of the log without reading all of it: terms only grow. */
+/** Finds the first log index of each recent term by binary search: terms never decrease along the log. */
 function termsOf(seen: ReturnType<RaftNode<unknown>['inspect']>): NodeReport['terms'] {
   const { view } = seen;
-  const stretches: [number, number][] = [];
+  const terms: [number, number][] = [];
   const oldest = view.snapshot + 1;
-  for (let last: number = view.last; last >= oldest && stretches.length < MAX_STRETCHES;) {
+  for (let last: number = view.last; last >= oldest && terms.length < MAX_TERMS;) {
     const term = seen.termAt(last as typeof view.last);
     if (term === undefined) break;
     let [from, to] = [oldest, last];
@@ -78,8 +78,8 @@ function termsOf(seen: ReturnType<RaftNode<unknown>['inspect']>): NodeReport['te
       if (seen.termAt(middle as typeof view.last) === term) to = middle;
       else from = middle + 1;
     }
-    stretches.unshift([from, term]);
+    terms.unshift([from, term]);
     last = from - 1;
   }
-  return stretches;
+  return terms;
 }

@@ -3,32 +3,32 @@ import type { OutgoingReply } from '@seaworthy/client/wire';
 /** What a {@link ClientSocket} reports. */
 export interface ClientSocketHandlers {
   onMessage(data: Uint8Array, isBinary: boolean): void;
-  /** The client gave a sign of life. */
+  /** The client answered a ping. */
   onAlive(): void;
-  /** Something is wrong with the connection, which ends by itself then. */
+  /** The connection failed, and closes by itself. */
   onError(error: Error): void;
-  /** Some of what was sent has left. */
+  /** Buffered output was flushed. */
   onDrain(): void;
-  /** Once, and last. */
+  /** Called once, after all other handlers. */
   onClose(): void;
 }
 
-/** A message-oriented connection to one client; a WebSocket, or what stands for it in a simulation. */
+/** A message-oriented connection to one client: a WebSocket, or its stand-in in the simulator. */
 export interface ClientSocket {
-  /** Who it is, for people. */
+  /** The client's address, for logs. */
   readonly remote: string;
-  /** Bytes that were sent and have not left yet. */
+  /** Bytes queued for sending. */
   readonly bufferedAmount: number;
   listen(handlers: ClientSocketHandlers): void;
   send(frame: Uint8Array): void;
   /** Sends replies as one frame, where the socket can do that at less cost than {@link send}. */
   sendReplies?(replies: readonly OutgoingReply[]): void;
-  /** Asks for a sign of life. */
+  /** Sends a ping; the pong triggers `onAlive`. */
   ping(): void;
   /** Reports no more messages until {@link resume}. */
   pause(): void;
   resume(): void;
-  /** Says good-bye after what was sent. `code` is one of RFC 6455 §7.4.1. */
+  /** Closes gracefully after the queued frames. `code` is a close code of RFC 6455 §7.4.1. */
   close(code: number, reason: string): void;
   /** Ends the connection at once. */
   terminate(): void;

@@ -1,6 +1,8 @@
 import { encodeRefusal, type ErrorReply } from '@seaworthy/client/wire';
 
-/** Encodes refusals, of which thousands alike may follow one another. */
+/**
+ * Caches the encoding of the last error reply: under overload, thousands of identical ones are sent in a row.
+ */
 export class EncodedRefusals {
   #last: ErrorReply | null = null;
   #bytes = new Uint8Array(0);

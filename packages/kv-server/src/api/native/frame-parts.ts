@@ -1,10 +1,13 @@
 import { forEachItem, replyBytes, WireError, type OutgoingReply } from '@seaworthy/client/wire';
 
-/** Requests of a frame that are taken together. */
+/** Number of requests of a frame that are scheduled as one unit. */
 export const REQUESTS_PER_PART = 512;
 const MIN_REQUEST_BYTES = 40;
 
-/** Where the frame ends that begins with the reply at `start`, and its bytes: at most `maxBytes`, unless a single reply has more. */
+/**
+ * The end index and size of the frame that starts with the reply at `start`. The frame has at most
+ * `maxBytes`, unless a single reply is larger.
+ */
 export function endOfFrame(
   replies: readonly OutgoingReply[],
   start: number,
@@ -20,11 +23,11 @@ export function endOfFrame(
 }
 
 /**
- * A frame of requests in parts, each of which `decodeItems` takes for a frame. Throws {@link WireError} if it is malformed or
- * has more than `most` requests.
+ * Splits a request frame into parts that `decodeItems` can each decode as a frame. Throws {@link WireError}
+ * if the frame is malformed or has more than `most` requests.
  */
 export function partsOf(frame: Uint8Array, most: number): readonly [Uint8Array, ...Uint8Array[]] {
-  // It cannot have many, unless they are malformed.
+  // A frame this short cannot hold many well-formed requests.
   if (frame.length <= REQUESTS_PER_PART * MIN_REQUEST_BYTES) return [frame];
   const parts: Uint8Array[] = [];
   let count = 0;

@@ -1,17 +1,17 @@
 const LEAST_BYTES = 256;
-/** Of all memory that waits to be used again. */
+/** Limit on the total size of pooled buffers. */
 const MAX_SPARE_BYTES = 4_194_304;
 
 /**
- * Memory for frames, used again once they were sent. New memory for each would cost more than filling it, and V8 collects all garbage
- * whenever some dozens of megabytes of it were taken.
+ * A buffer pool for outgoing frames. Allocating a buffer for each frame costs more than filling it, and V8
+ * runs a full garbage collection after every few dozen megabytes of such allocations.
  */
 export class FramePool {
-  /** By the power of two that is their size. */
+  /** Free buffers, indexed by the base-2 logarithm of their size. */
   readonly #spare: ArrayBufferLike[][] = Array.from({ length: 33 }, () => []);
   #spareBytes = 0;
 
-  /** Holds what was sent to others: every byte must be written. */
+  /** The buffer still holds data sent to other clients, so the caller must overwrite every byte. */
   readonly take = (length: number): Uint8Array => {
     if (length > MAX_SPARE_BYTES / 4) return Buffer.allocUnsafeSlow(length);
     const power = powerFor(length);
@@ -20,10 +20,10 @@ export class FramePool {
     return Buffer.from(spare ?? Buffer.allocUnsafeSlow(2 ** power).buffer, 0, length);
   };
 
-  /** Nobody looks any more at a frame that was taken here. */
+  /** Returns a frame from {@link take} to the pool. It must not be used afterwards. */
   give({ length, buffer }: Uint8Array): void {
     if (length > MAX_SPARE_BYTES / 4) return;
-    // Sizes that nobody asks for any more must not keep the room.
+    // Empty a full pool, so that sizes no longer in demand do not occupy it for ever.
     if (this.#spareBytes + buffer.byteLength > MAX_SPARE_BYTES) {
       for (const spare of this.#spare) spare.length = 0;
       this.#spareBytes = 0;

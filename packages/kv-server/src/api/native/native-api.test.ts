@@ -120,8 +120,8 @@ class Peer {
   }
 }
 
-describe('the native door', () => {
-  it('speaks first, and says who it is and what it accepts', async () => {
+describe('the native API', () => {
+  it('sends a handshake with its identity and limits', async () => {
     const { listener, native } = await serve();
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer)).toEqual({
@@ -135,7 +135,7 @@ describe('the native door', () => {
     expect(native.connections).toBe(1);
   });
 
-  it('asks clients to keep what is too much for a moment, and takes it all the same', async () => {
+  it('advertises a lower in-flight limit than it accepts', async () => {
     const { listener } = await serve({ ...LIMITS, frameBytes: 1_000_000, inFlight: 5_000 });
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer).limits.inFlight).toBe(1_024);
@@ -157,7 +157,7 @@ describe('the native door', () => {
     });
   });
 
-  it('keeps reply frames within the limit that it told', async () => {
+  it('keeps reply frames within the advertised limit', async () => {
     const { listener } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.send([0, put('a', 'v'.repeat(4096))]);
@@ -203,7 +203,7 @@ describe('the native door', () => {
     expect(peer.replies.get(2)).toMatchObject({ ok: true });
   });
 
-  it('says good-bye when it closes', async () => {
+  it('sends a close frame when it closes', async () => {
     const { listener, native } = await serve();
     const peer = await new Peer(listener).welcomed();
     await native.close();
@@ -238,7 +238,7 @@ describe('the native door', () => {
   });
 });
 
-describe('the native door of a follower', () => {
+describe('the native API of a follower', () => {
   const advertised: FindUrl = (id) => `http://${id}.invalid:7400`;
   const following = async (findUrl: FindUrl, leader = 'n2') => {
     const server = await serve(LIMITS, findUrl);
@@ -254,7 +254,7 @@ describe('the native door of a follower', () => {
   };
   const SENT_AWAY = { ok: false, refusal: { code: 'not_leader', leader: 'n2' } };
 
-  it('passes writes on for a client that asks for it, until another node leads', async () => {
+  it('forwards writes for a client that requests it, until another node leads', async () => {
     const { listener, follow } = await following(advertised);
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer)).toMatchObject({
@@ -270,7 +270,7 @@ describe('the native door of a follower', () => {
     expect(await write(peer, 4)).toMatchObject({ ok: true });
   });
 
-  it('passes writes on for a client that comes back from where it was sent', async () => {
+  it('forwards writes for a client that reconnects after a redirect', async () => {
     const { listener } = await following(advertised);
     expect(await write(await new Peer(listener).welcomed(), 1)).toMatchObject(SENT_AWAY);
     expect(await write(await new Peer(listener).welcomed(), 1)).toMatchObject({ ok: true });

@@ -23,9 +23,9 @@ const CLOSE_MS = 1000;
 export interface NativeApiOptions {
   readonly service: KvService;
   readonly clock: Clock;
-  /** What a client is told first. */
+  /** The content of the handshake frame, which each client receives first. */
   readonly welcome: () => Omit<Welcome, 'limits' | 'leaderUrl'>;
-  /** Called when a connection was ended for what came over it. */
+  /** Called when a connection is closed for a protocol violation. */
   readonly onViolation?: (violation: ProtocolViolation) => void;
   /** @deprecated Use {@link NativeApiOptions.onViolation}. */
   readonly onOffence?: (violation: ProtocolViolation) => void;
@@ -60,7 +60,7 @@ export class NativeApi {
       clientTracking: false,
       perMessageDeflate: false,
       autoPong: false,
-      // Whatever else the client speaks, and in whatever order it says so.
+      // Select the native protocol whatever other sub-protocols the client offers, in any order.
       handleProtocols: () => NATIVE_PROTOCOL,
       maxPayload: options.service.limits.frameBytes,
     });
@@ -98,8 +98,9 @@ export class NativeApi {
   }
 
   /**
-   * Serves a client whose connection stands. `outside`: where it comes from, if it does not use the address that this server
-   * advertises, so that those of the other servers may be of no use to it either. `caller`: default somebody unknown.
+   * Serves an established connection. `outside`: the client's address if it did not connect to this server's
+   * advertised address, and so may be unable to reach those of the other servers. `caller` defaults to an
+   * anonymous client.
    */
   accept(
     socket: ClientSocket,
@@ -133,7 +134,7 @@ export class NativeApi {
     return connection;
   }
 
-  /** Sends what is ready, says good-bye to every client, and resolves when all connections are gone. */
+  /** Flushes pending replies, closes every connection gracefully, and resolves when all are closed. */
   async close(): Promise<void> {
     this.#closing = true;
     this.#cancelCheck();

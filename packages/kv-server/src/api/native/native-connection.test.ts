@@ -22,7 +22,7 @@ import { NativeConnection } from './native-connection.ts';
 const MIB = 1_048_576;
 const key = new TextEncoder().encode('a');
 
-/** A client that takes nothing until it is told to. */
+/** A client that reads nothing until the test lets it. */
 class LazySocket implements ClientSocket {
   readonly remote = 'test:1';
   bufferedAmount = 0;
@@ -58,7 +58,7 @@ class LazySocket implements ClientSocket {
   }
 
   ping(): void {
-    // Nobody is asked for a sign of life here.
+    // These tests send no pings.
   }
 
   close(): void {
@@ -110,7 +110,7 @@ it('gives a client up that has left more than 64 MiB unread', () => {
   expect(putWith(64 * MIB + 1)).toThrow('the connection was closed');
 });
 
-it('what a client does not take is not even made ready, and follows when it does', () => {
+it('computes no replies while the client does not read, and continues when it does', () => {
   const { clock, socket } = connect();
   socket.ask({ op: 'put', key, value: new Uint8Array(MIB) });
   clock.runDeferred();

@@ -32,51 +32,60 @@ import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
 
-/** Close codes of RFC 6455 §7.4.1, as far as a door uses them. */
+/** The close codes of RFC 6455 §7.4.1 that this API uses. */
 export const CLOSE = {
   goingAway: 1001,
   protocolError: 1002,
   unsupported: 1003,
   policy: 1008,
   internalError: 1011,
-  /** Of the registry that the RFC points to. */
+  /** From the IANA registry that the RFC refers to. */
   tryAgainLater: 1013,
 } as const;
 
-/** Beyond so many bytes that a client did not take, nothing more is read from it. */
+/** High-water mark: above this many unsent bytes, the server stops reading from the client. */
 export const PAUSE_BYTES = 4_194_304;
 const RESUME_BYTES = 1_048_576;
-/** Beyond so many, reads are refused; the answers to writes that are under way still come on top. */
+/** Above this many unsent bytes, gets are refused. Replies to writes in flight are still queued. */
 export const BUSY_BYTES = 16_777_216;
-/** Beyond so many, the connection is given up. */
+/** Above this many unsent bytes, the connection is closed. */
 export const ABANDON_BYTES = 67_108_864;
 export const SLOW_READER_MS = 30_000;
 export const SILENCE_MS = 45_000;
 const CLOSE_MS = 2000;
-/** Of an idle client whose place somebody else has already. */
+/** The close timeout of an evicted connection, whose slot is already in use again. */
 const EVICTED_CLOSE_MS = 100;
-/** Requests that are taken in one turn of the event loop. */
+/** Requests admitted in one tick of the event loop. */
 export const REQUESTS_PER_TICK = 1_024;
-/** The memory of requests up to this size is not counted, which would cost reads a tenth: that so few may wait bounds it. */
+/**
+ * Requests up to this size skip memory accounting, which would slow reads by a tenth. The in-flight limit
+ * bounds their memory.
+ */
 const UNCOUNTED_BYTES = 256;
-/** A connection with no more requests in flight does not keep others waiting. */
+/**
+ * A connection with at most this many requests in flight is a light client, and is served ahead of heavy
+ * ones.
+ */
 const LIGHT_CLIENT_REQUESTS = 32;
 /**
- * Clients are told that they may have no more in flight, though more is taken: what is still with them when its time is over has
- * certainly not happened, and more than this makes nothing faster.
+ * The in-flight limit advertised to clients; the server accepts more. A request that times out while still
+ * queued in the client has certainly not happened, and a deeper pipeline adds no throughput.
  */
 const ADVERTISED_IN_FLIGHT = 1_024;
-/** Who is refused so often in one turn is not read from for a while: what would come is refused, too, and others need the time. */
+/**
+ * After this many `busy` replies in one tick, the connection is paused for `BACKOFF_MS`: its next requests would
+ * be refused too, at the expense of other clients.
+ */
 const MANY_REFUSALS = 256;
-const REST_MS = 100;
-/** What one connection is sent in a turn. */
+const BACKOFF_MS = 100;
+/** Reply bytes sent to one connection in one tick. */
 const REPLY_BYTES_PER_TICK = 1_048_576;
 /**
- * Frames have no more, unless a single reply does. Memory for longer ones comes from the kernel and goes back to it each time, page by
- * page, which takes longer than all else that a read costs.
+ * Maximum size of a reply frame, unless a single reply is larger. Larger buffers are mapped from the kernel
+ * and returned page by page each time, which costs more than the rest of a read.
  */
 const FRAME_BYTES = 65_536;
-/** No frame has more requests, unless more may wait for their answers. */
+/** Maximum number of requests in a frame, unless the in-flight limit is higher. */
 const MAX_REQUESTS_PER_FRAME = 65_536;
 const MAX_TRACES = 1_024;
 
@@ -85,50 +94,64 @@ export interface NativeConnectionOptions {
   readonly service: KvService;
   readonly caller: Caller;
   readonly clock: Clock;
-  /** Counts the requests of all connections that are taken in one turn of the event loop. */
+  /** The per-tick request budget shared by all connections. */
   readonly budget: TickBudget;
-  /** The same for those of connections that have little under way: they do not wait behind thousands of others. */
+  /** A separate budget for light clients, so that they do not wait behind thousands of requests. */
   readonly lightBudget: TickBudget;
   readonly welcome: Welcome;
-  /** Whether writes are passed on to the leader without being asked for it, as {@link FRAME_FORWARD} does. */
+  /** Whether to forward writes to the leader even if the client does not send {@link FRAME_FORWARD}. */
   readonly forwardWrites: boolean;
-  /** Called when the client was sent to the leader. */
+  /** Called when the client is redirected to the leader. */
   readonly onRedirect: () => void;
-  /** Called when this side ends the connection because of what the client did, or because it cannot answer. */
+  /**
+   * Called when the server closes the connection for a protocol violation, or because it cannot send a reply.
+   */
   readonly onViolation: (code: number, reason: string) => void;
   readonly onClose: () => void;
 }
 
-/** One client: its requests in, and the replies of each turn of the event loop out in one frame. */
+/**
+ * One connection of the native protocol. Requests are pipelined, and the replies of each tick of the event
+ * loop are coalesced into frames.
+ *
+ * Backpressure keeps a slow reader from exhausting memory: as unsent replies grow, the connection is paused,
+ * then its gets are refused, and finally it is closed.
+ */
 export class NativeConnection {
   readonly #options: NativeConnectionOptions;
   readonly #refusals = new EncodedRefusals();
   readonly #backpressure = new ReplyBackpressure(() => this.#unsentBytes() < PAUSE_BYTES);
   readonly #watches = new OpenWatches();
-  /** Its address without the port. */
+  /** The client's address without the port. */
   readonly #address: string;
   readonly #traces = new Map<number, TraceContext>();
   /** Shared by all requests, and replaced only when a field changes. */
   #context: RequestContext;
   #outgoing: OutgoingReply[] = [];
   #outgoingBytes = 0;
-  /** What the socket has not sent yet, as it was in this turn: to ask it for every request would cost reads some per cent. */
+  /**
+   * The socket's `bufferedAmount`, cached for this tick: querying it for every request would slow reads by a
+   * few per cent.
+   */
   #bufferedBytes = 0;
   #flushScheduled = false;
   #inFlight = 0;
   /** Bytes of the requests in flight. */
   #requestBytes = 0;
-  /** The leader to which writes are passed on; null: to none. The next one may be within the client's reach. */
+  /**
+   * The leader to which writes are forwarded; null for none. Forwarding ends when the leader changes, as the
+   * client may be able to reach the new one.
+   */
   #forwardTo: string | null;
   #closing = false;
   #lastAliveAt: number;
   #lastRequestAt: number | null = null;
   #pausedSince: number | null = null;
-  /** Parts of frames that wait for their turn. */
-  #partsBehind = 0;
-  /** Refusals with `busy` in this turn. */
+  /** Number of frame parts that wait for the tick budget. */
+  #queuedParts = 0;
+  /** Number of `busy` replies in this tick. */
   #refusedNow = 0;
-  #isResting = false;
+  #isBackingOff = false;
 
   constructor(options: NativeConnectionOptions) {
     this.#options = options;
@@ -168,7 +191,7 @@ export class NativeConnection {
   }
 
   get isPaused(): boolean {
-    return this.#pausedSince !== null || this.#partsBehind > 0 || this.#isResting;
+    return this.#pausedSince !== null || this.#queuedParts > 0 || this.#isBackingOff;
   }
 
   /** When the last requests came; null if none ever did. */
@@ -176,7 +199,10 @@ export class NativeConnection {
     return this.#lastRequestAt;
   }
 
-  /** Asks for a sign of life, and ends a connection that gave none for too long or does not take its replies. */
+  /**
+   * Keepalive: pings the client, and closes the connection if the client has been silent or has not read its
+   * replies for too long.
+   */
   check(): void {
     const now = this.#options.clock.monotonicNow();
     if (this.#closing) return;
@@ -190,13 +216,13 @@ export class NativeConnection {
     }
   }
 
-  /** Ends the connection, on which nothing is under way, to make room for another. */
+  /** Closes this idle connection to free its slot. */
   evict(): void {
     this.#flush(Infinity);
     this.#end(CLOSE.tryAgainLater, 'busy: idle connection closed to make room for others', EVICTED_CLOSE_MS);
   }
 
-  /** Sends what is ready and says good-bye. */
+  /** Flushes pending replies and closes gracefully. */
   close(code: number, reason: string): void {
     this.#flush(Infinity);
     this.#end(code, reason);
@@ -233,13 +259,13 @@ export class NativeConnection {
 
   #takeWithinBudget(count: number, items: () => readonly Item[]): void {
     const { socket, lightBudget } = this.#options;
-    const isLightClient = this.#partsBehind === 0 && this.#inFlight + count <= LIGHT_CLIENT_REQUESTS;
+    const isLightClient = this.#queuedParts === 0 && this.#inFlight + count <= LIGHT_CLIENT_REQUESTS;
     const budget = isLightClient ? lightBudget : this.#options.budget;
     if (budget.passes(count)) return this.#take(items());
-    if (this.#partsBehind++ === 0) socket.pause();
+    if (this.#queuedParts++ === 0) socket.pause();
     budget.later(count, () => {
       this.#take(items());
-      if (--this.#partsBehind === 0) this.#readOn();
+      if (--this.#queuedParts === 0) this.#resumeReading();
     });
   }
 
@@ -292,7 +318,7 @@ export class NativeConnection {
     );
   }
 
-  /** A request whose memory counts. */
+  /** Handles a request that is large enough to count against request memory. */
   #onCounted(id: number, bytes: Uint8Array): void {
     const { service } = this.#options;
     const { memory } = service;
@@ -314,7 +340,7 @@ export class NativeConnection {
     this.#dispatch(id, bytes, respond);
   }
 
-  /** They are for requests of the next frame. */
+  /** Stores the trace contexts for the requests of the next frame. */
   #onTraces(frame: Uint8Array): void {
     this.#traces.clear();
     if (this.#options.welcome.traces !== true) return;
@@ -375,13 +401,13 @@ export class NativeConnection {
     this.#flushScheduled = true;
     this.#options.clock.defer(() => {
       this.#flushScheduled = false;
-      if (this.#refusedNow >= MANY_REFUSALS) this.#rest();
+      if (this.#refusedNow >= MANY_REFUSALS) this.#backOff();
       this.#refusedNow = 0;
       this.#flush(REPLY_BYTES_PER_TICK);
     });
   }
 
-  /** Sends what is ready, up to about `maxBytes`; the rest follows, once the client has taken what was sent. */
+  /** Sends pending replies up to about `maxBytes`. The rest follows in later ticks, as the client reads. */
   #flush(maxBytes: number): void {
     const { socket, service } = this.#options;
     if (this.#pausedSince !== null && maxBytes < Infinity) return;
@@ -409,7 +435,10 @@ export class NativeConnection {
     }
   }
 
-  /** A frame that cannot be encoded ends this connection alone. Its client asks again, and its session keeps writes from being repeated. */
+  /**
+   * An encoding failure closes only this connection. The client retries, and its session deduplicates the
+   * writes.
+   */
   #send(replies: readonly OutgoingReply[]): void {
     const { socket } = this.#options;
     try {
@@ -428,21 +457,21 @@ export class NativeConnection {
     this.#pausedSince = null;
     this.#markAlive();
     if (this.#outgoing.length > 0) this.#flushSoon();
-    this.#readOn();
+    this.#resumeReading();
   }
 
-  #rest(): void {
-    if (this.#isResting || this.#closing) return;
-    this.#isResting = true;
+  #backOff(): void {
+    if (this.#isBackingOff || this.#closing) return;
+    this.#isBackingOff = true;
     this.#options.socket.pause();
-    this.#options.clock.schedule(REST_MS, () => {
-      this.#isResting = false;
-      if (!this.#closing) this.#readOn();
+    this.#options.clock.schedule(BACKOFF_MS, () => {
+      this.#isBackingOff = false;
+      if (!this.#closing) this.#resumeReading();
     });
   }
 
-  #readOn(): void {
-    if (this.#pausedSince === null && this.#partsBehind === 0 && !this.#isResting)
+  #resumeReading(): void {
+    if (this.#pausedSince === null && this.#queuedParts === 0 && !this.#isBackingOff)
       this.#options.socket.resume();
   }
 

@@ -1,10 +1,13 @@
 import type { OpenWatch } from '../../service/watch/watches.ts';
 
-/** The watches of one client that are under way, by the ids of their requests. */
+/** The open watches of one connection, by request id. */
 export class OpenWatches {
   readonly #open = new Map<number, OpenWatch>();
 
-  /** Calls `start`, which returns the watch, or null if it is over already. It calls `onEnd` when it is over. */
+  /**
+   * Registers the watch that `start` returns (null if it has already ended). `start` must arrange for `onEnd`
+   * to be called when the watch ends.
+   */
   begin(id: number, start: (onEnd: () => void) => OpenWatch | null): void {
     let isOver = false;
     const watch = start(() => {
@@ -21,7 +24,7 @@ export class OpenWatches {
     return watch !== undefined;
   }
 
-  /** The client is gone. */
+  /** Ends all watches, when the connection closes. */
   close(): void {
     for (const { end } of [...this.#open.values()]) end();
   }

@@ -1,11 +1,12 @@
 import type { Clock } from '@seaworthy/core';
 
-/** A client that cannot reach the leader is back sooner than this. */
-const BACK_WITHIN_MS = 10_000;
+/** A client that cannot reach the leader reconnects within this time. */
+const RECONNECT_MS = 10_000;
 
 /**
- * Where the clients came from that were sent to the leader a moment ago. Those of the first release do not ask for their writes
- * to be passed on; but who comes back could not go where it was sent.
+ * The addresses of clients that were recently redirected to the leader. Clients of the first release never
+ * request forwarding; if one reconnects soon after a redirect, it is assumed that it could not reach the
+ * leader, and its writes are forwarded.
  */
 export class RecentRedirects {
   readonly #clock: Clock;
@@ -19,15 +20,15 @@ export class RecentRedirects {
     this.#since.set(address, this.#clock.monotonicNow());
   }
 
-  /** Whether a client that connects from there now is likely to be back. */
+  /** Whether a client at this address was redirected recently. */
   has(address: string): boolean {
     this.forget();
     return this.#since.has(address);
   }
 
-  /** Forgets those who stayed away. */
+  /** Removes expired entries. */
   forget(): void {
     const now = this.#clock.monotonicNow();
-    for (const [address, since] of this.#since) if (now - since > BACK_WITHIN_MS) this.#since.delete(address);
+    for (const [address, since] of this.#since) if (now - since > RECONNECT_MS) this.#since.delete(address);
   }
 }

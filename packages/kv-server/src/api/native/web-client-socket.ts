@@ -15,7 +15,7 @@ const CONTROL_HEADER_BYTES = 6;
 
 const pool = new FramePool();
 
-/** Where a WebSocket comes from, and what it may send. */
+/** The remote address and the limits of a WebSocket. */
 export interface WebClient {
   /** The connection that the WebSocket runs over. */
   readonly stream: Duplex;
@@ -71,7 +71,10 @@ export function webClientSocket(
   };
 }
 
-/** Of pings that come in a row, the first and the latest are answered (RFC 6455 §5.5.3), and the connection waits for its turn. */
+/**
+ * Ping flood protection: of a burst of pings, only the first and the latest are answered (RFC 6455 §5.5.3),
+ * and the connection is paused until the scheduler resumes it.
+ */
 function answerPings(webSocket: WebSocket, pauses: Pauses, scheduler: Scheduler): void {
   let isInRow = false;
   let latest: Buffer | null = null;
@@ -93,7 +96,7 @@ function answerPings(webSocket: WebSocket, pauses: Pauses, scheduler: Scheduler)
   });
 }
 
-/** A connection is read from only while nothing speaks against it. */
+/** Tracks the reasons to pause a connection, and resumes it when none is left. */
 class Pauses {
   readonly #webSocket: WebSocket;
   readonly #reasons = new Set<string>();

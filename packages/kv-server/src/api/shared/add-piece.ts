@@ -1,6 +1,9 @@
 const JOINED_BYTES = 1_024;
 
-/** Adds a piece to those that arrived before. Small ones are joined: each takes a hundred bytes that no limit counts. */
+/**
+ * Appends a received chunk. Small chunks are merged, because each costs about 100 bytes of overhead that no
+ * limit counts.
+ */
 export function addPiece(pieces: Uint8Array[], piece: Uint8Array): void {
   const last = pieces.at(-1);
   if (last === undefined || last.length + piece.length > JOINED_BYTES) return void pieces.push(piece);

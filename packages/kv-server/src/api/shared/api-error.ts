@@ -1,27 +1,27 @@
 import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
-/** Codes of the JSON APIs (HTTP and lines), next to those of the wire. */
+/** Error codes that the JSON APIs (HTTP and lines) have in addition to those of the native protocol. */
 export const API_ERROR_CODES = [
-  /** There is nothing at this path. */
+  /** No route has this path. */
   'not_found',
   'method_not_allowed',
   /** The body is neither JSON nor raw bytes. */
   'unsupported_media_type',
-  /** The write demanded something of the key that is not so; nothing was done. */
+  /** A precondition on the key does not hold; nothing was written. */
   'precondition_failed',
-  /** The write demanded something that cannot be kept; nothing was done. */
+  /** The server cannot evaluate a precondition of the write; nothing was written. */
   'unsupported_condition',
-  /** A check failed; the body names it. */
+  /** A health check failed; the body names it. */
   'not_ready',
   /** There is no such member. */
   'member_not_found',
-  /** The members that were left could not decide anything. */
+  /** The remaining members would not form a quorum. */
   'quorum_at_risk',
-  /** Another change of the members is not over. */
+  /** Another membership change is in progress. */
   'change_in_progress',
-  /** Nobody answers where the node that is to be added was said to be. */
+  /** The node does not respond at its peer address. */
   'node_unreachable',
-  /** That node cannot be added: it has data, belongs elsewhere, or is a member already. */
+  /** The node cannot be added: it has data, belongs to another cluster, or is already a member. */
   'not_joinable',
   /** Another server behind the same address holds the backup; a new connection may reach it. */
   'misdirected',

@@ -14,7 +14,7 @@ import {
 
 import type { Throttle } from './work.ts';
 
-/** Memory that was not used before takes a millisecond or more for so many bytes. */
+/** Bytes copied in one step. Filling this much newly allocated memory takes a millisecond or more. */
 const PIECE_BYTES = 262_144;
 /** A longer command or value is large: it is encoded and sent in steps. */
 export const LARGE_VALUE_BYTES = 65_536;
@@ -22,7 +22,7 @@ const NOTHING = new Uint8Array(0);
 const NO_PARTS: Transaction = { if: [], then: [], else: [] };
 const LISTS = ['if', 'then', 'else'] as const;
 
-/** Encodes a command as `encodeCommand` does, one with a long body piece by piece. */
+/** Like `encodeCommand`, but copies a large body in throttled steps. */
 export async function encodeCommandInSteps(
   request: Request,
   idempotencyKey: IdempotencyKey,
@@ -38,7 +38,7 @@ export async function encodeCommandInSteps(
   return await joinInSteps([head, request.body], throttle);
 }
 
-/** Encodes a transaction as `encodeTransaction` does, a long one piece by piece. */
+/** Like `encodeTransaction`, but in throttled steps. */
 export async function encodeTransactionInSteps(
   transaction: Transaction,
   throttle: Throttle,
@@ -50,7 +50,7 @@ export async function encodeTransactionInSteps(
     length.uint(items.length);
     parts.push(length.finish());
     for (const item of items) {
-      // Alone, an item stands between the lengths of the lists, which have a byte each.
+      // Strip the three list lengths, one byte each, that surround an item encoded on its own.
       const alone = encodeTransaction({ ...NO_PARTS, [name]: [item] });
       parts.push(alone.subarray(at + 1, alone.length - (LISTS.length - 1 - at)));
       await throttle(alone.length);
@@ -73,7 +73,7 @@ async function joinInSteps(parts: readonly Uint8Array[], throttle: Throttle): Pr
   return joined;
 }
 
-/** About how many bytes a transaction has. */
+/** Estimates the size of a transaction from its values. */
 export function bytesOf({ if: comparisons, then, else: otherwise }: Transaction): number {
   let sum = 0;
   for (const { operand } of comparisons) if (typeof operand !== 'number') sum += operand.length;

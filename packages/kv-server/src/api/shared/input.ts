@@ -13,7 +13,7 @@ export function parseJson(body: Uint8Array): unknown {
   }
 }
 
-/** Checks outside input; what is wrong is said in one message. */
+/** Validates client input. Throws one `invalid_request` that lists all violations. */
 export function checked<Schema extends z.ZodType>(
   schema: Schema,
   input: unknown,

@@ -34,7 +34,7 @@ describe('a large document', () => {
           const document = await read(each);
           const root = document.root as { short: unknown; long: string };
           const shown = JSON.stringify(root.short);
-          // Strings of more than 64 bytes stand aside.
+          // Strings of more than 64 bytes are replaced by placeholders.
           if (!shown.includes('\\ud800'))
             expect(shown).toBe(JSON.stringify(JSON.parse(JSON.stringify(short))));
           expect(Buffer.from(document.bytesOf('long', root.long, 'utf8')).toString()).toBe(long);
@@ -44,16 +44,16 @@ describe('a large document', () => {
     );
   });
 
-  it('is read in turns', async () => {
-    let turns = 0;
+  it('is read in steps', async () => {
+    let steps = 0;
     const value = '\\u0041x\\n'.repeat(200_000);
     const document = await readDocument(Buffer.from(`{"value":"${value}"}`), () => {
-      turns++;
+      steps++;
       return now();
     });
     const { value: shown } = document.root as { value: string };
     expect(Buffer.from(document.bytesOf('value', shown, 'utf8')).toString()).toBe('Ax\n'.repeat(200_000));
-    expect(turns).toBeGreaterThan(25);
+    expect(steps).toBeGreaterThan(25);
   });
 
   it('may have long strings of base64 next to text', async () => {

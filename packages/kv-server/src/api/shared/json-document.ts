@@ -3,27 +3,30 @@ import { invalid, JsonReader, PIECE_BYTES } from './json-reader.ts';
 import { fromLongBase64, noBase64, toBytes, type Encoding } from './values.ts';
 import { runInSteps, type Throttle, type Work } from './work.ts';
 
-/** `JSON.parse` is done with as many bytes in a moment, whatever they are. */
+/** Up to this size, `JSON.parse` is fast on any input. */
 const SMALL_BYTES = 16_384;
-/** Longer strings are keys and values, of which a schema has no more to say than that they are strings. */
+/** Longer strings can only be keys or values, of which the schemas check only the type. */
 const SHORT_BYTES = 64;
-/** More than the largest transaction has. */
+/** More JSON values than the largest valid transaction has. */
 export const MAX_VALUES = 16_384;
 export const MAX_DEPTH = 32;
 const VALUES_PER_TICK = 1_024;
-/** Begins what stands for a long string in {@link JsonDocument.root}: half a character, which no text has. */
-const ASIDE = '\ud800';
+/**
+ * Prefix of the placeholder for a long string in {@link JsonDocument.root}: a lone surrogate, which valid
+ * text never contains.
+ */
+const PLACEHOLDER = '\ud800';
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf] as const;
 
 interface LongString {
   readonly utf8: Uint8Array;
-  /** What it stands for if it is base64, and was looked at as such. */
+  /** The decoded bytes; null unless the document declares base64 and the string is valid base64. */
   readonly bytes: Uint8Array | null;
 }
 
 /** JSON that a client sent. */
 export class JsonDocument {
-  /** As `JSON.parse` gives it, but for long strings: those are shown by short ones that mean nothing. */
+  /** The value as `JSON.parse` returns it, except that long strings are replaced by placeholders. */
   readonly root: unknown;
   readonly #long: readonly LongString[];
 
@@ -32,9 +35,9 @@ export class JsonDocument {
     this.#long = long;
   }
 
-  /** The bytes that a string of {@link root} stands for; `name` is for the error. Throws {@link ApiError}. */
+  /** Decodes a string or placeholder of {@link root}; `name` is for the error. Throws {@link ApiError}. */
   bytesOf(name: string, text: string, encoding: Encoding): Uint8Array {
-    const long = text.startsWith(ASIDE) ? this.#long[Number(text.slice(1))] : undefined;
+    const long = text.startsWith(PLACEHOLDER) ? this.#long[Number(text.slice(1))] : undefined;
     if (long === undefined) return toBytes(name, text, encoding);
     if (encoding === 'utf8') return long.utf8;
     if (long.bytes === null) throw noBase64(name);
@@ -43,8 +46,8 @@ export class JsonDocument {
 }
 
 /**
- * Reads JSON of any shape, a large one in turns; `body` is of no use afterwards. Strings are base64 only in an object that says so in
- * `encoding` or `keyEncoding`. Throws {@link ApiError}.
+ * Parses JSON, a large body in throttled steps, and may overwrite `body`. Long strings are decoded as base64
+ * only if the root object says so in `encoding` or `keyEncoding`. Throws {@link ApiError}.
  */
 export async function readDocument(body: Uint8Array, throttle: Throttle): Promise<JsonDocument> {
   if (body.length <= SMALL_BYTES) return new JsonDocument(parseJson(body));
@@ -54,7 +57,7 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
   const isBase64 = encoding === 'base64' || keyEncoding === 'base64';
   const long: LongString[] = [];
   for (const utf8 of reader.long) {
-    // Of two kinds of strings, only one may be base64.
+    // Possibly only the keys or only the values are base64, so a failure is not an error yet.
     const bytes = isBase64 ? await fromLongBase64('', utf8, throttle).catch(() => null) : null;
     long.push({ utf8, bytes });
   }
@@ -62,8 +65,9 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
 }
 
 /**
- * Reads JSON with the same limits, for protobuf's JSON mapping: strings stay whole, and whole numbers of 16 digits or more become
- * strings, so that ids of 64 bits are exact. `body` is of no use afterwards. Throws {@link ApiError}.
+ * Parses JSON with the same limits, for protobuf's JSON mapping: strings get no placeholders, and integers of
+ * 16 digits or more become strings, so that 64-bit ids stay exact. Overwrites `body`. Throws
+ * {@link ApiError}.
  */
 export async function readExactJson(body: Uint8Array, throttle: Throttle): Promise<unknown> {
   const hasMark = BYTE_ORDER_MARK.every((byte, at) => body[at] === byte);
@@ -76,7 +80,7 @@ class DocumentReader {
   readonly #reader: JsonReader;
   readonly #isExact: boolean;
   #count = 0;
-  /** How far it was at the last turn. */
+  /** The input offset at the last yield. */
   #yieldedAt = 0;
 
   constructor(body: Uint8Array, isExact: boolean) {
@@ -106,7 +110,7 @@ class DocumentReader {
       case '"': {
         const text = yield* this.#reader.string();
         if (text.length <= SHORT_BYTES || this.#isExact) return Buffer.from(text).toString();
-        return `${ASIDE}${this.long.push(text) - 1}`;
+        return `${PLACEHOLDER}${this.long.push(text) - 1}`;
       }
       default:
         return this.#reader.scalar(this.#isExact);

@@ -3,10 +3,10 @@ import { isUtf8 } from 'node:buffer';
 import { ApiError } from './api-error.ts';
 import type { Work } from './work.ts';
 
-/** So much is read before others have their turn. */
+/** Bytes parsed before yielding to the event loop. */
 export const PIECE_BYTES = 65_536;
 const MAX_SPACE_BYTES = 1_024;
-/** No number is longer, nor is `true`, `false` or `null`. */
+/** Maximum length of a number, `true`, `false` or `null`. */
 const MAX_SCALAR_BYTES = 32;
 const LONG_INTEGER = /^-?\d{16,}$/;
 
@@ -21,17 +21,17 @@ const HIGH_SURROGATE = 0xd800;
 const LOW_SURROGATE = 0xdc00;
 const AFTER_SURROGATES = 0xe000;
 const NO_DIGIT = 16;
-/** What each byte is worth as a hexadecimal digit. */
+/** The value of each byte as a hexadecimal digit. */
 const HEX = Uint8Array.from({ length: 256 }, (_, byte) => {
   const digit = '0123456789abcdef'.indexOf(String.fromCharCode(byte).toLowerCase());
   return digit < 0 ? NO_DIGIT : digit;
 });
 
-/** Reads JSON from UTF-8, token by token. Throws {@link ApiError} where it is none. */
+/** An incremental JSON tokenizer over UTF-8 bytes. Throws {@link ApiError} on malformed input. */
 export class JsonReader {
   readonly #bytes: Buffer;
   #at = 0;
-  /** Where the next byte goes of the string that is being read. */
+  /** Write offset for the string that is being unescaped in place. */
   #to = 0;
 
   constructor(bytes: Uint8Array) {
@@ -43,7 +43,7 @@ export class JsonReader {
     return this.#at;
   }
 
-  /** The next character that is no space. */
+  /** Skips whitespace and returns the next character without consuming it. */
   next(): string {
     const from = this.#at;
     while ([SPACE, 0x0a, 0x0d, 0x09].includes(this.#bytes[this.#at] ?? 0))
@@ -58,7 +58,10 @@ export class JsonReader {
     this.#at++;
   }
 
-  /** A number, a truth value, or null. With `keepsDigits`, a whole number that a double may round is returned as a string. */
+  /**
+   * Reads a number, a boolean or null. With `keepsDigits`, an integer that a double may round is returned as
+   * a string.
+   */
   scalar(keepsDigits = false): unknown {
     const [text = ''] =
       /^[-+.\w]*/.exec(this.#bytes.toString('latin1', this.#at, this.#at + MAX_SCALAR_BYTES)) ?? [];
@@ -75,7 +78,7 @@ export class JsonReader {
     if (this.next() !== '') throw invalid(`unexpected data after its end, at byte ${this.#at}`);
   }
 
-  /** A string as UTF-8, in the place of what stood for it. */
+  /** Reads a string as UTF-8. It is unescaped in place, which overwrites the input. */
   *string(): Work<Uint8Array> {
     this.expect('"');
     const from = this.#at;
@@ -86,7 +89,7 @@ export class JsonReader {
     return value;
   }
 
-  /** Goes on to about `stop` and says whether the string ended. */
+  /** Unescapes up to about offset `stop`. Returns whether the string ended. */
   #unescape(stop: number): boolean {
     const bytes = this.#bytes;
     let at = this.#at;

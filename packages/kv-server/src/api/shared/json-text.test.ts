@@ -33,9 +33,9 @@ it('writes bytes that are no text in base64, and all of them if asked to', async
   expect(await response.json()).toEqual({ value: text.toString('base64'), encoding: 'base64' });
 });
 
-it('gives others a turn between chunks', async () => {
-  let turns = 0;
-  const throttle = async (): Promise<void> => void turns++;
+it('yields to the event loop between chunks', async () => {
+  let steps = 0;
+  const throttle = async (): Promise<void> => void steps++;
   const items = Array.from({ length: 20_000 }, (_, number) => ({ number }));
   let length = 0;
   for await (const chunk of chunksOf(
@@ -44,5 +44,5 @@ it('gives others a turn between chunks', async () => {
   ))
     length += chunk.length;
   expect(length).toBe(JSON.stringify(items).length);
-  expect(turns).toBeGreaterThanOrEqual(Math.floor(length / 70_000));
+  expect(steps).toBeGreaterThanOrEqual(Math.floor(length / 70_000));
 });

@@ -3,18 +3,18 @@ import { isUtf8 } from 'node:buffer';
 import { fromBytes, type Encoding } from './values.ts';
 import type { Throttle } from './work.ts';
 
-/** JSON that is written piece by piece, so that others have their turn in between. */
+/** JSON that is generated incrementally, so that a large response does not block the event loop. */
 export type JsonText = Generator<string, void, undefined>;
 
-/** So much is written before others have their turn. */
+/** Characters generated before yielding to the event loop. */
 export const CHUNK_CHARACTERS = 65_536;
-/** Longer values are written in pieces of so many bytes: a multiple of 3, for base64. */
+/** Longer values are encoded in chunks of this size: a multiple of 3, for base64. */
 const PIECE_BYTES = 49_152;
 
-/** Short texts are put together before they are handed on: to hand on each of thousands would take longer than to write it. */
+/** Short items are joined up to this length, because yielding an item costs more than serializing it. */
 const JOINED_CHARACTERS = 4_096;
 
-/** The JSON of a value, which may have {@link JsonText} in the place of any member of an object. */
+/** Serializes a value in which any field of an object may be {@link JsonText}. */
 export function* textOf(value: unknown): JsonText {
   if (isText(value)) return yield* value;
   if (!holdsText(value)) return yield JSON.stringify(value);
@@ -28,7 +28,7 @@ export function* textOf(value: unknown): JsonText {
   yield '}';
 }
 
-/** A list of what `show` makes of each item, when its turn comes. */
+/** A JSON array of `show(item)` for each item, evaluated lazily. */
 export function* listText<Item>(items: Iterable<Item>, show: (item: Item) => unknown): JsonText {
   let json = '[';
   let separator = '';
@@ -46,7 +46,7 @@ export function* listText<Item>(items: Iterable<Item>, show: (item: Item) => unk
   yield `${json}]`;
 }
 
-/** The members that stand for bytes in an object: text if they are text and nothing else was wanted. */
+/** The `value` and `encoding` fields for bytes: UTF-8 if that is wanted and valid, otherwise base64. */
 export function valueMembers(
   value: Uint8Array,
   wanted: Encoding,
@@ -60,7 +60,7 @@ function* longText(bytes: Uint8Array, encoding: Encoding): JsonText {
   yield '"';
   for (let start = 0; start < bytes.length;) {
     let end = Math.min(bytes.length, start + PIECE_BYTES);
-    // No character is torn apart.
+    // Do not split a UTF-8 sequence.
     if (encoding === 'utf8') while (end < bytes.length && ((bytes[end] as number) & 0xc0) === 0x80) end--;
     const { value } = fromBytes(bytes.subarray(start, end), encoding);
     yield encoding === 'utf8' ? JSON.stringify(value).slice(1, -1) : value;
@@ -73,13 +73,16 @@ function isText(value: unknown): value is JsonText {
   return typeof value === 'object' && value !== null && Symbol.iterator in value && 'next' in value;
 }
 
-/** Whether text stands somewhere in an object. Of lists, only {@link listText} can hold any. */
+/**
+ * Whether an object contains {@link JsonText} at any depth. Arrays are not searched: use {@link listText} for
+ * those.
+ */
 function holdsText(value: unknown): value is object {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   return Object.values(value).some((member) => isText(member) || holdsText(member));
 }
 
-/** The same text in chunks that are worth sending, each made in a turn of its own if there are many. */
+/** Joins text into chunks large enough to send, and waits for the throttle after each full chunk. */
 export async function* chunksOf(text: Iterable<string>, throttle: Throttle): AsyncGenerator<string, void> {
   let chunk = '';
   for (const piece of text) {
@@ -87,7 +90,7 @@ export async function* chunksOf(text: Iterable<string>, throttle: Throttle): Asy
     if (chunk.length < CHUNK_CHARACTERS) continue;
     yield chunk;
     chunk = '';
-    // To write text takes longer than to read it.
+    // Generating JSON costs more per byte than reading it.
     await throttle(4 * CHUNK_CHARACTERS);
   }
   if (chunk !== '') yield chunk;

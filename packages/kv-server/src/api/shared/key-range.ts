@@ -2,7 +2,7 @@ import { endOf, type KeyRange } from '@seaworthy/client/wire';
 
 import { ApiError } from './api-error.ts';
 
-/** Which keys somebody means. All parts that are given count together. */
+/** A key range as a client specifies it: the intersection of all given parts. */
 export interface RangeParts {
   readonly prefix?: Uint8Array | undefined;
   readonly from?: Uint8Array | undefined;
@@ -19,13 +19,13 @@ export function rangeOf({ prefix = NOTHING, from = NOTHING, to = NOTHING }: Rang
   return { key: Buffer.compare(from, prefix) > 0 ? from : prefix, end: isNearer ? to : end };
 }
 
-/** Says that only one of two ways to name keys may be used. */
+/** Throws if a request names both a single key and a range. */
 export function refuseBoth(key: unknown, ...others: readonly unknown[]): void {
   if (key !== undefined && others.some((other) => other !== undefined))
     throw new ApiError('invalid_request', 'give either `key`, or `prefix`, `from` and `to`');
 }
 
-/** Nobody empties a store because a variable was. */
+/** Refuses to delete all keys: an unset variable in a script must not wipe the store. */
 export function refuseAll({ key, end }: KeyRange): void {
   if (key.length === 0 && end?.length === 0)
     throw new ApiError(

@@ -2,7 +2,7 @@ import { ApiError } from './api-error.ts';
 import { keysMembers, type Form, type Members } from './outcome-text.ts';
 import { firstOf, only, query, transact, type Execute } from './store-calls.ts';
 
-/** Begins a lease; the store chooses its number where `lease` is 0. */
+/** Grants a lease. If `lease` is 0, the store chooses the id. */
 export async function grantLease(execute: Execute, ttlMs: number, lease: number): Promise<Members> {
   const done = await transact(execute, only({ do: 'grant', lease, ttlMs }));
   return { ...timesOf(firstOf(done, 'lease')), revision: done.revision };
@@ -13,7 +13,7 @@ export async function renewLease(execute: Execute, lease: number): Promise<Membe
   return { ...timesOf(firstOf(done, 'lease')), revision: done.revision };
 }
 
-/** Ends a lease, and with it its keys. */
+/** Revokes a lease, which deletes its keys. */
 export async function revokeLease(execute: Execute, lease: number): Promise<Members> {
   const done = await transact(execute, only({ do: 'revoke', lease }));
   return { succeeded: true, revision: done.revision, deleted: firstOf(done, 'lease').keys.length };

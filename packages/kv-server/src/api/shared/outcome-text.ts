@@ -6,7 +6,7 @@ import { listText, valueMembers, type JsonText } from './json-text.ts';
 import type { Done } from './store-calls.ts';
 import { fromBytes, type Encoding } from './values.ts';
 
-/** How keys and values are written; what is no UTF-8 is written in base64 whatever was asked. */
+/** The encodings of keys and values in a response. Bytes that are not valid UTF-8 always use base64. */
 export interface Form {
   readonly encoding: Encoding;
   readonly keyEncoding: Encoding;
@@ -14,10 +14,10 @@ export interface Form {
 
 export const AS_TEXT: Form = { encoding: 'utf8', keyEncoding: 'utf8' };
 
-/** Members of an object, some of which may be {@link JsonText}. */
+/** The fields of a JSON object; a field may be {@link JsonText}. */
 export type Members = Readonly<Record<string, unknown>>;
 
-/** What a key holds, and its place in the history of the store. */
+/** The value of a key, with its revisions and version. */
 export function stateMembers(
   { value, createRevision, modRevision, version }: KeyState,
   encoding: Encoding,
@@ -25,7 +25,7 @@ export function stateMembers(
   return { ...valueMembers(value, encoding), createRevision, modRevision, version };
 }
 
-/** A key with all that is known of it. There may be thousands, so this makes one object for each. */
+/** A key with its value and metadata. A response may have thousands, so each is built as a single object. */
 function itemMembers(item: KeyItem, form: Form, withValue = true, type?: 'put' | 'delete'): Members {
   const key = fromBytes(item.key, form.keyEncoding);
   const value = withValue ? valueMembers(item.value, form.encoding) : undefined;
@@ -38,7 +38,7 @@ function itemMembers(item: KeyItem, form: Form, withValue = true, type?: 'put' |
     createRevision: item.createRevision,
     modRevision: item.modRevision,
     version: item.version,
-    // Most keys have none.
+    // Most keys have no lease.
     lease: item.lease === 0 ? undefined : item.lease,
   };
 }
@@ -47,7 +47,7 @@ export function itemsText(items: readonly KeyItem[], form: Form, withValues = tr
   return listText(items, (item) => itemMembers(item, form, withValues));
 }
 
-/** Many keys: all of them text, or all of them base64. */
+/** A list of keys in one encoding: base64 for all if any key is not valid UTF-8. */
 export function keysMembers(keys: readonly Uint8Array[], form: Form): Members {
   const encoding = form.keyEncoding === 'utf8' && keys.every((key) => isUtf8(key)) ? 'utf8' : 'base64';
   return {
@@ -56,13 +56,13 @@ export function keysMembers(keys: readonly Uint8Array[], form: Form): Members {
   };
 }
 
-/** What a transaction came to. */
+/** The result of a transaction. */
 export function doneMembers(transaction: Transaction, done: Done, form: Form): Members {
   const { succeeded, revision } = done;
   return { succeeded, revision, results: resultsText(transaction, done, form) };
 }
 
-/** The same, action by action. */
+/** The result of each action of the branch that ran. */
 function resultsText(
   transaction: Transaction,
   { succeeded, outcomes }: { readonly succeeded: boolean; readonly outcomes: readonly Outcome[] },
@@ -107,13 +107,13 @@ function outcomeMembers(action: Action, outcome: Outcome, form: Form): Members {
   }
 }
 
-/** Changes of one revision, which happened together. */
+/** The changes of one revision, which were applied atomically. */
 export interface RevisionChanges {
   readonly revision: number;
   readonly changes: readonly KeyChange[];
 }
 
-/** Changes as they come, in the order of their revisions. */
+/** Groups changes, which must be in revision order, by revision. */
 export function* byRevision(changes: readonly KeyChange[]): Generator<RevisionChanges> {
   for (let start = 0; start < changes.length;) {
     const revision = revisionOf(changes[start]);
@@ -132,7 +132,7 @@ export function changesText(changes: readonly KeyChange[], form: Form, withPrevi
   return listText(changes, ({ item, previous }) => {
     const isDeleted = item.version === 0;
     const now = itemMembers(item, form, !isDeleted, isDeleted ? 'delete' : 'put');
-    // Of what is gone, only its end is worth telling.
+    // For a deleted key, only the revision of the deletion is meaningful.
     const members = isDeleted ? { ...now, createRevision: undefined, version: undefined } : now;
     if (!withPrevious) return members;
     return { ...members, previous: previous === null ? null : itemMembers(previous, form) };

@@ -17,20 +17,20 @@ import type { Members } from './outcome-text.ts';
 import { fromBytes } from './values.ts';
 import type { Throttle } from './work.ts';
 
-/** Carries out one operation. Fails with an `ApiError` if it was refused. */
+/** Executes one operation. Rejects with an `ApiError` if the service refuses it. */
 export type Execute = (operation: Request) => Promise<Answer>;
 
-/** What a transaction came to. */
+/** The result of a transaction. */
 export interface Done {
   readonly succeeded: boolean;
   readonly revision: number;
   readonly outcomes: readonly Outcome[];
 }
 
-/** Longer transactions are encoded in turns. */
+/** Larger transactions are encoded in throttled steps. */
 const LARGE_BYTES = 262_144;
 
-/** Carries out a transaction that may change something. `throttle` is for those that may be long. */
+/** Executes a transaction that may write. Pass `throttle` if it may be large. */
 export async function transact(
   execute: Execute,
   transaction: Transaction,
@@ -43,7 +43,7 @@ export async function transact(
   return doneOf(await execute({ op: 'txn', body }));
 }
 
-/** Carries out one that changes nothing. */
+/** Executes a read-only transaction. */
 export async function query(execute: Execute, transaction: Transaction, serializable = false): Promise<Done> {
   return doneOf(await execute({ op: 'query', body: encodeTransaction(transaction), serializable }));
 }
@@ -56,13 +56,13 @@ export function only(...actions: readonly Action[]): Transaction {
   return { if: [], then: actions, else: [] };
 }
 
-/** What the first action came to, which was one of this kind. */
+/** The outcome of the first action, which must be of kind `did`. */
 export function firstOf<Did extends Outcome['did']>(
   { outcomes }: Done,
   did: Did,
 ): Extract<Outcome, { did: Did }> {
   const [outcome] = outcomes;
-  if (outcome?.did !== did) throw new TypeError(`the store did not say what ${did} came to`);
+  if (outcome?.did !== did) throw new TypeError(`the store returned no outcome for ${did}`);
   return outcome as Extract<Outcome, { did: Did }>;
 }
 
@@ -92,7 +92,7 @@ export function readOf(key: Uint8Array): Extract<Action, { do: 'get' }> {
   return { do: 'get', range, limit: 0, revision: 0, reverse: false, want: 'values' };
 }
 
-/** The key that {@link readOf} was about. */
+/** The key that a {@link readOf} action returned; null if it does not exist. */
 export function stateIn(done: Done): KeyState | null {
   return firstOf(done, 'get').items[0] ?? null;
 }
@@ -113,9 +113,9 @@ export async function compact(execute: Execute, since: number): Promise<Members>
 /** Which part of a range is read, and how. */
 export interface PageRequest {
   readonly range: KeyRange;
-  /** 0: as many as fit into an answer. */
+  /** 0: as many keys as fit in a response. */
   readonly limit: number;
-  /** 0: now. */
+  /** 0: the current revision. */
   readonly revision: number;
   readonly reverse: boolean;
   readonly keysOnly: boolean;
@@ -138,7 +138,7 @@ export async function readPage(execute: Execute, request: PageRequest): Promise<
   return { revision: revision === 0 ? done.revision : revision, items, next };
 }
 
-/** To look at as many keys as a query does takes about as long as to read so many bytes. */
+/** The throttle cost of counting one page of keys, which takes about as long as reading this many bytes. */
 const STEP_BYTES = 262_144;
 
 /** Counts the keys of a range, all at one revision, however many there are. */
@@ -157,7 +157,7 @@ export async function countKeys(
     if (revision === 0) ({ revision } = done);
     if (next === null) return { count: sum, revision };
     range = { key: next, end: range.end };
-    // This node has that revision now.
+    // This node has now applied that revision, so later pages can be read locally.
     serializable = true;
     await throttle(STEP_BYTES);
   }

@@ -20,7 +20,10 @@ import type { Work } from './work.ts';
 const whole = z.int().min(0);
 const positive = z.int().min(1);
 const text = z.string();
-const previous = z.boolean().optional().openapi({ description: 'Return what was there before.' });
+const previous = z
+  .boolean()
+  .optional()
+  .openapi({ description: 'Return the previous state of the affected keys.' });
 
 export const keys = z
   .union(
@@ -28,7 +31,7 @@ export const keys = z
     { error: 'expected a key, {"prefix"}, or {"from", "to"}' },
   )
   .openapi('Keys', {
-    description: 'One key, all that begin with `prefix`, or those from `from` on and before `to`.',
+    description: 'One key, all keys with `prefix`, or the range from `from` (inclusive) to `to` (exclusive).',
   });
 
 const ASPECTS = ['value', 'exists', 'version', 'createRevision', 'modRevision', 'lease'] as const;
@@ -43,16 +46,16 @@ const condition = z
     modRevision: whole.optional(),
     lease: whole.optional(),
     is: z.enum(['equal', 'notEqual', 'less', 'greater']).default('equal').openapi({
-      description: 'How what is there relates to what is given here.',
+      description: 'The comparison operator: the stored value is on its left, the given one on its right.',
     }),
   })
   .refine(
     (given) => ASPECTS.some((name) => given[name] !== undefined),
     `expected one of ${ASPECTS.join(', ')}`,
   )
-  .openapi('Condition', { description: 'Holds if it does for every key of `of`.' });
+  .openapi('Condition', { description: 'True if the comparison holds for every key of `of`.' });
 
-/** What a transaction can do. The first of these names that an object has says what it is. */
+/** The actions of a transaction. The first of these names that an object has determines its type. */
 const ACTIONS = {
   get: z.strictObject({
     get: keys,
@@ -81,7 +84,10 @@ const ACTIONS = {
 } as const;
 const NAMES = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
 
-/** For the description. To check a large one against all of it at once would take long, and say little of what is wrong. */
+/**
+ * Only for the OpenAPI document. Validating a large transaction against this union would be slow and give
+ * vague errors.
+ */
 const action: z.ZodType = z.union([...Object.values(ACTIONS), z.lazy(() => inner)]).openapi('Action');
 const branches = {
   if: z.array(condition).optional(),
@@ -90,8 +96,8 @@ const branches = {
 };
 const inner: z.ZodType = z.strictObject(branches).openapi('InnerTransaction');
 const encodings = {
-  encoding: encoding.default('utf8').openapi({ description: 'Encoding of values, also in the answer.' }),
-  keyEncoding: encoding.default('utf8').openapi({ description: 'Encoding of keys, also in the answer.' }),
+  encoding: encoding.default('utf8').openapi({ description: 'Encoding of values, also in the response.' }),
+  keyEncoding: encoding.default('utf8').openapi({ description: 'Encoding of keys, also in the response.' }),
 };
 
 export const transactionBody = z.strictObject({ ...encodings, ...branches }).openapi('Transaction', {
@@ -109,7 +115,7 @@ const parts = z.array(z.unknown()).optional();
 const shell = z.strictObject({ if: parts, then: parts, else: parts });
 export const transactionShell = shell.extend(encodings);
 
-/** Reads what a client sent as a transaction. Throws {@link ApiError}. */
+/** Validates and converts a client's transaction. Throws {@link ApiError}. */
 export function* readTransaction(
   document: JsonDocument,
   plain: Readonly<Record<string, unknown>>,
@@ -126,7 +132,10 @@ export function* readTransaction(
 }
 
 const NOTHING = new Uint8Array(0);
-/** To check a part of a transaction takes about as long as to read so many bytes. */
+/**
+ * The throttle cost of validating one condition or action, which takes about as long as reading this many
+ * bytes.
+ */
 const PART_BYTES = 1_024;
 const PARTS_PER_TICK = 128;
 
@@ -167,7 +176,9 @@ class Checker {
     throw new ApiError('invalid_request', `${where}: expected one of ${NAMES.join(', ')}, or a transaction`);
   }
 
-  /** Whatever comes on top of what a transaction may have would only take time. */
+  /**
+   * Counts a condition or action. Fails as soon as the limit is exceeded, so no time is spent on the rest.
+   */
   *#part(): Work<void> {
     if (++this.#count > MAX_ACTIONS)
       throw new ApiError(

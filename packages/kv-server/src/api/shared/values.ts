@@ -5,11 +5,11 @@ import type { Throttle } from './work.ts';
 export type Encoding = 'utf8' | 'base64';
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-/** A multiple of 4. */
+/** A multiple of 4, so that each chunk of base64 decodes on its own. */
 const PIECE_BYTES = 65_536;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** The bytes that a string in JSON stands for. Throws `invalid_request`. */
+/** Decodes a JSON string to bytes. Throws `invalid_request`. */
 export function toBytes(name: string, value: string, encoding: Encoding): Uint8Array {
   if (encoding === 'base64') return fromBase64(name, value);
   if (LONE_SURROGATE.test(value))
@@ -20,17 +20,20 @@ export function toBytes(name: string, value: string, encoding: Encoding): Uint8A
   return Buffer.from(value, 'utf8');
 }
 
-/** Node passes over what is no base64, so that the length shows it; a regular expression would take long where there is much. */
+/**
+ * Node skips invalid base64 characters, so the decoded length reveals them. A regular expression would be
+ * slow on large input.
+ */
 function fromBase64(name: string, text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64');
   const isWhole = text.length % 4 === 0 && bytes.length === (text.length / 4) * 3 - paddingOf(text);
-  // Of a character beyond Latin-1, Node reads the low byte.
+  // Node reads only the low byte of a character beyond Latin-1.
   const isAscii = Buffer.byteLength(text) === text.length;
   if (!isWhole || !isAscii || text.includes('-') || text.includes('_')) throw noBase64(name);
   return bytes;
 }
 
-/** The bytes that a long text in base64 stands for, made in pieces. */
+/** Decodes long base64 text in throttled steps. */
 export async function fromLongBase64(
   name: string,
   text: Uint8Array,
@@ -43,7 +46,7 @@ export async function fromLongBase64(
   let to = 0;
   for (let at = 0; at < ascii.length; at += PIECE_BYTES) {
     to += bytes.write(ascii.toString('latin1', at, at + PIECE_BYTES), to, 'base64');
-    // Anything else than base64 makes a piece shorter.
+    // An invalid character makes the decoded chunk shorter.
     if (to !== Math.min(bytes.length, ((at + PIECE_BYTES) / 4) * 3)) throw noBase64(name);
     await throttle(PIECE_BYTES);
   }
@@ -58,13 +61,13 @@ export function noBase64(name: string): ApiError {
   return new ApiError('invalid_request', `${name} is not valid base64`);
 }
 
-/** The string that stands for bytes in JSON; bytes that are no UTF-8 are written in base64 whatever was asked. */
+/** Encodes bytes as a JSON string. Bytes that are not valid UTF-8 use base64 regardless of `wanted`. */
 export function fromBytes(bytes: Uint8Array, wanted: Encoding): { value: string; encoding: Encoding } {
   if (wanted === 'utf8') {
     try {
       return { value: decoder.decode(bytes), encoding: 'utf8' };
     } catch {
-      // Not text, so it goes out as what it is.
+      // Not valid UTF-8: fall back to base64.
     }
   }
   const { buffer, byteOffset, length } = bytes;

@@ -4,10 +4,12 @@ import type { WatchLimiter } from '../../admission/watch-limiter.ts';
 import { ApiError } from './api-error.ts';
 import { only, query, type Execute } from './store-calls.ts';
 
-/** After so long without a change, whoever watches hears that there was none. */
+/** A long poll returns an empty page after this long without a change. */
 const WAIT_MS = 15_000;
 
-/** Counts a watch, and returns what ends it. Throws {@link ApiError} at the limit. */
+/**
+ * Takes a slot for a watch and returns the function that releases it. Throws {@link ApiError} at the limit.
+ */
 export function admitWatch(limiter: WatchLimiter): () => void {
   const leave = limiter.enter();
   if (leave === null)
@@ -22,11 +24,14 @@ export interface FeedPage {
   readonly changes: Changes;
 }
 
-/** Changes of a range. It asks the store only when somebody asks it, so it keeps nothing for those who are slow. */
+/**
+ * A pull-based watch on a range. It long-polls the store only when its consumer reads, so nothing is buffered
+ * for a slow client.
+ */
 export class WatchFeed {
   readonly #execute: Execute;
   readonly #request: Pick<WatchRequest, 'range' | 'previous' | 'only'>;
-  /** The first revision whose changes are still to come; undefined before {@link begin}: from now on. */
+  /** The next revision to deliver. If undefined, {@link begin} starts after the current revision. */
   #since: number | undefined;
 
   constructor(execute: Execute, request: Pick<WatchRequest, 'range' | 'previous' | 'only'>, since?: number) {
@@ -35,11 +40,14 @@ export class WatchFeed {
     this.#since = since;
   }
 
-  /** Gives what there is already. Fails with an {@link ApiError} if the watch cannot begin there. */
+  /**
+   * Returns the changes that are already available. Rejects with an {@link ApiError} if the watch cannot
+   * start at its revision.
+   */
   async begin(): Promise<FeedPage> {
     let { revision } = await query(this.#execute, only(), this.#since !== undefined);
     const since = (this.#since ??= revision + 1);
-    // This node may be behind.
+    // This node may lag: check with a linearizable read before refusing.
     if (since > revision + 1) ({ revision } = await query(this.#execute, only()));
     if (since > revision + 1)
       throw new ApiError(
@@ -49,7 +57,7 @@ export class WatchFeed {
     return await this.read(0);
   }
 
-  /** Waits for changes, or until there were none for a while. Fails with an {@link ApiError} if the watch cannot go on. */
+  /** Waits for changes for up to `waitMs`. Rejects with an {@link ApiError} if the watch cannot continue. */
   async read(waitMs: number = WAIT_MS): Promise<FeedPage> {
     const since = this.#since ?? 0;
     const answer = await this.#execute({

@@ -1,7 +1,10 @@
-/** Waits until another piece of so many bytes may be worked on. */
+/** Resolves when the caller may process another `bytes` bytes. */
 export type Throttle = (bytes: number) => Promise<void>;
 
-/** Work that may take long. Wherever others may have their turn, it yields how many bytes it has dealt with since. */
+/**
+ * A long computation, split for cooperative scheduling so that it does not block the event loop. Each `yield`
+ * is a point where it may be suspended, and gives the bytes processed since the previous one.
+ */
 export type Work<Result> = Generator<number, Result, undefined>;
 
 export async function runInSteps<Result>(work: Work<Result>, throttle: Throttle): Promise<Result> {

@@ -1,4 +1,4 @@
-/** Why a stream or a connection ends before its time (RFC 9113, section 7). */
+/** The error codes of RFC 9113, section 7. `calm` is ENHANCE_YOUR_CALM. */
 export const HTTP2_CODES = {
   none: 0,
   protocol: 1,
@@ -14,7 +14,7 @@ export const HTTP2_CODES = {
 
 export type Http2Code = keyof typeof HTTP2_CODES;
 
-/** The client broke a rule that both sides rely on, so its connection ends. */
+/** A connection error: the client violated the protocol, so its connection ends. */
 export class Http2Error extends Error {
   override readonly name = 'Http2Error';
   readonly code: Http2Code;

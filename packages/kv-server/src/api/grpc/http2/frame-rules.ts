@@ -43,7 +43,7 @@ function contentStart(type: number, flags: number): number {
   return ((flags & FLAG.padded) === 0 ? 0 : 1) + (hasPriority ? PRIORITY_BYTES : 0);
 }
 
-/** What a DATA or HEADERS frame carries, without padding and priority. Throws {@link Http2Error}. */
+/** The content of a DATA or HEADERS frame, without padding and priority. Throws {@link Http2Error}. */
 export function contentOf({ type, flags, payload }: Frame): Buffer {
   const start = contentStart(type, flags);
   if (start === 0) return payload;

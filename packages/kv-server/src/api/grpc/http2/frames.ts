@@ -1,6 +1,6 @@
 import { Http2Error } from './errors.ts';
 
-/** What a client that speaks HTTP/2 without having asked sends first (RFC 9113, section 3.4). */
+/** The connection preface, which every HTTP/2 client sends first (RFC 9113, section 3.4). */
 export const PREFACE: Buffer = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 export const FRAME = {
@@ -28,18 +28,18 @@ export const SETTING = {
 } as const;
 
 export const FRAME_HEADER_BYTES = 9;
-/** The longest payload that this side takes, and that the other side takes until it says more. */
+/** The maximum payload that this server accepts or sends: the default of SETTINGS_MAX_FRAME_SIZE. */
 export const MAX_FRAME_BYTES = 16_384;
 
 export interface Frame {
   readonly type: number;
   readonly flags: number;
   readonly stream: number;
-  /** A view of what came. */
+  /** A view of the received bytes. */
   readonly payload: Buffer;
 }
 
-/** Cuts what comes into frames. */
+/** Splits the received bytes into frames. */
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0);
 
@@ -88,7 +88,7 @@ export function encodeFrame(type: number, flags: number, stream: number, payload
   return frame;
 }
 
-/** The payload of numbers of 32 bits. */
+/** A payload of big-endian 32-bit integers. */
 export function numbers(...values: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(4 * values.length);
   for (const [position, value] of values.entries()) bytes.writeUInt32BE(value, 4 * position);
@@ -101,7 +101,7 @@ export function encodeSettings(settings: Settings): Buffer {
   return encodeFrame(FRAME.settings, 0, 0, encodeSettingValues(settings));
 }
 
-/** The payload of such a frame. */
+/** The payload of a SETTINGS frame. */
 export function encodeSettingValues(settings: Settings): Buffer {
   const payload = Buffer.allocUnsafe(6 * settings.length);
   for (const [position, [setting, value]] of settings.entries()) {

@@ -18,7 +18,7 @@ export interface HeaderBlock {
 /** Joins HEADERS and CONTINUATION frames and decodes them (RFC 9113, section 4.3). Throws {@link Http2Error}. */
 export class HeaderBlocks {
   readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
-  /** The block of which more is to come. */
+  /** The block that awaits CONTINUATION frames. */
   #open: { readonly stream: number; readonly flags: number; readonly pieces: Buffer[] } | null = null;
 
   /** Must see every frame: no other may come between those of a block. */
@@ -29,7 +29,10 @@ export class HeaderBlocks {
       throw new Http2Error('protocol', 'headers are interrupted by another frame');
   }
 
-  /** Returns the block that this frame completes, or null. Every block changes what later ones mean, so none may be left out. */
+  /**
+   * Returns the block that this frame completes, or null. No block may be skipped, because each can update
+   * the dynamic table.
+   */
   add(frame: Frame): HeaderBlock | null {
     const { stream, flags } = frame;
     const isWhole = (flags & FLAG.endHeaders) !== 0;

@@ -50,7 +50,7 @@ const named = (headers: readonly Header[] | null): Record<string, string> =>
   Object.fromEntries((headers ?? []).map(({ name, value }) => [name, value]));
 
 describe('headers', () => {
-  it('are read as another implementation wrote them, each with what those before left behind', async () => {
+  it('are read as another implementation wrote them, with the dynamic table of earlier blocks', async () => {
     const text = fc.string({
       unit: fc
         .integer({ min: 0x21, max: 0xff })
@@ -91,7 +91,7 @@ describe('headers', () => {
     );
   });
 
-  it('that are too many are told from those that are not', () => {
+  it('over the size limit are distinguished from those within it', () => {
     const header = { name: 'x', value: 'y'.repeat(1_000) };
     const decoder = new HeaderDecoder(10_000);
     expect(decoder.decode(encodeHeaders(Array.from({ length: 9 }, () => header)))).toHaveLength(9);

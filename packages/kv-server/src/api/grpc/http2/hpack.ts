@@ -7,8 +7,10 @@ export interface Header {
   readonly value: string;
 }
 
-/** Headers that both sides know from the beginning (RFC 7541, appendix A): a name, and a value behind a blank. */
-const KNOWN: readonly Header[] = [
+/**
+ * The static table (RFC 7541, appendix A). An entry is a name, optionally followed by a space and a value.
+ */
+const STATIC_TABLE: readonly Header[] = [
   ':authority|:method GET|:method POST|:path /|:path /index.html|:scheme http|:scheme https|:status 200|:status 204',
   ':status 206|:status 304|:status 400|:status 404|:status 500|accept-charset|accept-encoding gzip, deflate',
   'accept-language|accept-ranges|accept|access-control-allow-origin|age|allow|authorization|cache-control',
@@ -23,26 +25,29 @@ const KNOWN: readonly Header[] = [
     return cut < 0 ? { name: text, value: '' } : { name: text.slice(0, cut), value: text.slice(cut + 1) };
   });
 
-/** What a table holds, in its own measure; as much as both sides begin with. */
+/** Maximum size of the dynamic table, as RFC 7541, section 4.1 measures it; the protocol's default. */
 const TABLE_BYTES = 4_096;
 const ENTRY_BYTES = 32;
 
-/** Reads the headers of one connection, each of which may refer to those before (RFC 7541). */
+/** The HPACK decoder of one connection (RFC 7541). It is stateful: a header may refer to earlier ones. */
 export class HeaderDecoder {
   readonly #maxBytes: number;
-  /** The newest one last. */
+  /** The dynamic table, the newest entry last. */
   readonly #table: Header[] = [];
   #tableBytes = 0;
   #tableLimit = TABLE_BYTES;
   #block: Uint8Array = new Uint8Array(0);
   #at = 0;
 
-  /** `maxBytes`: what the headers of one request may take. */
+  /** `maxBytes`: the maximum decoded size of one header block. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** Null if there are too many; they were read all the same. Throws {@link Http2Error} if they are malformed, which ends the connection. */
+  /**
+   * Returns null if the headers exceed `maxBytes`; the dynamic table is updated even then. Throws
+   * {@link Http2Error} if they are malformed, which ends the connection.
+   */
   decode(block: Uint8Array): readonly Header[] | null {
     this.#block = block;
     this.#at = 0;
@@ -58,10 +63,10 @@ export class HeaderDecoder {
     return bytes <= this.#maxBytes ? headers : null;
   }
 
-  /** Null for what is no header, but changes the table. */
+  /** Returns null for a dynamic table size update. */
   #next(): Header | null {
     const first = this.#block[this.#at] as number;
-    if (first >= 0x80) return this.#known(this.#integer(7));
+    if (first >= 0x80) return this.#indexed(this.#integer(7));
     if (first >= 0x40) {
       const header = this.#literal(6);
       this.#add(header);
@@ -75,16 +80,18 @@ export class HeaderDecoder {
     return null;
   }
 
-  #known(index: number): Header {
+  #indexed(index: number): Header {
     const header =
-      index <= KNOWN.length ? KNOWN[index - 1] : this.#table[this.#table.length - (index - KNOWN.length)];
+      index <= STATIC_TABLE.length
+        ? STATIC_TABLE[index - 1]
+        : this.#table[this.#table.length - (index - STATIC_TABLE.length)];
     if (header === undefined) throw malformed(`header ${index}, which does not exist`);
     return header;
   }
 
   #literal(prefixBits: number): Header {
     const index = this.#integer(prefixBits);
-    const name = index === 0 ? this.#text() : this.#known(index).name;
+    const name = index === 0 ? this.#text() : this.#indexed(index).name;
     return { name, value: this.#text() };
   }
 
@@ -121,7 +128,7 @@ export class HeaderDecoder {
     this.#at = end;
     if (!isHuffman) return latin1(this.#block, start, end);
     const text = decodeHuffman(this.#block, start, end);
-    if (text === null) throw malformed('a string that is no Huffman code');
+    if (text === null) throw malformed('a string with an invalid Huffman code');
     return text;
   }
 
@@ -149,7 +156,7 @@ const STATUS_200 = 0x88;
 /** A dynamic table size update to 0 (RFC 7541, section 6.3). It meets every limit that a client may set, then or later. */
 export const NO_TABLE: Buffer = Buffer.of(0x20);
 
-/** Encodes the headers of an answer, which refer to none before, so that the same bytes will do at any time. */
+/** Encodes response headers without the dynamic table, so that the bytes can be reused on any stream. */
 export function encodeHeaders(headers: readonly Header[]): Buffer {
   const pieces: Buffer[] = [];
   for (const { name, value } of headers) {

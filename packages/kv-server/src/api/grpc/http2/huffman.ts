@@ -1,6 +1,6 @@
 /**
- * How many bits each byte takes, and behind them the end of a string (RFC 7541, appendix B). Codes of one length follow each other in
- * the order of their bytes, and longer ones follow shorter ones.
+ * The code length in bits of each byte, and last that of EOS (RFC 7541, appendix B). The code is canonical:
+ * codes are assigned in order of length, then of byte value.
  */
 // prettier-ignore
 const BITS = [
@@ -17,10 +17,13 @@ const BITS = [
 const END_OF_STRING = 256;
 const MOST_BITS = 30;
 
-/** Two branches for each node, by the next bit: another node, or below 0 a byte. */
-const TREE = growTree();
+/**
+ * The decoding tree. Each node has two entries, one for each bit: the index of a child or, if negative, the
+ * complement of a byte.
+ */
+const TREE = buildTree();
 
-function growTree(): Int16Array {
+function buildTree(): Int16Array {
   const tree = new Int16Array(2 * BITS.length);
   let nodes = 1;
   let code = 0;

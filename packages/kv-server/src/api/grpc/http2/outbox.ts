@@ -7,18 +7,21 @@ import { NO_TABLE } from './hpack.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
 import type { Http2Stream } from './stream.ts';
 
-/** While the client has not taken so much, nothing more is handed to the connection. */
-const HIGH_BYTES = 1_048_576;
-/** So much may wait in streams that the client does not read, before its other requests wait as well. */
+/** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
+const HIGH_WATER_BYTES = 1_048_576;
+/** Up to this many bytes in stalled streams do not apply backpressure to the connection's other requests. */
 const MAX_STALLED_BYTES = 16 * 1_048_576;
 
 const SENT = new Uint8Array(0);
 
-/** What goes out over a connection: as much as the client says that it takes, and all of one turn of the event loop together. */
+/**
+ * The send side of an HTTP/2 connection. Applies flow control (RFC 9113, section 5.2), serves blocked streams
+ * round robin, and coalesces the frames of each tick of the event loop into one write.
+ */
 export class Outbox {
-  /** Bytes of bodies that the client takes, of all streams together. */
+  /** The connection's send window. */
   window = 65_535;
-  /** How many frames of bodies were sent. */
+  /** Number of DATA frames sent. */
   dataFrames = 0;
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -26,17 +29,17 @@ export class Outbox {
   readonly #bytes = new OutgoingBytes();
   #isScheduled = false;
   #isWidened = false;
-  /** Whether the client must be told, or was told, that answers use no header table. */
+  /** The state of the table size update which tells the client that responses use no dynamic table. */
   #tableUpdate: 'unasked' | 'due' | 'sent' = 'unasked';
-  /** Streams that got something to send in this turn. */
+  /** Streams that were written to in this tick. */
   readonly #ready = new Set<Http2Stream>();
-  /** Streams that have something to send and may not; the first has waited longest. */
+  /** Streams that are blocked by flow control or the socket, the longest waiting first. */
   readonly #held = new Set<Http2Stream>();
-  /** What streams of either kind have. */
+  /** Unsent bytes of the streams in `#ready` and `#held`. */
   #heldBytes = 0;
   #stalledBytes = 0;
 
-  /** `onWritable`: the client may have taken something. */
+  /** `onWritable` is called when the amount of unsent data may have dropped. */
   constructor(socket: Socket, clock: Clock, onWritable: () => void) {
     this.#socket = socket;
     this.#clock = clock;
@@ -47,12 +50,12 @@ export class Outbox {
     });
   }
 
-  /** What waits only for the client to read from the connection. */
+  /** Framed bytes that wait only for the socket to drain. */
   get unreadBytes(): number {
     return this.#bytes.length + this.#socket.writableLength;
   }
 
-  /** What a new answer would wait behind. */
+  /** Bytes that a new response would wait behind. */
   get unsentBytes(): number {
     return this.unreadBytes + this.#heldBytes - Math.min(this.#stalledBytes, MAX_STALLED_BYTES);
   }
@@ -72,10 +75,10 @@ export class Outbox {
     if (pieces.length > 1) socket.uncork();
   }
 
-  /** The client takes more. */
+  /** Applies a WINDOW_UPDATE for the connection. */
   widen(bytes: number): void {
     this.window += bytes;
-    // Once a turn: a frame of 13 bytes must not cost a pass over all streams.
+    // Deferred to the end of the tick: a frame of 13 bytes must not cost a pass over all streams.
     this.#isWidened = true;
     this.#flushSoon();
   }
@@ -85,7 +88,7 @@ export class Outbox {
     if (this.#tableUpdate === 'unasked') this.#tableUpdate = 'due';
   }
 
-  /** Sends what a stream has, as far as the client takes it. */
+  /** Sends a stream's pending data, as far as flow control allows. */
   pump(stream: Http2Stream): void {
     this.#ready.delete(stream);
     this.#send(stream);
@@ -94,10 +97,10 @@ export class Outbox {
     else this.#held.delete(stream);
   }
 
-  /** {@link pump} at the end of the turn: by then it may have more, which then shares its frames. */
+  /** {@link pump} at the end of the tick, so that later writes share its frames. */
   pumpSoon(stream: Http2Stream): void {
     this.#count(stream);
-    // Who waits for the client is sent when that takes more.
+    // A blocked stream is flushed when a window opens or the socket drains.
     if (this.#held.has(stream)) return;
     this.#ready.add(stream);
     this.#flushSoon();
@@ -109,7 +112,7 @@ export class Outbox {
     this.#heldBytes -= stream.heldBytes;
     this.#stalledBytes -= stream.stalledBytes;
     stream.heldBytes = stream.stalledBytes = 0;
-    // Others may have waited for that room.
+    // Other streams may have waited for the capacity that this frees.
     this.#flushSoon();
   }
 
@@ -143,7 +146,7 @@ export class Outbox {
     this.#isWidened = false;
     for (const stream of [...this.#held]) {
       if (!this.#hasCapacity) return;
-      // Who has its turn goes to the end.
+      // Round robin: move the stream to the back.
       this.#held.delete(stream);
       this.#held.add(stream);
       stream.flush();
@@ -151,7 +154,7 @@ export class Outbox {
   }
 
   get #hasCapacity(): boolean {
-    return this.window > 0 && this.unreadBytes < HIGH_BYTES;
+    return this.window > 0 && this.unreadBytes < HIGH_WATER_BYTES;
   }
 
   #send(stream: Http2Stream): void {
@@ -180,7 +183,7 @@ export class Outbox {
     this.send(type, flags | FLAG.endHeaders, id, rest);
   }
 
-  /** Sends one frame, of as many pieces as it holds. */
+  /** Sends one DATA frame, filled from as many chunks as fit. */
   #sendData(stream: Http2Stream): void {
     const { body } = stream;
     const length = Math.min(stream.unsentBytes, MAX_FRAME_BYTES, stream.window, this.window);

@@ -1,14 +1,17 @@
 import { FRAME_HEADER_BYTES, writeFrameHeader } from './frames.ts';
 
 const SLAB_BYTES = 65_536;
-/** Smaller pieces are copied together, for each that is written costs more than its bytes. */
+/** Smaller chunks are copied into the slab, because a separate write costs more than the copy. */
 const LARGE_BYTES = 4_096;
 
-/** Memory for what all connections send. Each writes behind the last, and nothing is written twice. */
+/** A slab allocator shared by all connections. It only appends, so bytes are never overwritten. */
 let slab: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
 let used = 0;
 
-/** What one connection sends next. Large pieces stay as they are: many connections may send the same. */
+/**
+ * The pending output of one connection. Large chunks are not copied, as many connections may send the same
+ * bytes.
+ */
 export class OutgoingBytes {
   #pieces: Uint8Array[] = [];
   /** The piece that is being written: a part of `#slab`. */
@@ -30,7 +33,7 @@ export class OutgoingBytes {
   /** The bytes must not change any more. */
   add(bytes: Uint8Array): void {
     if (bytes.length < LARGE_BYTES) {
-      // Which may begin another slab.
+      // Reserve first: it may replace `#slab`.
       const at = this.#reserve(bytes.length);
       return this.#slab.set(bytes, at);
     }
@@ -39,7 +42,7 @@ export class OutgoingBytes {
     this.#length += bytes.length;
   }
 
-  /** Returns all that was added, and begins anew. */
+  /** Returns the pending chunks and clears the buffer. */
   take(): readonly Uint8Array[] {
     this.#seal();
     const pieces = this.#pieces;

@@ -4,7 +4,7 @@ import type { Header } from './hpack.ts';
 const NAME = /^[!-9;-@[-~]+$/;
 const WRONG_VALUE = /^[ \t]|[\0\r\n]|[ \t]$/;
 const LENGTH = /^\d{1,15}$/;
-/** They describe one connection of HTTP/1.1 (section 8.2.2). */
+/** Connection-specific headers of HTTP/1.1, which HTTP/2 forbids (section 8.2.2). */
 const OF_CONNECTION: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',

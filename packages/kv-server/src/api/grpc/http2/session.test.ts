@@ -4,7 +4,7 @@ import { connect } from '../../../testing/http2-session.ts';
 import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
 
-describe('a client that says nothing', () => {
+describe('a silent client', () => {
   it('stays as long as it answers pings', async () => {
     const { pings, after, isOver } = connect({ answersPings: true });
     await after(600_000);
@@ -40,7 +40,7 @@ it('tells the listener of a stream that it resets', () => {
   expect(aborted()).toBe(1);
 });
 
-it('asks for no more of a client that takes no answers, until it gives them up', () => {
+it('withholds window updates from a client that reads no responses, until it resets their streams', () => {
   const { frames, streams, say } = connect();
   const widenings = (): number =>
     frames.filter(({ type, stream }) => type === FRAME.windowUpdate && stream === 0).length;
@@ -52,7 +52,7 @@ it('asks for no more of a client that takes no answers, until it gives them up',
   expect(widenings()).toBe(2);
 });
 
-describe('what is written in one turn', () => {
+describe('data written in one tick', () => {
   it('shares frames, and comes whole and in order whatever its pieces are', () => {
     const { frames, streams, say } = connect();
     const [stream] = streams;
@@ -62,7 +62,7 @@ describe('what is written in one turn', () => {
     stream?.write(...pieces);
     say();
     const data = frames.filter(({ type }) => type === FRAME.data).map(({ payload }) => payload);
-    // The client takes no more for now.
+    // The client stops reading for now.
     const taken = Buffer.concat([...pieces, ...pieces]).subarray(0, 65_535);
     expect(data).toHaveLength(4);
     expect(Buffer.concat(data).equals(taken)).toBe(true);

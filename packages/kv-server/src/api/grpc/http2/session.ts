@@ -23,41 +23,48 @@ import { Http2Stream, type StreamLink, type StreamListener } from './stream.ts';
 export interface SessionOptions {
   readonly socket: Socket;
   readonly clock: Clock;
-  /** Requests that may be under way at a time. */
+  /** Maximum number of concurrent streams. */
   readonly maxStreams: number;
-  /** A well-formed request began; returns who hears the rest of it. */
+  /** Called for each well-formed request. Returns the listener for the rest of its stream. */
   readonly onRequest: (stream: Http2Stream, headers: readonly Header[]) => StreamListener;
-  /** The client may have taken something of what there is for it. */
+  /** Called when the amount of unsent data may have dropped. */
   readonly onWritable: () => void;
-  /** Called once, when the connection is over; with what the client did wrong, if that was why. */
+  /** Called once when the connection ends, with the client's protocol violation if that was the cause. */
   readonly onEnd: (violation: Http2Error | null) => void;
   /** Called with an error that the client did not cause. The connection ends. */
   readonly onInternal: (error: unknown) => void;
 }
 
 const INITIAL_WINDOW = 65_535;
-/** What each request may send before it hears more. What is kept of it is for the listener to limit. */
+/** The receive window of a stream. The listener must limit how much of the data it keeps. */
 const STREAM_WINDOW = 1_048_576;
 const CONNECTION_WINDOW = 16 * 1_048_576;
-/** So many frames in a second that ask for nothing are taken for an attack. */
+/**
+ * Flood protection (RFC 9113, section 10.5): more frames per second than this that carry no request end the
+ * connection.
+ */
 const MAX_IDLE_FRAMES = 10_000;
-/** To change the windows of so many streams costs about as much as one such frame. */
+/** Adjusting the windows of this many streams counts as one such frame. */
 const STREAMS_PER_FRAME = 16;
 const HANDSHAKE_MS = 10_000;
-/** A client that says nothing for so long is asked whether it is still there, and how long it may take to answer. */
+/** Keepalive: a client is pinged after `SILENCE_MS` of silence, and must respond within `ANSWER_MS`. */
 export const SILENCE_MS = 60_000;
 export const ANSWER_MS = 20_000;
-/** How long a client that broke a rule may take to hear which. */
+/** Time for a client to read the GOAWAY after a protocol violation. */
 const LINGER_MS = 1_000;
-/** What a client may leave unread before nothing more of it is read, or untaken before it may send no more bodies. */
+/**
+ * Backpressure: above this many unread bytes the socket is paused, and above this many unsent bytes the
+ * receive window is not replenished.
+ */
 const PAUSE_BYTES = 4 * 1_048_576;
 
 /**
- * One connection of a client that speaks HTTP/2 (RFC 9113), which bears many requests at a time.
+ * The server side of one HTTP/2 connection (RFC 9113), which multiplexes many requests.
  *
- * It is written by hand for speed: a unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which makes a duplex stream and
- * header objects for each. That difference is as much as all the rest of a put. It has only what a gRPC server needs: no push, no
- * priorities, and no header table for answers. `conformance.test.ts` goes through the requirements of the RFCs by section.
+ * It is written by hand for speed: a unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which
+ * creates a duplex stream and header objects for each. That difference is as much as all the rest of a put.
+ * It has only what a gRPC server needs: no push, no priorities, and no dynamic table for responses.
+ * `conformance.test.ts` goes through the requirements of the RFCs by section.
  */
 export class Http2Session implements StreamLink {
   readonly #options: SessionOptions;
@@ -70,7 +77,7 @@ export class Http2Session implements StreamLink {
   #lastStream = 0;
   /** The last stream that a GOAWAY has named. A later one must not name a higher one (section 6.8). */
   #lastServed: number | null = null;
-  /** What was received since the client heard that it may send more. */
+  /** Bytes received since the last WINDOW_UPDATE for the connection. */
   #received = 0;
   #initialWindow = INITIAL_WINDOW;
   #idleFrames = 0;
@@ -80,7 +87,7 @@ export class Http2Session implements StreamLink {
   #isOver = false;
   readonly #cancelHandshake: Cancel;
   #hasReceived = false;
-  /** Stops the wait for the end of a silence. */
+  /** Cancels the keepalive timer. */
   #cancelSilence: Cancel;
 
   constructor(options: SessionOptions) {
@@ -104,17 +111,17 @@ export class Http2Session implements StreamLink {
     socket.resume();
   }
 
-  /** Requests that are under way. */
+  /** Number of open streams. */
   get open(): number {
     return this.#streams.size;
   }
 
-  /** What a new answer would wait behind. */
+  /** Bytes that a new response would wait behind. */
   get unsentBytes(): number {
     return this.#outbox.unsentBytes;
   }
 
-  /** Takes no new requests, and ends when those under way have their answers. */
+  /** Graceful shutdown: sends GOAWAY, and closes when the open streams are done. */
   close(): void {
     if (this.#isClosing || this.#isOver) return;
     this.#isClosing = true;
@@ -151,7 +158,10 @@ export class Http2Session implements StreamLink {
     this.#outbox.send(FRAME.reset, 0, id, numbers(HTTP2_CODES[code]));
   }
 
-  /** The answer was sent. Who goes on asking hears that nobody listens. */
+  /**
+   * Removes a finished stream. If the client is still sending, RST_STREAM with NO_ERROR stops it (section
+   * 8.1).
+   */
   #forget(stream: Http2Stream): void {
     if (!this.#streams.delete(stream.id)) return;
     if (!stream.isHalfClosed && stream.tail !== null) this.#sendReset(stream.id, 'none');
@@ -178,10 +188,10 @@ export class Http2Session implements StreamLink {
     this.#options.onEnd(violation);
   }
 
-  /** Time has passed. Whoever vanished without a word gives back its place and its watches. */
+  /** The keepalive timer. Detects a dead client, so that its connection slot and its watches are released. */
   #onSilence(): void {
     const { socket, clock } = this.#options;
-    // Who leaves too much unread is not heard.
+    // A paused socket is not read, so its silence proves nothing.
     if (this.#hasReceived || socket.isPaused()) {
       this.#hasReceived = false;
       this.#cancelSilence = clock.schedule(SILENCE_MS, () => this.#onSilence());
@@ -216,12 +226,12 @@ export class Http2Session implements StreamLink {
         clock.schedule(LINGER_MS, () => socket.destroy()),
       );
     }
-    // Whoever does not read its answers, or those to its pings, is not heard either.
-    // What waits for a wider window must not count: the client says so over this very connection.
+    // Stop reading from a client that does not read its responses or ping acknowledgements. Data blocked by
+    // flow control must not count: the WINDOW_UPDATE that unblocks it arrives on this socket.
     if (this.#outbox.unreadBytes > PAUSE_BYTES) this.#options.socket.pause();
   }
 
-  /** What comes behind it; null as long as it is not whole. */
+  /** Consumes the connection preface. Returns the bytes after it, or null while it is incomplete. */
   #takePreface(before: Buffer, piece: Buffer): Buffer | null {
     const bytes = Buffer.concat([before, piece]);
     const length = Math.min(bytes.length, PREFACE.length);
@@ -290,7 +300,7 @@ export class Http2Session implements StreamLink {
     const isLast = (frame.flags & FLAG.endStream) !== 0;
     const data = contentOf(frame);
     if (data.length === 0 && !isLast) this.#countIdle();
-    // It may have been sent before the client heard that nobody listens (section 5.1, "closed").
+    // The client may have sent the frame before it received the reset (section 5.1, "closed").
     if (stream === undefined) return;
     if (stream.isHalfClosed) return this.#refuse(stream, 'streamClosed');
     if (stream.missingBytes !== null) stream.missingBytes -= data.length;
@@ -307,14 +317,17 @@ export class Http2Session implements StreamLink {
     if (!stream.isOver) stream.listener?.onEnd();
   }
 
-  /** Undefined for one that is over. */
+  /** Returns undefined for a closed stream, and throws for one that was never opened. */
   #knownStream(id: number): Http2Stream | undefined {
     if (id === 0 || id % 2 === 0 || id > this.#lastStream)
       throw new Http2Error('protocol', `stream ${id} was not opened`);
     return this.#streams.get(id);
   }
 
-  /** A stream error (section 5.4.2). It counts like a reset by the client, which could otherwise have the server reset for it. */
+  /**
+   * A stream error (section 5.4.2). It counts toward the flood limit like a client's reset, or the client
+   * could evade that limit by provoking resets.
+   */
   #refuse(stream: Http2Stream, code: Http2Code): void {
     this.reset(stream, code);
     this.#countIdle();
@@ -342,7 +355,8 @@ export class Http2Session implements StreamLink {
   #onTrailers({ stream: id, isLast, headers }: HeaderBlock): void {
     const stream = this.#knownStream(id);
     if (stream === undefined) {
-      // Trailers may cross a reset on the way. A request cannot: its number was used or passed over (section 5.1.1).
+      // Trailers may cross a reset in flight. A new request cannot: its stream id was already used or skipped
+      // (section 5.1.1).
       if (headers?.some(({ name }) => name === ':method') === true)
         throw new Http2Error('protocol', `stream ${id} is opened after stream ${this.#lastStream}`);
       return this.#countIdle();
@@ -396,7 +410,8 @@ export class Http2Session implements StreamLink {
 
   #onPing(frame: Frame): void {
     if ((frame.flags & FLAG.ack) !== 0) return;
-    // Clients of gRPC measure the line with a ping after each answer.
+    // gRPC clients ping after each response to estimate the bandwidth-delay product; such pings are not a
+    // flood.
     if (this.#outbox.dataFrames === this.#dataFramesAtPing) this.#countIdle();
     this.#dataFramesAtPing = this.#outbox.dataFrames;
     this.#outbox.send(FRAME.ping, FLAG.ack, 0, frame.payload);
@@ -413,7 +428,9 @@ export class Http2Session implements StreamLink {
     this.#endIfDone();
   }
 
-  /** Frames that ask for nothing cost their sender less than us. */
+  /**
+   * Counts frames that carry no request toward the flood limit: they cost the server more than the sender.
+   */
   #countIdle(frames = 1): void {
     const now = this.#options.clock.monotonicNow();
     if (now - this.#idleSince > 1_000) {
@@ -422,7 +439,7 @@ export class Http2Session implements StreamLink {
     }
     this.#idleFrames += frames;
     if (this.#idleFrames > MAX_IDLE_FRAMES)
-      throw new Http2Error('calm', `more than ${MAX_IDLE_FRAMES} frames in a second that ask for nothing`);
+      throw new Http2Error('calm', `more than ${MAX_IDLE_FRAMES} frames in a second that carry no request`);
   }
 }
 

@@ -2,20 +2,20 @@ import type { Http2Code } from './errors.ts';
 
 /** What a stream needs of its connection. */
 export interface StreamLink {
-  /** Sends as much of a stream as it may. */
+  /** Sends as much of a stream's data as flow control allows. */
   pump(stream: Http2Stream): void;
-  /** The same at the end of the turn. */
+  /** Like `pump`, at the end of the tick. */
   pumpSoon(stream: Http2Stream): void;
   reset(stream: Http2Stream, code: Http2Code): void;
 }
 
-/** Hears what the client sends in one stream. */
+/** Receives the client's side of one stream. */
 export interface StreamListener {
-  /** A piece of the body; the bytes are its own. */
+  /** A chunk of the body. The listener may keep the bytes. */
   onData(bytes: Buffer): void;
-  /** The client has sent all that it will. */
+  /** The client has ended its side of the stream. */
   onEnd(): void;
-  /** Nobody wants an answer any more. Nothing else is called afterwards. */
+  /** The stream was reset or the connection closed. No other method is called afterwards. */
   onAbort(): void;
 }
 
@@ -23,27 +23,27 @@ export interface StreamListener {
 export class Http2Stream {
   readonly id: number;
   readonly #link: StreamLink;
-  /** Set once the request was looked at. */
+  /** Set once the request headers are accepted. */
   listener: StreamListener | null = null;
-  /** Bytes that the client takes. */
+  /** The stream's send window. */
   window: number;
-  /** Whether the client has sent all that it will. */
+  /** Whether the client has ended its side of the stream. */
   isHalfClosed = false;
-  /** Whether nothing more will be sent or heard. */
+  /** Whether the stream is closed in both directions. */
   isOver = false;
   /** Headers that are sent before anything else. */
   head: Buffer | null = null;
-  /** What the request has yet to send by its `content-length`; null without one. */
+  /** Body bytes still expected according to `content-length`; null without that header. */
   missingBytes: number | null = null;
-  /** What waits to be sent, from the piece {@link firstUnsent} on. */
+  /** The chunks to send, from index {@link firstUnsent} on. */
   readonly body: Uint8Array[] = [];
   firstUnsent = 0;
   unsentBytes = 0;
-  /** What of it the connection counts as held up. */
+  /** The unsent bytes as the outbox last counted them. */
   heldBytes = 0;
-  /** What of that waits because the client does not read this very stream. */
+  /** The part of `heldBytes` that is blocked by this stream's own window. */
   stalledBytes = 0;
-  /** Headers that end the answer, once all of it was sent. */
+  /** The trailers, sent after the body. */
   tail: Buffer | null = null;
 
   /** @internal */
@@ -70,7 +70,7 @@ export class Http2Stream {
     this.#link.pumpSoon(this);
   }
 
-  /** Ends the answer with encoded headers, behind all that was written. */
+  /** Ends the response with encoded trailers, after all data written so far. */
   end(headers: Buffer): void {
     if (this.isOver) return;
     this.tail = headers;
@@ -95,12 +95,12 @@ export class Http2Stream {
     this.firstUnsent = 0;
   }
 
-  /** Sends what waits, as far as the client takes it. */
+  /** Sends pending data, as far as flow control allows. */
   flush(): void {
     if (!this.isOver) this.#link.pump(this);
   }
 
-  /** Ends it without an answer. */
+  /** Resets the stream with RST_STREAM. */
   reset(code: Http2Code): void {
     if (!this.isOver) this.#link.reset(this, code);
   }
