@@ -21,6 +21,7 @@ const USAGE = `usage: npx nx run tools:hunt PART [--seed N] [--count N] [--only 
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const STORE = 'store/hunt';
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /** Above the seeds that tests and documents name, and within the signed 32 bits that fast-check uses. */
 const RANDOM_SEEDS = [1_000_000, 2_000_000_000];
 
@@ -84,14 +85,25 @@ async function run({ name, words, env = {} }, end) {
   const line = [...Object.entries(env).map((pair) => pair.join('=')), ...words].join(' ');
   console.log(`\n> ${line}`);
   // npm sets INIT_CWD to where it was called, and the chaos command resolves paths from there.
-  const options = { cwd: ROOT, env: { ...process.env, INIT_CWD: ROOT, ...env } };
+  const options = { cwd: ROOT, env: { ...process.env, INIT_CWD: ROOT, ...env }, detached: true };
   const command = new TestProcess(words[0], words.slice(1), options);
   command.child.stdout.pipe(process.stdout);
   command.child.stderr.pipe(process.stderr);
+  // The command has a process group of its own, so that the workers below npm can be ended with it.
+  const signalAll = (signal) => process.kill(-command.child.pid, signal);
+  const interrupt = (signal) => {
+    signalAll(signal);
+    process.exit(1);
+  };
+  for (const signal of SIGNALS) process.on(signal, interrupt);
   let code;
   try {
     code = await command.exited({ timeoutMs: Math.max(1, Math.round(end - performance.now())) });
+  } catch (error) {
+    signalAll('SIGKILL');
+    throw error;
   } finally {
+    for (const signal of SIGNALS) process.off(signal, interrupt);
     if (code !== 0) {
       const log = join(STORE, `${name}.log`);
       mkdirSync(join(ROOT, STORE), { recursive: true });
