@@ -3,71 +3,8 @@ import { fileURLToPath } from 'node:url';
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
+import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT } from './imports.js';
 import { layersRule } from './layers.js';
-
-/** Which packages of the workspace a package may import; the table that README shows. */
-const MAY_IMPORT = {
-  core: [],
-  porcupine: [],
-  'transport-ws': ['core'],
-  'storage-fs': ['core'],
-  client: [],
-  'kv-server': ['core', 'transport-ws', 'storage-fs', 'client/wire'],
-  chaos: ['core', 'transport-ws', 'storage-fs', 'client', 'kv-server', 'porcupine'],
-};
-
-/** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
-const LAYERS = {
-  'kv-server': [
-    ['cli.ts', 'index.ts'],
-    'deprecated.ts',
-    'commands',
-    'config',
-    'server',
-    'page',
-    'api/listener',
-    ['api/etcd', 'api/live', 'api/native'],
-    ['api/grpc', 'api/http', 'api/lines'],
-    'api/shared',
-    'health',
-    ['service', 'members'],
-    'admission',
-    ['tls', 'tracing'],
-    'machine',
-    ['util', 'version.ts'],
-  ],
-  client: [
-    'cli.ts',
-    'cli',
-    'bench',
-    'index.ts',
-    'client.ts',
-    'admin',
-    ['keys', 'connection', 'backup'],
-    'options.ts',
-    'system',
-    'errors.ts',
-    'wire',
-    'util',
-  ],
-  chaos: [
-    ['index.ts', 'cli.ts'],
-    'deprecated.ts',
-    'cli',
-    'scenarios',
-    'sim',
-    'systems/naive',
-    'systems/seaworthy',
-    'run',
-    'report',
-    'check',
-    ['nemesis', 'workload'],
-    'clients',
-    ['environment', 'history'],
-    'util',
-    ['errors.ts', 'version.ts'],
-  ],
-};
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**', '**/*.teeth.ts'];
 
@@ -103,10 +40,11 @@ const noRandom = {
 function boundaries(name, allowed, forbiddenModules = []) {
   const packages = Object.keys(MAY_IMPORT).filter((other) => other !== name);
   const forbidden = packages.filter((other) => !allowed.includes(other));
-  const patterns = forbidden.map((other) => ({
-    regex: allowed.includes(`${other}/wire`) ? `^@seaworthy/${other}$` : `^@seaworthy/${other}(/|$)`,
-    message: `${name} may not import ${other}`,
-  }));
+  const patterns = forbidden.map((other) => {
+    const entryPoints = allowed.filter((entry) => entry.startsWith(`${other}/`));
+    const exceptions = entryPoints.map((entry) => `(?!${entry}(/|$))`).join('');
+    return { regex: `^@seaworthy/${exceptions}${other}(/|$)`, message: `${name} may not import ${other}` };
+  });
   patterns.push({ regex: '^(\\.\\./)+(packages/|[a-z-]+/src/)', message: 'import a package by its name' });
   const paths = forbiddenModules.map((module) => ({ name: module, message: USE_A_PORT }));
   return { 'no-restricted-imports': ['error', { patterns, paths }] };
@@ -123,6 +61,14 @@ const generalRunner = {
   ignores: TESTS,
   rules: boundaries('chaos', ['core', 'porcupine']),
 };
+
+const pages = Object.entries(PAGE_MAY_IMPORT).flatMap(([folder, allowed]) => {
+  const files = [`packages/${folder}/**/*.ts`];
+  return [
+    { files, rules: { 'no-restricted-imports': 'off' } },
+    { files, ignores: TESTS, rules: boundaries(folder.split('/')[0], allowed) },
+  ];
+});
 
 const layered = Object.entries(LAYERS).map(([name, layers]) => ({
   files: [`packages/${name}/src/**/*.ts`],
@@ -210,11 +156,7 @@ export default tseslint.config(
   generalRunner,
   { plugins: { seaworthy: { rules: { layers: layersRule } } } },
   ...layered,
-  // Its script is bundled, with what it is made of.
-  {
-    files: ['packages/kv-server/src/page/**/*.ts', 'packages/chaos/src/scenarios/live/page/**/*.ts'],
-    rules: { 'no-restricted-imports': 'off' },
-  },
+  ...pages,
   ...onNode,
   {
     files: ['packages/core/src/raft/**/*.ts'],

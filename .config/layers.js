@@ -11,7 +11,7 @@ export const layersRule = {
     schema: [{ type: 'object', required: ['root', 'layers'] }],
     messages: {
       upwards: '{{from}} may not import {{to}}: imports go to lower layers only',
-      unlisted: '{{path}} is in no layer; add it to LAYERS in .config/eslint.config.js',
+      unlisted: '{{path}} is in no layer; add it to LAYERS in .config/imports.js',
     },
   },
   create(context) {

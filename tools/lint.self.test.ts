@@ -47,6 +47,7 @@ describe('lint guards the shape', () => {
     ['storage-fs', '@seaworthy/client'],
     ['client', '@seaworthy/core'],
     ['kv-server', '@seaworthy/client'],
+    ['kv-server', '@seaworthy/client/bench'],
     ['kv-server', '@seaworthy/chaos'],
   ])('%s may not import %s', async (name, imported) => {
     const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;

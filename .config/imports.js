@@ -1,0 +1,71 @@
+// ESLint enforces these tables, and tools/manual-internals.test.ts compares docs/internals with them.
+
+/** What a package may import from the workspace: a package with all its entry points, or single entry points. */
+export const MAY_IMPORT = {
+  core: [],
+  porcupine: [],
+  'transport-ws': ['core'],
+  'storage-fs': ['core'],
+  client: [],
+  'kv-server': ['core', 'transport-ws', 'storage-fs', 'client/wire', 'client/backup'],
+  chaos: ['core', 'transport-ws', 'storage-fs', 'client', 'kv-server', 'porcupine'],
+};
+
+/** Folders under `packages` with a rule of their own. Their code is bundled into the script of a web page. */
+export const PAGE_MAY_IMPORT = {
+  'kv-server/src/page': ['core', 'porcupine/page'],
+  'chaos/src/scenarios/live/page': ['kv-server/live/page', 'porcupine/page'],
+};
+
+/** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
+export const LAYERS = {
+  'kv-server': [
+    ['cli.ts', 'index.ts'],
+    'deprecated.ts',
+    'commands',
+    'config',
+    'server',
+    'page',
+    'api/listener',
+    ['api/etcd', 'api/live', 'api/native'],
+    ['api/grpc', 'api/http', 'api/lines'],
+    'api/shared',
+    'health',
+    ['service', 'members'],
+    'admission',
+    ['tls', 'tracing'],
+    'machine',
+    ['util', 'version.ts'],
+  ],
+  client: [
+    'cli.ts',
+    'cli',
+    'bench',
+    'index.ts',
+    'client.ts',
+    'admin',
+    ['keys', 'connection', 'backup'],
+    'options.ts',
+    'system',
+    'errors.ts',
+    'wire',
+    'util',
+  ],
+  chaos: [
+    ['cli.ts', 'index.ts'],
+    'deprecated.ts',
+    'cli',
+    'scenarios',
+    'sim',
+    'systems/naive',
+    'systems/seaworthy',
+    'run',
+    'report',
+    'check',
+    ['nemesis', 'workload'],
+    'clients',
+    ['environment', 'history'],
+    'util',
+    ['errors.ts', 'version.ts'],
+  ],
+};
