@@ -1,4 +1,4 @@
-// A store that keeps everything in the memory of its first node. The others pass on what they are asked.
+// A store that keeps everything in the memory of its first node. The other nodes forward requests to it.
 import { createServer } from 'node:http';
 
 const [id, clients, peers, first] = process.argv.slice(2);
@@ -13,7 +13,7 @@ function apply({ f, key, value, expected }) {
   return true;
 }
 
-async function passOn(body) {
+async function forward(body) {
   const response = await fetch(`http://${first}`, { method: 'POST', body });
   return await response.json();
 }
@@ -35,5 +35,5 @@ function listen(address, answer) {
 listen(peers, (_, body) => apply(JSON.parse(body)));
 listen(clients, (url, body) => {
   if (url === '/status') return { node: id, role: isFirst ? 'leader' : 'follower', term: 1 };
-  return isFirst ? apply(JSON.parse(body)) : passOn(body);
+  return isFirst ? apply(JSON.parse(body)) : forward(body);
 });

@@ -215,7 +215,7 @@ describe('checkRun', () => {
     ).toEqual([]);
   });
 
-  it('concludes nothing when the leader was cut off and nobody took over', () => {
+  it('concludes nothing when the leader was cut off and no other was elected', () => {
     const results = run(good.filter((event) => !(event.process === 'nemesis' && event.f === 'note')));
     expect(results.reasons).toEqual(['the leader was partitioned away, but no other leader was elected']);
   });

@@ -90,6 +90,6 @@ function conclude(
   const reasons = [...doubts];
   if (linearizability.verdict === 'unknown')
     reasons.unshift(`linearizability is undecided: ${linearizability.reason ?? 'no reason given'}`);
-  if (keys?.verdict === 'unknown') reasons.unshift(keys.reason ?? 'the revisions could not be judged');
+  if (keys?.verdict === 'unknown') reasons.unshift(keys.reason ?? 'the revisions could not be checked');
   return { verdict: reasons.length > 0 ? 'unknown' : 'valid', reasons };
 }

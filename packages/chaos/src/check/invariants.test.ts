@@ -30,7 +30,7 @@ const members = (index: number, ...voters: string[]) => ({
   index,
   configuration: { voters },
 });
-/** The environment says so, not the node. */
+/** The environment logs this event, not the node. */
 const EMPTIED = { type: 'emptied' };
 
 function log(node: string, ...events: object[]) {
@@ -43,7 +43,7 @@ function log(node: string, ...events: object[]) {
 }
 
 describe('checkInvariants', () => {
-  it('finds nothing wrong with an ordinary life', () => {
+  it('finds nothing wrong with an ordinary log', () => {
     const logs = [
       log(
         'n1',
@@ -111,7 +111,7 @@ describe('checkInvariants', () => {
     ).toBe('valid');
   });
 
-  it('finds two votes in one term, in one life and across lives', () => {
+  it('finds two votes in one term, with or without a restart in between', () => {
     expect(checkInvariants([log('n2', voted(4, 'n1'), voted(4, 'n3'))]).violations).toMatchObject([
       { invariant: 'one vote per term', sentence: 'n2 voted for n1 and for n3 in term 4' },
     ]);
@@ -124,7 +124,7 @@ describe('checkInvariants', () => {
     ]);
   });
 
-  it('hears of a vote after the term in which it was given', () => {
+  it('accepts a vote that is logged after its term', () => {
     const late = log(
       'n2',
       role('follower', 7, null),
@@ -147,7 +147,7 @@ describe('checkInvariants', () => {
 describe('checkInvariants, where nodes come and go', () => {
   const LATE = 'n2..k3f9x2ab';
 
-  it('takes a node whose data were deleted for somebody new', () => {
+  it('takes a node whose data were deleted for a new member', () => {
     const before = [started(0, null), voted(4, 'n1'), role('follower', 4, 'n1')];
     const after = [started(0, null), role('follower', 4, 'n1'), voted(4, 'n3'), ...wins(5, LATE)];
     const others = log('n1', role('follower', 5, LATE));

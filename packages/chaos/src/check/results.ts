@@ -59,7 +59,7 @@ export interface Results {
     readonly reason?: string;
     readonly milliseconds: number;
   };
-  /** Of transactions, watches, leases and locks; missing where there were none. */
+  /** The results of transactions, watches, leases and locks; missing if the run had none. */
   readonly keys?: KeysResults;
   readonly invariants: { readonly verdict: Verdict; readonly violations: readonly InvariantViolation[] };
   readonly operations: Counts & { readonly byFunction: Readonly<Record<string, Counts>> };

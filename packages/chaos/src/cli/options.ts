@@ -62,7 +62,7 @@ const fields = {
         : `expected one of ${ENVIRONMENT_CHOICES.join(', ')}, sim, found ${JSON.stringify(input)}`,
   }),
   system: oneOf(SYSTEM_NAMES),
-  door: oneOf(API_NAMES),
+  api: oneOf(API_NAMES),
   nodes: whole(1, 9),
   timeLimit: seconds,
   concurrency: whole(1, 1000),
@@ -83,14 +83,18 @@ const fields = {
   minOperations: whole(0, 1_000_000_000),
 };
 
-const schema = z.strictObject(fields).partial();
+/** `door` is the deprecated name of `api`, which wins if both are given. */
+const schema = z.strictObject({ ...fields, door: fields.api }).partial();
 
-export type RunSettings = z.infer<typeof schema>;
+export type RunSettings = Omit<z.infer<typeof schema>, 'door'>;
 
 /** Validates settings and reports all errors at once. `source` names their origin in the message. */
 export function readSettings(given: unknown, source: string): RunSettings {
   const parsed = schema.safeParse(given);
-  if (parsed.success) return parsed.data;
+  if (parsed.success) {
+    const { door, ...settings } = parsed.data;
+    return door === undefined ? settings : { api: door, ...settings };
+  }
   const lines = parsed.error.issues.map(({ path, message, code, ...issue }) => {
     if (code === 'unrecognized_keys' && 'keys' in issue) {
       const known = Object.keys(fields);

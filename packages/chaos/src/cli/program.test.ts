@@ -54,6 +54,8 @@ describe('bad arguments', () => {
     [['run', '--operators', '--from', 'none.mjs'], /--from: file not found/],
     [['run', '--operators', '--nemesis', 'kill,member-add'], /not together with faults of the membership/],
     [['run', '--operators', '--system', 'naive'], /--operators: works with the system seaworthy/],
+    [['run', '--api', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
+    [['run', '--door', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
     [['run', '--rate', '0'], /--rate: expected operations per second, above 0/],
     [
       ['run', '--workload', 'queue'],

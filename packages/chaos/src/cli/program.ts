@@ -128,9 +128,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     });
   program
     .command('live')
-    .description(
-      'Starts a cluster under load, and a page in which you watch it, hurt it and learn how it works.',
-    )
+    .description('Starts a cluster under load, with a web page to observe it and inject faults.')
     .option('--nodes <number>', 'number of nodes', toNodes, 5)
     .option('--port <number>', 'port of the page, on localhost; 0 takes any', toPort, 8090)
     .option('--rate <number>', 'operations per second', Number, 100)
@@ -191,7 +189,8 @@ function addRun(program: Command, io: CliIo, exit: (code: number) => void): void
       '--env <where>',
       `${ENVIRONMENT_CHOICES.join(', ')}; auto uses docker if available, sim simulates many clusters (default: auto)`,
     )
-    .option('--door <name>', `what clients speak: ${API_NAMES.join(', ')} (default: own)`)
+    .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
+    .addOption(new Option('--door <name>', 'deprecated alias of --api').hideHelp())
     .option('--system <name>', `${SYSTEM_NAMES.join(', ')} (default: seaworthy)`)
     .option('--nodes <number>', 'number of nodes (default: 5)')
     .option('--time-limit <duration>', 'duration of the faults, such as 60, 90s or 2m (default: 90)')

@@ -87,11 +87,11 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
   } = settings;
   if (systemName === 'naive' && KEYS_WORKLOAD_NAMES.some((name) => name === workload))
     throw new ChaosError('bad_arguments', `--workload: the system naive has no ${workload}`);
-  const isEtcd = settings.door === 'etcd';
+  const isEtcd = settings.api === 'etcd';
   if (isEtcd && (systemName === 'naive' || KEYS_WORKLOAD_NAMES.some((name) => name === workload)))
     throw new ChaosError(
       'bad_arguments',
-      '--door etcd: works with the system seaworthy and the workloads kv and register',
+      '--api etcd: works with the system seaworthy and the workloads kv and register',
     );
   const hasAll = workload === undefined && systemName !== 'naive' && !isEtcd && settings.operators !== true;
   const besides = hasAll ? { besides: KEYS_WORKLOAD_NAMES } : {};
@@ -139,12 +139,12 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
 function operatorsOf(
   settings: RunSettings,
   system: SystemUnderTest,
-  entrance: TlsUpgradeConnector,
+  connector: TlsUpgradeConnector,
 ): Operators | null {
   const {
     operators = false,
     from,
-    door,
+    api,
     workload,
     system: name = 'seaworthy',
     timeLimit = TIME_LIMIT,
@@ -153,14 +153,14 @@ function operatorsOf(
     if (from === undefined) return null;
     throw new ChaosError('bad_arguments', '--from: requires --operators');
   }
-  if (door === 'etcd' || name !== 'seaworthy' || KEYS_WORKLOAD_NAMES.some((each) => each === workload))
+  if (api === 'etcd' || name !== 'seaworthy' || KEYS_WORKLOAD_NAMES.some((each) => each === workload))
     throw new ChaosError(
       'bad_arguments',
-      '--operators: works with the system seaworthy, its own door, and the workloads kv and register',
+      '--operators: works with the system seaworthy, its own API, and the workloads kv and register',
     );
   if (from !== undefined && !existsSync(from))
     throw new ChaosError('bad_arguments', `--from: file not found: ${resolve(from)}`);
-  return new Operators({ system, connector: entrance, older: from, timeLimitMs: 1000 * timeLimit });
+  return new Operators({ system, connector, older: from, timeLimitMs: 1000 * timeLimit });
 }
 
 /** No membership faults: the operators have certificates only for the initial nodes. */

@@ -25,7 +25,7 @@ interface Said {
   readonly err: string;
 }
 
-/** The command, with workers that do as their seeds say. */
+/** Runs the command with scripted workers, whose outcome depends on the seed. */
 async function sim(flags: Record<string, unknown>): Promise<Said> {
   const out: string[] = [];
   const err: string[] = [];

@@ -44,7 +44,7 @@ describe('seaworthy-chaos as a process', () => {
     expect(err).toMatch(/cannot read the history \/nowhere/);
   });
 
-  it('ends a simulation whose output nobody can read, once whoever began it has ended', async () => {
+  it('ends a simulation whose output pipe is closed, once its parent has exited', async () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-orphan-'));
     onTestFinished(() => rm(store, { recursive: true, force: true }));
     const args = ['run', '--env', 'sim', '--seeds', '1..1000000', '--duration', '2s', '--store', store];

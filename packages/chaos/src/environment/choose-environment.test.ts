@@ -15,7 +15,7 @@ describe('without an engine', () => {
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), 'seaworthy-choose-'));
-    // A socket that nobody listens on; or no docker command at all.
+    // A socket without a listener; or no docker command at all.
     vi.stubEnv('DOCKER_HOST', `unix://${directory}/none.sock`);
     vi.stubEnv('PATH', ['/usr/bin', process.env['PATH']].join(delimiter));
   });

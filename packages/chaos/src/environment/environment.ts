@@ -71,7 +71,7 @@ export interface ProcessStatus {
 
 /** The processes of a node, as the kernel lists them. */
 export interface ProcessCount {
-  /** Those that are not stopped, whether they compute or wait. */
+  /** Processes that are not stopped, whether they compute or wait. */
   readonly running: number;
   readonly stopped: number;
 }

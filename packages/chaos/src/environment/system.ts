@@ -81,7 +81,7 @@ export interface MemberOperations {
   list(clientUrls: readonly string[], signal: AbortSignal): Promise<readonly ClusterMember[]>;
   /** `member`: an id. */
   remove(clientUrls: readonly string[], member: string, signal: AbortSignal): Promise<void>;
-  /** The node that waits at `address`, as `host:port` of its peers, takes the place of `member`. */
+  /** Replaces `member` by the node that waits at the peer address `address` (`host:port`). */
   replace(clientUrls: readonly string[], member: string, address: string, signal: AbortSignal): Promise<void>;
   /** A hash of a node's state, equal on all nodes that applied the same index. */
   digest(clientUrl: string, signal: AbortSignal): Promise<StateDigest>;

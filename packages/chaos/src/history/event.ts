@@ -67,7 +67,10 @@ export interface FaultRecord {
   readonly nodes: readonly string[];
   /** For people: "n2 separated from all others". */
   readonly description: string;
-  /** `installed`: probed and seen to work. `skipped`: cannot be injected here. `indeterminate`: injected, but the probe could not tell. */
+  /**
+   * `installed`: its effect was observed. `skipped`: it was not injected. `indeterminate`: injected, but
+   * without evidence of an effect.
+   */
   readonly status: 'installed' | 'skipped' | 'indeterminate';
   readonly reason?: string;
   /** What was seen at the system under test, in one sentence: "all 3 processes of n2 were stopped". */

@@ -72,7 +72,7 @@ describe('Recorder', () => {
     ]);
   });
 
-  it('tells listeners until they have had enough', () => {
+  it('notifies listeners until they unsubscribe', () => {
     const { recorder } = inMemory();
     const seen: number[] = [];
     const stop = recorder.subscribe(({ index }) => seen.push(index));

@@ -10,7 +10,7 @@ import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 const JUMP: ClockSetting = { offsetMs: 5000, rate: 1, clocks: 'wall' };
 const DRIFT: ClockSetting = { offsetMs: 0, rate: 2, clocks: 'wall-and-monotonic' };
 
-/** What a node reports whose clocks are `skewMs` ahead by the setting. */
+/** The clock that a node reports when the setting puts it `skewMs` ahead. */
 type Report = (skewMs: number) => NodeStatus['clock'] | Promise<never>;
 
 const obeys: Report = (skewMs) => ({ wallMs: Date.now() + skewMs, monotonicMs: performance.now() + skewMs });
@@ -72,7 +72,7 @@ describe('a clock fault', () => {
     expect(await skew(DRIFT, ignores, 0)).toMatchObject(indeterminate(/too small/));
   });
 
-  it('is looked at again at its end if the node was too busy at its start', async () => {
+  it('is verified again at its end if the node was too busy at its start', async () => {
     let calls = 0;
     const busy: Report = (skewMs) =>
       skewMs > 0 && ++calls <= 3 ? Promise.reject(new Error('busy')) : obeys(skewMs);

@@ -10,7 +10,7 @@ const cluster = (least: number): fc.Arbitrary<string[]> =>
     .map((size) => Array.from({ length: size }, (_, index) => `n${index + 1}`))
     .chain((nodes) => fc.shuffledSubarray(nodes, { minLength: nodes.length }));
 
-/** What `node` hears, itself included. */
+/** The nodes from which `node` receives, itself included. */
 function hears(nodes: readonly string[], cut: readonly Link[], node: string): string[] {
   return nodes.filter((from) => !cut.some((link) => link.from === from && link.to === node));
 }

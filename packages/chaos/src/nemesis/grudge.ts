@@ -40,10 +40,10 @@ export function majoritiesRing(order: readonly string[]): Link[] {
   const size = order.length;
   if (size === 3) return between(order.slice(0, 1), order.slice(2));
   // A majority has floor(size / 2) others in it; as many on the left as on the right.
-  const connector = Math.ceil(Math.floor(size / 2) / 2);
+  const reach = Math.ceil(Math.floor(size / 2) / 2);
   return order.flatMap((from, i) =>
     order
-      .filter((_, j) => Math.min((i - j + size) % size, (j - i + size) % size) > connector)
+      .filter((_, j) => Math.min((i - j + size) % size, (j - i + size) % size) > reach)
       .map((to) => ({ from, to })),
   );
 }

@@ -60,7 +60,7 @@ describe('a member fault', () => {
     expect(admin.nodes.map(({ id }) => id)).toEqual(['n1', 'n3', 'n4', 'n5', 'n6']);
   });
 
-  it('empties a node, which comes back as somebody else', async () => {
+  it('empties a node, which rejoins with a new member id', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-empty', target: ANYBODY }));
     expect(lines[1]?.value).toMatchObject({

@@ -44,7 +44,7 @@ export function addMember(
       if (member === undefined) return;
       refusal = await admin.remove(member.id).then(() => undefined, messageOf);
       if (refusal !== undefined) return;
-      await end(admin, node);
+      await awaitExit(admin, node);
       admin.pool.release(node);
     },
     leftOver: () => Promise.resolve(refusal === undefined ? undefined : `${node} stays: ${refusal}`),
@@ -61,14 +61,14 @@ export function removeMember({ admin, node, note }: MemberFaultOptions): Injecti
     nodes: [node],
     description: `${node} removed from the cluster${note}`,
     inject: async () => {
-      member = await spare(admin, node);
+      member = await awaitExpendable(admin, node);
       await admin.remove(member.id);
       isAgreed = true;
     },
     verify: async () => {
       const begin = performance.now();
       if (!(await isOut(admin, member, END_MS))) return indeterminate(`${node} is still a member`);
-      const exitCode = await end(admin, node);
+      const exitCode = await awaitExit(admin, node);
       if (exitCode === undefined) return indeterminate(`${node} is not a member any more, but still runs`);
       const evidence = `the leader no longer lists ${node}, and its process ended with exit code ${exitCode}`;
       return { status: 'installed', evidence, measured: { endedByItselfAfterMs: since(begin), exitCode } };
@@ -94,12 +94,12 @@ export function emptyMember({ admin, node, note }: MemberFaultOptions): Injectio
     nodes: [node],
     description: `${node} killed and wiped${note}`,
     inject: async (begins) => {
-      member = await spare(admin, node);
+      member = await awaitExpendable(admin, node);
       begins();
       const { before, after } = await pool.empty(node);
       files = { filesBefore: before, filesAfter: after };
       await environment.restart(node);
-      if (pool.waits(node)) await invite(admin, member.id, node);
+      if (pool.waits(node)) await requestReplacement(admin, member.id, node);
     },
     verify: async () => {
       if (files['filesBefore'] === 0 || files['filesAfter'] !== 0)
@@ -119,25 +119,25 @@ export function emptyMember({ admin, node, note }: MemberFaultOptions): Injectio
  * Replaces a killed member by a new node. At the end the old node is restarted, and must learn that it was
  * removed.
  */
-export function replaceMember({ admin, node, note }: MemberFaultOptions, heir: string): Injection {
+export function replaceMember({ admin, node, note }: MemberFaultOptions, successor: string): Injection {
   const { environment, pool } = admin;
   let member: ClusterMember | undefined;
   /** The cluster has agreed; the new node votes once it has caught up. */
   let isAgreed = false;
   const giveUp = async (): Promise<void> => {
-    await environment.kill(heir);
-    pool.release(heir);
+    await environment.kill(successor);
+    pool.release(successor);
   };
   return {
     needs: ['kill'],
-    nodes: [node, heir],
-    description: `${node}${note} killed and replaced by ${heir}`,
+    nodes: [node, successor],
+    description: `${node}${note} killed and replaced by ${successor}`,
     inject: async (begins) => {
-      const { id } = (member = await spare(admin, node));
+      const { id } = (member = await awaitExpendable(admin, node));
       await environment.kill(node);
       begins();
-      await pool.add(heir, []);
-      await invite(admin, id, heir).catch(async (cause: unknown) => {
+      await pool.add(successor, []);
+      await requestReplacement(admin, id, successor).catch(async (cause: unknown) => {
         if (cause instanceof ChaosError && cause.code === 'fault_refused') {
           await giveUp();
           await environment.restart(node);
@@ -146,10 +146,10 @@ export function replaceMember({ admin, node, note }: MemberFaultOptions, heir: s
       });
       isAgreed = true;
     },
-    verify: () => proveVote(admin, heir, {}, member),
+    verify: () => proveVote(admin, successor, {}, member),
     undo: async () => {
       if (isAgreed || (await isOut(admin, member))) pool.release(node);
-      else if ((await find(admin, heir)) === undefined) await giveUp();
+      else if ((await find(admin, successor)) === undefined) await giveUp();
       await environment.restart(node);
     },
   };
@@ -159,7 +159,7 @@ export function replaceMember({ admin, node, note }: MemberFaultOptions, heir: s
  * Waits until the cluster can lose the member on `node`, and returns it. Otherwise fails with
  * `fault_refused`.
  */
-async function spare(admin: MemberAdmin, node: string): Promise<ClusterMember> {
+async function awaitExpendable(admin: MemberAdmin, node: string): Promise<ClusterMember> {
   let mark: number | undefined;
   let reason = '';
   const spared = await admin.until(SPARE_MS, async () => {
@@ -181,10 +181,10 @@ async function spare(admin: MemberAdmin, node: string): Promise<ClusterMember> {
  * Replaces a member by a node that waits to be added. Fails with `fault_refused` if the cluster rejects the
  * change.
  */
-async function invite(admin: MemberAdmin, member: string, heir: string): Promise<void> {
+async function requestReplacement(admin: MemberAdmin, member: string, successor: string): Promise<void> {
   let failure: unknown;
   const answered = await admin.until(INACTIVE_MS, async () => {
-    failure = await admin.replace(member, heir).then(
+    failure = await admin.replace(member, successor).then(
       () => undefined,
       (cause: unknown) => cause,
     );
@@ -238,7 +238,7 @@ async function isOut(
 }
 
 /** Waits until a node has ended by itself, and gives its exit code. */
-async function end(admin: MemberAdmin, node: string): Promise<number | undefined> {
+async function awaitExit(admin: MemberAdmin, node: string): Promise<number | undefined> {
   return await admin.until(END_MS, async () => (await admin.pool.fate(node)).exitCode);
 }
 

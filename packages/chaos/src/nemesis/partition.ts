@@ -153,20 +153,20 @@ function probe(environment: Environment, links: readonly Link[]): Promise<Probe[
 function countProbes(probes: readonly Probe[], cut: readonly Link[]): Measured {
   const blocked = probes.filter((each) => each.passes === false && includes(cut, each));
   const broken = probes.filter((each) => each.passes === false && !includes(cut, each));
-  const untold = probes.filter(({ passes }) => passes === undefined);
+  const unprobed = probes.filter(({ passes }) => passes === undefined);
   return {
     cutLinks: cut.length,
     blockedLinks: blocked.length,
-    ...(untold.length > 0 ? { untoldLinks: untold.length } : {}),
+    ...(unprobed.length > 0 ? { untoldLinks: unprobed.length } : {}),
     ...(broken.length > 0 ? { silentLinks: nameLinks(broken) } : {}),
   };
 }
 
 /** A link to a killed or paused node cannot be probed. Where no link can be, that says nothing about the nodes. */
 function bothEndsRun(probes: readonly Probe[]): (link: Link) => boolean {
-  const untold = probes.filter(({ passes }) => passes === undefined);
-  if (untold.length === probes.length) return () => true;
-  return (link) => !includes(untold, link) && !includes(untold, reverse(link));
+  const unprobed = probes.filter(({ passes }) => passes === undefined);
+  if (unprobed.length === probes.length) return () => true;
+  return (link) => !includes(unprobed, link) && !includes(unprobed, reverse(link));
 }
 
 /**

@@ -30,7 +30,7 @@ describe('a planned nemesis', () => {
     ]);
   });
 
-  it('demands only what the place supports if no kinds were asked for', async () => {
+  it('demands only what the environment supports if no kinds were asked for', async () => {
     const environment = new ScriptedEnvironment();
     const namesIn = async (durationMs: number): Promise<string[] | undefined> =>
       (await plannedNemesis(planFaults({ seed: 1, nodes, durationMs })).namesIn?.(environment))?.toSorted();

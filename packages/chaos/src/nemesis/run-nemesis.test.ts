@@ -22,7 +22,7 @@ describe('a nemesis', () => {
     expect(environment.isWhole).toBe(true);
   });
 
-  it('cuts off whoever leads when it is time', async () => {
+  it('cuts off the node that leads at injection time', async () => {
     const environment = new ScriptedEnvironment();
     let seen = 0;
     const { lines } = await play(environment, one({ kind: 'partition-leader', target: LEADER }), (nowMs) => {
@@ -53,7 +53,7 @@ describe('a nemesis', () => {
     expect(late.lines[1]?.value).toMatchObject({ status: 'installed', nodes: ['n2'] });
   });
 
-  it('takes another node for a one-way partition when nobody leads, and says so', async () => {
+  it('takes another node for a one-way partition when there is no leader, and says so', async () => {
     const environment = new ScriptedEnvironment();
     environment.leader = undefined;
     const { lines } = await play(

@@ -26,7 +26,7 @@ export interface NemesisOptions {
   readonly untilMs?: number;
   /** Milliseconds since the moment that the plan's times count from. Default: since this call. */
   readonly elapsedMs?: () => number;
-  /** Resolves after so long, or when the signal is aborted. */
+  /** Resolves after `milliseconds`, or when the signal is aborted. */
   readonly wait?: (milliseconds: number, signal: AbortSignal) => Promise<void>;
 }
 

@@ -66,7 +66,7 @@ export interface PlanOptions {
    * that fits the time, the cluster, the environment and the system.
    */
   readonly kinds?: readonly FaultKind[];
-  /** Of the system under test. Skews are larger than this. Default 500. */
+  /** The election timeout of the system under test; clock skews exceed it. Default 500. */
   readonly electionTimeoutMs?: number;
 }
 
@@ -261,7 +261,7 @@ function choose(kinds: readonly FaultKind[], count: number, random: SeededRandom
     random,
   );
   const all = [...core, ...others.map((kind) => ({ kind }))];
-  // A kind comes a second time only where that takes the place of no kind that would have fitted.
+  // A kind is repeated only if that displaces no other kind that would have fitted.
   const distinct = all.filter(({ kind }, at) => all.findIndex((draft) => draft.kind === kind) === at);
   const drafts: Draft[] = count === distinct.length ? distinct : all.slice(0, count);
   let bag: FaultKind[] = [];

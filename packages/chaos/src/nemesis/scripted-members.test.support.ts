@@ -9,7 +9,7 @@ export class ScriptedMembers extends ScriptedEnvironment implements NodePool {
   members: ClusterMember[] = this.names.map((id) => this.#member(id, id));
   /** What was done, such as `remove n3`. */
   readonly calls: string[] = [];
-  /** What the cluster answers to a change that it will not have. */
+  /** The error code with which the cluster rejects a change. */
   refusal: string | undefined;
   /** The one that is replaced stays a member for the time being. */
   isSlow = false;

@@ -13,7 +13,7 @@ const event = (index: number, process: number, type: OperationEvent['type']): Op
 });
 
 describe('pairHistory', () => {
-  it('pairs each invocation with what its own process heard', () => {
+  it('pairs each invocation with the completion of the same process', () => {
     const history = [event(0, 1, 'invoke'), event(1, 2, 'invoke'), event(2, 1, 'ok'), event(3, 2, 'fail')];
     const { operations, unplaced } = pairHistory(history);
     expect(operations.map(({ invoke, completion }) => [invoke.index, completion?.index])).toEqual([

@@ -1,6 +1,6 @@
 import type { HistoryEvent, NoteRecord, OperationEvent } from '../history/event.ts';
 
-/** An invocation and what became of it; no completion means that the process never heard back. */
+/** An invocation and its completion, which is missing if the operation was still pending at the end. */
 export interface PairedOperation {
   readonly invoke: OperationEvent;
   readonly completion?: OperationEvent;

@@ -57,6 +57,14 @@ describe('reportData', () => {
     expect(operations.outcome.filter((outcome) => outcome === 0)).toHaveLength(input.results.operations.ok);
   });
 
+  it('shows the standard name of a stored phase, and leaves the history as it is', () => {
+    const value = { kind: 'phase' as const, description: 'last look: comparing the data of all nodes' };
+    const note = { index: 0, time: 0, process: 'nemesis', type: 'info', f: 'note', value } as const;
+    const { notes } = reportData({ ...input, history: [note] });
+    expect(notes[0]?.description).toBe('convergence: comparing the data of all nodes');
+    expect(value.description).toMatch(/^last look/);
+  });
+
   it('lasts until the last thing that was seen', () => {
     const last = Math.max(...input.history.map(({ time }) => time));
     expect(reportData(input).duration).toBeGreaterThanOrEqual(last);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { ExperimentRecord, Results } from '../check/results.ts';
+import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import type { NodeLog, ReportData } from './data.ts';
 import { encodeOperations } from './encode.ts';
@@ -53,20 +54,25 @@ ${scripts.map((script) => `<script>${script}</script>`).join('\n')}
 `;
 }
 
-/** What the page is given to show. */
+/** The data of the page, with stored phrases translated for display. */
 export function reportData(input: ReportInput): ReportData {
   const { experiment, results } = input;
   const { operations, notes, unplaced } = pairHistory(input.history);
+  const columns = encodeOperations(operations);
   return {
     experiment,
-    results,
-    operations: encodeOperations(operations),
-    notes,
+    results: { ...results, faults: { ...results.faults, windows: results.faults.windows.map(forDisplay) } },
+    operations: { ...columns, errors: columns.errors.map(displayText) },
+    notes: notes.map(forDisplay),
     duration: lastMoment(input),
     command: input.command ?? experiment.command ?? null,
     logs: input.logs ?? [],
     unplaced,
   };
+}
+
+function forDisplay<Item extends { readonly description: string }>(item: Item): Item {
+  return { ...item, description: displayText(item.description) };
 }
 
 function lastMoment({ results, history }: ReportInput): number {

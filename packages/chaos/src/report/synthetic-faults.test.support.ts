@@ -6,14 +6,14 @@ import type { SyntheticOptions } from './synthetic.test.support.ts';
 export const second = 1e9;
 export const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
-/** A time in which nobody leads. */
+/** A period without a leader. */
 export interface Outage {
   readonly faultId: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** Who leads when, and under which faults. */
+/** The leaders and faults of a run over time. */
 export interface Course {
   readonly windows: FaultWindow[];
   readonly reigns: LeaderTerm[];
@@ -25,7 +25,7 @@ export function calm({ seconds }: SyntheticOptions): Course {
   return { windows: [] as FaultWindow[], reigns, outages: [] as Outage[] };
 }
 
-/** Nine faults over the run, each with its effect on who leads and how long nobody does. */
+/** Nine faults over the run, each with its leader change and its period without a leader. */
 export function nemesis({ seconds }: SyntheticOptions): Course {
   const unit = (seconds * second) / 75;
   const plan: readonly (readonly [

@@ -40,7 +40,7 @@ export class CallGuard {
 
   /** Awaits `act`, which may throw at once or never settle. Rejects with `no_answer`, which names the call, when the time is up. */
   call<Result>(name: string, limits: CallLimits, act: () => Result | Promise<Result>): Promise<Result> {
-    const { signal, isQuery: isQuery = false } = limits;
+    const { signal, isQuery = false } = limits;
     const timeoutMs = Math.min(limits.timeoutMs, MAX_TIMER_MS);
     const ended = (): ChaosError => new ChaosError('interrupted', `${name}: the run has ended`);
     if (this.#isClosed) return Promise.reject(ended());

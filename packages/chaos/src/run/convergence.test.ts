@@ -8,7 +8,7 @@ import { FakeCluster } from './fake-system.test.support.ts';
 
 const never = new AbortController().signal;
 
-/** A cluster that tells its members; what it tells can be changed while it is watched. */
+/** A cluster that reports its members; the test can change the reports meanwhile. */
 async function setUp() {
   const cluster = await FakeCluster.create();
   await cluster.remove();
@@ -29,8 +29,8 @@ async function setUp() {
       if (state === undefined) throw new Error('no answer');
       return state;
     },
-    remove: () => Promise.reject(new Error('nobody asks for it')),
-    replace: () => Promise.reject(new Error('nobody asks for it')),
+    remove: () => Promise.reject(new Error('unexpected call')),
+    replace: () => Promise.reject(new Error('unexpected call')),
   };
   const pool = {
     names: ['n1', 'n2', 'n3', 'n4'],
@@ -61,7 +61,7 @@ describe('the end of a run', () => {
     expect((await waiting)?.missing).toEqual([]);
   });
 
-  it('tells who does not answer', async () => {
+  it('names the nodes that do not respond', async () => {
     const { environment, states } = await setUp();
     states.delete('n2');
     expect((await awaitConvergence(environment, never, 0))?.missing).toEqual([
@@ -69,7 +69,7 @@ describe('the end of a run', () => {
     ]);
   });
 
-  it('tells who is missing, and who should be', async () => {
+  it('names missing and unexpected members', async () => {
     const { environment, members, states, running } = await setUp();
     members.push({ ...(members[0] as ClusterMember), id: 'n9', name: 'n9' });
     states.set('n2', { member: 'n2..k3f9x2ab', applied: 6, hash: 'g' });
@@ -83,7 +83,7 @@ describe('the end of a run', () => {
     ]);
   });
 
-  it('is not looked at where the system does not tell its members', async () => {
+  it('is not checked if the system does not report its members', async () => {
     const { environment } = await setUp();
     const { members: _members, ...system } = environment.system;
     expect(await awaitConvergence({ ...environment, system }, never)).toBeUndefined();

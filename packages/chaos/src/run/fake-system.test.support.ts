@@ -157,7 +157,7 @@ export const killTheLeader: Nemesis = {
   names: ['kill-leader'],
   async run({ environment, recorder, leader, signal }) {
     const victim = leader();
-    if (victim === undefined) throw new Error('nobody leads');
+    if (victim === undefined) throw new Error('there is no leader');
     const fault = {
       id: 'f1',
       kind: 'kill-leader',

@@ -20,7 +20,7 @@ import { RunFolder } from './run-folder.ts';
 import { summarize } from './summary.ts';
 
 const never = (): Promise<never> => new Promise(() => undefined);
-/** Only calls that never return are to run into it, also on a busy machine. */
+/** Only calls that never return should hit this deadline, also on a busy machine. */
 const SHORT = { callTimeoutMs: 1000 };
 
 /** Runs the store in memory for a moment; `change` makes something wrong with it first. */

@@ -41,6 +41,12 @@ describe('Progress', () => {
     expect(progress.line()).toContain('| 0/s | leader n2, term 3 | no fault');
   });
 
+  it('shows the standard name of a stored phase', () => {
+    const { progress } = setUp();
+    progress.phase('last look');
+    expect(progress.line()).toMatch(/^convergence \|/);
+  });
+
   it('draws one line again on a terminal, cut to its width, and keeps what was said', async () => {
     const { progress, written } = setUp(true);
     progress.start();

@@ -1,3 +1,4 @@
+import { displayText } from '../history/display-text.ts';
 import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { Leader } from './cluster-monitor.ts';
@@ -72,9 +73,9 @@ export class Progress {
     const rate = seconds > 0 ? Math.round((done - this.#last.done) / seconds) : 0;
     this.#last = { time: now, done };
     const elapsed = Math.round((now - (this.#mainStart ?? 0)) / 1e9);
-    const time = this.#phase === 'main' ? `${elapsed}/${timeLimitSeconds} s` : this.#phase;
+    const time = this.#phase === 'main' ? `${elapsed}/${timeLimitSeconds} s` : displayText(this.#phase);
     const leader = this.#options.leader();
-    const faults = [...this.#faults.values()].map(({ description }) => description);
+    const faults = [...this.#faults.values()].map(({ description }) => displayText(description));
     return [
       time.padStart(9),
       `ok ${ok}, fail ${fail}, info ${info}`,

@@ -184,7 +184,7 @@ describe('runExperiment', () => {
     expect((await analyzeRun(folder)).results.reasons).toEqual(['the run was interrupted']);
   });
 
-  it('stops the nodes when nobody comes to lead them', async () => {
+  it('stops the nodes when no leader is elected', async () => {
     cluster.start = async () => {
       await FakeCluster.prototype.start.call(cluster);
       cluster.leader = undefined;

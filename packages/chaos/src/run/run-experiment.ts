@@ -104,7 +104,7 @@ export async function executeExperiment(
   return { folder, experiment: final, results, history: run.recorder.events };
 }
 
-/** With fewer successful operations than this share of what the rate asks for, a run proves nothing. */
+/** A run is inconclusive with fewer successful operations than this share of those planned. */
 const MIN_SHARE = 1 / 4;
 /** Lower for locks, whose clients wait most of the time. */
 const MIN_SHARE_OF_LOCKS = 1 / 40;

@@ -270,6 +270,7 @@ export class Run {
 
   async #checkConvergence(): Promise<void> {
     if (this.#interrupted.aborted) return;
+    // The history keeps this name; `displayText` shows it as "convergence".
     this.#phase('last look', 'comparing the data of all nodes');
     this.finalState = await awaitConvergence(this.#environment, this.#interrupted);
   }
@@ -288,5 +289,7 @@ function warnOfUnprovedFaults(history: readonly HistoryEvent[]): void {
     return status === 'installed' && evidence === undefined && measured === undefined ? [kind] : [];
   });
   for (const kind of new Set(unproved))
-    warn(`the nemesis recorded ${kind} as installed without evidence; the verdict relies on its word`);
+    warn(
+      `the nemesis recorded ${kind} as installed without evidence; the verdict assumes that it took effect`,
+    );
 }

@@ -19,16 +19,16 @@ export function changeLogOf(watchLogs: readonly WatchLog[], scope: string): Chan
     return only === undefined && typeof of === 'object' && 'prefix' in of && scope.startsWith(of.prefix);
   });
   const changes = new Map<number, readonly Item[]>();
-  const tellers = new Map<number, string>();
+  const reporters = new Map<number, string>();
   const violations: KeysViolation[] = [];
   for (const { name, parts } of all)
     for (const { revision, changes: told } of parts.flatMap((part) => part.told)) {
       const known = changes.get(revision);
       if (known === undefined) {
         changes.set(revision, told);
-        tellers.set(revision, name);
+        reporters.set(revision, name);
       } else if (!areSame(known, told)) {
-        const sentence = `${name} was told that revision ${revision} changed ${describeChanges(told)}, but ${tellers.get(revision) ?? ''} ${describeChanges(known)}`;
+        const sentence = `${name} was told that revision ${revision} changed ${describeChanges(told)}, but ${reporters.get(revision) ?? ''} ${describeChanges(known)}`;
         violations.push({ check: 'watches', sentence, operations: [] });
       }
     }

@@ -18,7 +18,7 @@ async function judged(seed: number, spoil?: Spoil, operations = 500): Promise<Ke
   return checkKeys({ history, clocks: CLOCKS });
 }
 
-describe('the judge of revisions', () => {
+describe('the check of revisions', () => {
   it.each([1, 2, 3, 4])(
     'finds nothing wrong with a server that does what it should, seed %i',
     async (seed) => {
@@ -126,7 +126,7 @@ const grant = (lease: number, ttlMs: number): KeysAnswer => ({
   succeeded: true,
   results: [{ did: 'lease', lease, ttlMs, keys: [] }],
 });
-/** All that those who watch were told in the end. */
+/** The final poll of a watch, with all changes. */
 const watched = (...changes: readonly Item[]): readonly [KeysRequest, KeysAnswer] => [
   { do: 'watch', watch: { id: 'all', of: { prefix: 'x/' }, since: 1 } },
   {
@@ -141,7 +141,7 @@ const watched = (...changes: readonly Item[]): readonly [KeysRequest, KeysAnswer
 const sentences = (...steps: readonly (readonly [KeysRequest, KeysAnswer])[]): readonly string[] =>
   checkKeys({ history: historyOf(steps), clocks: CLOCKS })?.violations.map(({ sentence }) => sentence) ?? [];
 
-describe('the judge of leases', () => {
+describe('the check of leases', () => {
   const put = (lease: number): readonly [KeysRequest, KeysAnswer] => [
     { do: 'txn', plan: { then: [{ put: 'x/a', value: '', lease }] } },
     { did: 'txn', succeeded: true, revision: 1, results: [{ did: 'put', previous: null }] },
@@ -172,7 +172,7 @@ describe('the judge of leases', () => {
   });
 });
 
-describe('the judge of locks', () => {
+describe('the check of locks', () => {
   const lock = (lease: number, token: number): readonly [KeysRequest, KeysAnswer] => [
     { do: 'lock', name: 'x/lock/a', ttlMs: 1_000 },
     { did: 'lock', key: `x/lock/a/0000000000000${lease}`, token },
@@ -190,7 +190,7 @@ describe('the judge of locks', () => {
     ]);
   });
 
-  it('accuses nobody who may have let go where nobody tells what changed', () => {
+  it('reports no holder that may have released the lock beyond the change log', () => {
     const later: readonly [KeysRequest, KeysAnswer] = [
       { do: 'txn', plan: {} },
       { did: 'txn', succeeded: true, revision: 9, results: [] },
@@ -213,7 +213,7 @@ describe('the judge of locks', () => {
   });
 });
 
-describe('the judge of moves', () => {
+describe('the check of moves', () => {
   const move: KeysRequest = { do: 'move', from: 'x/a', to: 'x/b', by: 5 };
   const moved = (sum: number): KeysAnswer => ({
     did: 'txn',

@@ -74,7 +74,7 @@ export function checkKeys({
   const reason =
     unseen.length === 0
       ? null
-      : `${unseen.length} operations were answered where nobody tells what changed; that is known from revision ${since} to ${through}`;
+      : `${unseen.length} operations have revisions that no watch reported; the watches cover revisions ${since} to ${through}`;
   return {
     verdict: violations.length > 0 ? 'invalid' : reason === null ? 'valid' : 'unknown',
     ...(reason === null ? {} : { reason }),

@@ -19,16 +19,16 @@ export function checkCompaction(
   });
   return operations.flatMap((operation): readonly KeysViolation[] => {
     const { request, error = '', to, from } = operation;
-    const [, output] = BEGINS.exec(error) ?? [];
-    if (output === undefined) return [];
-    const begins = Number(output);
+    const [, digits] = BEGINS.exec(error) ?? [];
+    if (digits === undefined) return [];
+    const begins = Number(digits);
     // A watch can start only after the oldest readable revision.
     const isWatched = request.do === 'watch' || request.do === 'lock';
     const oldest = isWatched ? begins - 1 : begins;
     const revisions = asked.filter((compaction) => compaction.from < to).map(({ revision }) => revision);
     const most = Math.max(first, ...revisions);
     if (begins === 0 || oldest <= most) return [];
-    const sentence = `${nameOf(operation)} was told that nothing before revision ${oldest} can be read, but nobody asked to forget more than what was before ${most}`;
+    const sentence = `${nameOf(operation)} was told that nothing before revision ${oldest} can be read, but no client requested a compaction beyond revision ${most}`;
     return [{ check: 'transactions', sentence, operations: [from] }];
   });
 }

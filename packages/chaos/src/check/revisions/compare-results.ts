@@ -17,48 +17,51 @@ interface ReportedResult {
 /**
  * The first difference between the reported and the expected result of a transaction; null if there is none.
  */
-export function findDifference(expected: ExpectedResult, told: ReportedResult): Difference | null {
+export function findDifference(expected: ExpectedResult, reported: ReportedResult): Difference | null {
   if (expected.isRefused) return plain(`was carried out, but ${expected.why}`);
-  if (expected.succeeded !== told.succeeded)
+  if (expected.succeeded !== reported.succeeded)
     return plain(
-      `told that its conditions ${told.succeeded ? 'hold' : 'do not hold'}, but they ${told.succeeded ? 'do not' : 'do'}`,
+      `told that its conditions ${reported.succeeded ? 'hold' : 'do not hold'}, but they ${reported.succeeded ? 'do not' : 'do'}`,
     );
-  return findInAll(expected.results, told.results);
+  return findInAll(expected.results, reported.results);
 }
 
-function findInAll(expected: readonly PartResult[], told: readonly PartResult[]): Difference | null {
-  if (expected.length !== told.length) return plain(`told of ${told.length} parts, not ${expected.length}`);
+function findInAll(expected: readonly PartResult[], reported: readonly PartResult[]): Difference | null {
+  if (expected.length !== reported.length)
+    return plain(`told of ${reported.length} parts, not ${expected.length}`);
   for (const [position, part] of expected.entries()) {
-    const difference = findIn(part, told[position] as PartResult);
+    const difference = findIn(part, reported[position] as PartResult);
     if (difference !== null) return difference;
   }
   return null;
 }
 
-function findIn(expected: PartResult, told: PartResult): Difference | null {
-  if (expected.did === 'get' && told.did === 'get') {
-    const difference = compareItems(expected.items, told.items);
+function findIn(expected: PartResult, reported: PartResult): Difference | null {
+  if (expected.did === 'get' && reported.did === 'get') {
+    const difference = compareItems(expected.items, reported.items);
     if (difference !== null) return difference;
-    if (told.count !== expected.count) return plain(`counted ${told.count}, not ${expected.count}`);
+    if (reported.count !== expected.count) return plain(`counted ${reported.count}, not ${expected.count}`);
     // The store may report `more` needlessly, because it keeps tombstones of deleted keys.
-    return expected.more && !told.more ? plain('told that there is no more, but there is') : null;
+    return expected.more && !reported.more ? plain('told that there is no more, but there is') : null;
   }
-  if ((expected.did === 'put' || expected.did === 'append') && told.did === expected.did)
-    return compareItems([expected.previous ?? []].flat(), [told.previous ?? []].flat());
-  if (expected.did === 'add' && told.did === 'add')
-    return expected.value === told.value ? null : plain(`came to ${told.value}, not ${expected.value}`);
-  if (expected.did === 'delete' && told.did === 'delete')
-    return expected.deleted === told.deleted
-      ? compareItems(expected.previous, told.previous)
-      : plain(`deleted ${told.deleted} keys, not ${expected.deleted}`);
-  if (expected.did === 'choose' && told.did === 'choose')
-    return findDifference({ ...expected, isRefused: false, changes: new Map() }, told);
-  return expected.did === told.did ? null : plain(`did ${told.did}, not ${expected.did}`);
+  if ((expected.did === 'put' || expected.did === 'append') && reported.did === expected.did)
+    return compareItems([expected.previous ?? []].flat(), [reported.previous ?? []].flat());
+  if (expected.did === 'add' && reported.did === 'add')
+    return expected.value === reported.value
+      ? null
+      : plain(`came to ${reported.value}, not ${expected.value}`);
+  if (expected.did === 'delete' && reported.did === 'delete')
+    return expected.deleted === reported.deleted
+      ? compareItems(expected.previous, reported.previous)
+      : plain(`deleted ${reported.deleted} keys, not ${expected.deleted}`);
+  if (expected.did === 'choose' && reported.did === 'choose')
+    return findDifference({ ...expected, isRefused: false, changes: new Map() }, reported);
+  return expected.did === reported.did ? null : plain(`did ${reported.did}, not ${expected.did}`);
 }
 
-function compareItems(expected: readonly Item[], told: readonly Item[]): Difference | null {
-  for (let position = 0; position < Math.max(expected.length, told.length); position++) {
-    const [right, found] = [expected[position], told[position]];
+function compareItems(expected: readonly Item[], reported: readonly Item[]): Difference | null {
+  for (let position = 0; position < Math.max(expected.length, reported.length); position++) {
+    const [right, found] = [expected[position], reported[position]];
     if (isSame(right, found)) continue;
     if (right !== undefined && (found === undefined || found.key !== right.key))
       return {

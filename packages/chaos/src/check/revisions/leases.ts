@@ -60,8 +60,8 @@ export function checkLeases(
     for (const renewal of renewals.filter(({ lease }) => lease === source.lease)) {
       const { began } = renewal.operation;
       const lastedMs = (seen.time - began) / 1e6;
-      const isHeld = clocks.faults.some(({ from, to }) => from <= seen.time && to >= began);
-      if (isHeld || lastedMs >= renewal.ttlMs / clocks.rate) continue;
+      const hasClockFault = clocks.faults.some(({ from, to }) => from <= seen.time && to >= began);
+      if (hasClockFault || lastedMs >= renewal.ttlMs / clocks.rate) continue;
       const what = `lease ${source.lease} ended at revision ${revision}, ${lastedMs.toFixed(0)} ms after ${nameOf(renewal.operation)} began`;
       violations.push(
         violate(

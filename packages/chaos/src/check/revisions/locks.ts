@@ -79,8 +79,8 @@ function revisionBy(at: number, makers: Replayed['makers'], last: number): numbe
 /** A waiter that was ahead of the holder in the lock's queue at every revision until the lock was granted. */
 function findPredecessor(past: VersionedStore, { name, key, token }: Holder, until: number): Item | null {
   let last: Item | null = null;
-  const looks = past.revisions.filter(({ revision }) => revision >= token && revision <= until);
-  for (const { revision } of looks) {
+  const revisions = past.revisions.filter(({ revision }) => revision >= token && revision <= until);
+  for (const { revision } of revisions) {
     const line = past.in({ prefix: `${name}/` }, revision);
     const before = line.find(({ createRevision }) => createRevision < token);
     if (before === undefined && line.some((item) => item.key === key)) return null;

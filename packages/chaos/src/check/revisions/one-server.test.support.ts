@@ -9,7 +9,7 @@ import { WireCalls } from '../../systems/seaworthy/wire-calls.ts';
 import { completionOf } from '../../workload/keys/keys-generator.ts';
 import { KeysWorkload, type KeysWorkloadOptions } from '../../workload/keys/keys-workload.ts';
 
-/** A node that replicates to nobody. */
+/** A single node without replication. */
 function soleNode(machine: KvStateMachine, clock: VirtualClock): KvNode {
   const id = nodeId('n1');
   let index = 0;
@@ -34,7 +34,10 @@ function soleNode(machine: KvStateMachine, clock: VirtualClock): KvNode {
   };
 }
 
-/** Lets processes use a server, one operation after another, and tells what they saw. `spoil` may alter answers, or lose them. */
+/**
+ * Runs processes against a server, one operation after another, and returns the history. `spoil` may alter
+ * answers, or lose them.
+ */
 export async function useServer(
   options: Omit<KeysWorkloadOptions, 'first'>,
   operations: number,

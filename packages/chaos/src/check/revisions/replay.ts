@@ -92,14 +92,15 @@ class Replay {
     const revisions = [...new Set([...changes.keys(), ...this.#answered.keys()])].sort((a, b) => a - b);
     for (const revision of revisions) {
       if (revision > through || revision < since - 1 || this.#violations.length > 0) continue;
-      const told = changes.get(revision) ?? [];
+      const reported = changes.get(revision) ?? [];
       const answered = this.#answered.get(revision) ?? [];
-      const source = told.length === 0 ? null : this.#findSource(revision, told, answered);
-      this.#store.add(revision, told);
+      const source = reported.length === 0 ? null : this.#findSource(revision, reported, answered);
+      this.#store.add(revision, reported);
       if (source !== null) this.#sources.set(revision, source);
-      for (const operation of answered) if (operation !== source) this.#checkRead(operation, revision, told);
-      if (told.length > 0 && source === null && this.#violations.length === 0)
-        this.#describeUnknown(revision, told);
+      for (const operation of answered)
+        if (operation !== source) this.#checkRead(operation, revision, reported);
+      if (reported.length > 0 && source === null && this.#violations.length === 0)
+        this.#describeUnknown(revision, reported);
     }
     return {
       past: this.#store,
@@ -112,21 +113,21 @@ class Replay {
   /** Finds the operation or lease that caused these changes. */
   #findSource(
     revision: number,
-    told: readonly Item[],
+    reported: readonly Item[],
     answered: readonly KeysOperation[],
   ): RevisionSource | null {
-    const makers = answered.filter((operation) => this.#makes(operation, revision, told));
+    const makers = answered.filter((operation) => this.#makes(operation, revision, reported));
     const right = makers.filter((operation) => this.#differenceIn(operation, revision) === null);
     const [source, other] = right;
     if (source !== undefined && other !== undefined)
       this.#violate(
         [source, other],
-        `${nameOf(source)} and ${nameOf(other)} were both told that they made revision ${revision} (${describeChanges(told)})`,
+        `${nameOf(source)} and ${nameOf(other)} were both told that they made revision ${revision} (${describeChanges(reported)})`,
       );
     if (source !== undefined) return source;
-    const loose = this.#takeWithoutRevision(revision, told);
+    const loose = this.#takeWithoutRevision(revision, reported);
     if (loose !== undefined) return loose;
-    const lease = this.#endedLease(revision, told);
+    const lease = this.#endedLease(revision, reported);
     if (lease !== null) return { lease };
     // An operation made these changes, but got a wrong result.
     const [wrong] = makers;
@@ -142,37 +143,37 @@ class Replay {
    * Two operations may request the same changes. Prefers the one whose results match; the other need not have
    * happened.
    */
-  #takeWithoutRevision(revision: number, told: readonly Item[]): KeysOperation | undefined {
-    const able = this.#withoutRevision.filter((operation) => this.#mayMake(operation, revision, told));
+  #takeWithoutRevision(revision: number, reported: readonly Item[]): KeysOperation | undefined {
+    const able = this.#withoutRevision.filter((operation) => this.#mayMake(operation, revision, reported));
     const source =
       able.find((one) => one.answer?.did === 'txn' && this.#differenceIn(one, revision) === null) ?? able[0];
     if (source !== undefined) this.#withoutRevision.splice(this.#withoutRevision.indexOf(source), 1);
     return source;
   }
 
-  #makes(operation: KeysOperation, revision: number, told: readonly Item[]): boolean {
+  #makes(operation: KeysOperation, revision: number, reported: readonly Item[]): boolean {
     const plan = planOf(operation);
     if (plan === null)
-      return operation.request.do === 'lock' && isLockQueueEntry(operation.request.name, told);
+      return operation.request.do === 'lock' && isLockQueueEntry(operation.request.name, reported);
     const run = applyTransaction(plan, this.#store, revision);
-    return !run.isRefused && areSame([...run.changes.values()], told);
+    return !run.isRefused && areSame([...run.changes.values()], reported);
   }
 
   /** Whether an operation without a known revision may have made this one. */
-  #mayMake(operation: KeysOperation, revision: number, told: readonly Item[]): boolean {
+  #mayMake(operation: KeysOperation, revision: number, reported: readonly Item[]): boolean {
     const before = this.#observed.before(operation.from);
-    return revision > (before?.revision ?? 0) && this.#makes(operation, revision, told);
+    return revision > (before?.revision ?? 0) && this.#makes(operation, revision, reported);
   }
 
   /** The lease whose end these changes are: all keys that it had were deleted, and nothing else happened. */
-  #endedLease(revision: number, told: readonly Item[]): number | null {
-    const before = this.#store.find((told[0] as Item).key, revision - 1);
+  #endedLease(revision: number, reported: readonly Item[]): number | null {
+    const before = this.#store.find((reported[0] as Item).key, revision - 1);
     const lease = before?.lease ?? 0;
     if (lease === 0) return null;
     const keys = this.#store.in({}, revision - 1).filter((item) => item.lease === lease);
     const isAll =
-      keys.length === told.length && keys.every(({ key }) => told.some((item) => item.key === key));
-    return isAll && told.every(({ version }) => version === 0) ? lease : null;
+      keys.length === reported.length && keys.every(({ key }) => reported.some((item) => item.key === key));
+    return isAll && reported.every(({ version }) => version === 0) ? lease : null;
   }
 
   #differenceIn(operation: KeysOperation, revision: number): Difference | null {
@@ -185,7 +186,7 @@ class Replay {
    * An operation that reports a revision without having created it must have read that state and changed
    * nothing.
    */
-  #checkRead(operation: KeysOperation, revision: number, told: readonly Item[]): void {
+  #checkRead(operation: KeysOperation, revision: number, reported: readonly Item[]): void {
     const [plan, { answer }] = [planOf(operation), operation];
     if (plan === null || answer?.did !== 'txn') return;
     const run = applyTransaction(plan, this.#store, revision + 1);
@@ -194,7 +195,9 @@ class Replay {
     const write = applyTransaction(plan, this.#store, revision);
     if (!write.isRefused && write.changes.size > 0) {
       const instead =
-        told.length === 0 ? 'nothing changed there' : `what changed there is ${describeChanges(told)}`;
+        reported.length === 0
+          ? 'nothing changed there'
+          : `what changed there is ${describeChanges(reported)}`;
       this.#violate(
         [operation, this.#sources.get(revision)],
         `${nameOf(operation)} was told that it made revision ${revision} (${describeChanges([...write.changes.values()])}), but ${instead}${this.#describeSource(revision)}`,
@@ -217,23 +220,28 @@ class Replay {
     return 'lease' in source ? `, by the end of lease ${source.lease}` : `, by ${nameOf(source)}`;
   }
 
-  #describeUnknown(revision: number, told: readonly Item[]): void {
-    const failed = this.#failed.find((operation) => this.#mayMake(operation, revision, told));
+  #describeUnknown(revision: number, reported: readonly Item[]): void {
+    const failed = this.#failed.find((operation) => this.#mayMake(operation, revision, reported));
     if (failed !== undefined)
       return this.#violate(
         [failed],
-        `${nameOf(failed)} was told that nothing was done (${failed.error ?? ''}), but made revision ${revision} (${describeChanges(told)})`,
+        `${nameOf(failed)} was told that nothing was done (${failed.error ?? ''}), but made revision ${revision} (${describeChanges(reported)})`,
       );
     const elsewhere = [...this.#answered].find(([other, operations]) => {
-      return other !== revision && operations.some((operation) => this.#mayMake(operation, revision, told));
+      return (
+        other !== revision && operations.some((operation) => this.#mayMake(operation, revision, reported))
+      );
     });
-    const [source] = elsewhere?.[1].filter((operation) => this.#mayMake(operation, revision, told)) ?? [];
+    const [source] = elsewhere?.[1].filter((operation) => this.#mayMake(operation, revision, reported)) ?? [];
     if (elsewhere !== undefined && source !== undefined)
       return this.#violate(
         [source],
-        `${nameOf(source)} was told of revision ${elsewhere[0]}, but made revision ${revision} (${describeChanges(told)})`,
+        `${nameOf(source)} was told of revision ${elsewhere[0]}, but made revision ${revision} (${describeChanges(reported)})`,
       );
-    this.#violate([], `revision ${revision} changed ${describeChanges(told)}, which no operation asked for`);
+    this.#violate(
+      [],
+      `revision ${revision} changed ${describeChanges(reported)}, which no operation asked for`,
+    );
   }
 
   #violate(involved: readonly (RevisionSource | undefined)[], sentence: string): void {
@@ -243,8 +251,8 @@ class Replay {
 }
 
 /** A client queues for a lock by putting a key that is named after its lease. */
-function isLockQueueEntry(name: string, told: readonly Item[]): boolean {
-  const [item] = told;
-  if (told.length !== 1 || item === undefined || item.version !== 1) return false;
+function isLockQueueEntry(name: string, reported: readonly Item[]): boolean {
+  const [item] = reported;
+  if (reported.length !== 1 || item === undefined || item.version !== 1) return false;
   return item.key === `${name}/${item.lease.toString(16).padStart(14, '0')}`;
 }

@@ -27,7 +27,7 @@ it('what a program started ends with it, however that ends', async () => {
   expect(await end('cancel();')).toEqual({ said: 'ready;', how: [0, null] });
 });
 
-it('who listens to a signal too decides what becomes of the program', async () => {
+it('another listener of a signal decides what becomes of the program', async () => {
   const own = "process.on('SIGTERM', () => process.exit(3)); setInterval(() => undefined, 1000);";
   expect(await end(own, 'SIGTERM')).toEqual({ said: 'ready;tidied up;', how: [3, null] });
 });

@@ -24,7 +24,7 @@ export function checkClockSetting(setting: ClockSetting): void {
   }
 }
 
-/** What the shim reads. `sequence` tells a setting from an equal one before it. */
+/** The content of the shim's file. `sequence` distinguishes a setting from an equal earlier one. */
 export function shimSetting(setting: ClockSetting, sequence: number, sinceMs: number): string {
   return JSON.stringify({ sequence, sinceMs, ...setting });
 }

@@ -86,7 +86,7 @@ function signal(pids, name) {
     try {
       process.kill(Number(pid), name);
     } catch {
-      // It has ended.
+      // The process has already exited.
     }
   }
 }

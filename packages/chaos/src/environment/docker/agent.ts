@@ -60,7 +60,7 @@ export class Agent {
     }
   }
 
-  /** It ends with its container. */
+  /** The agent exits with its container. */
   get ended(): boolean {
     return this.#ended;
   }

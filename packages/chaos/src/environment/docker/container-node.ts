@@ -125,7 +125,7 @@ export class ContainerNode {
     this.#agent = undefined;
     this.#paused = false;
     await docker(['kill', '--signal', 'KILL', this.name]).catch((cause: unknown) => {
-      // It has ended by itself.
+      // The container may have exited by itself.
       if (!/is not running/.test(messageOf(cause))) throw cause;
     });
   }
@@ -179,7 +179,7 @@ export class ContainerNode {
     await this.start();
     await saveLogs(former, this.logFile, this.#savedUntil);
     this.#savedUntil = undefined;
-    // Its data belong to the new one as well, and stay.
+    // The data volumes are shared with the new container, and stay.
     await docker(['rm', former]);
   }
 
@@ -205,7 +205,7 @@ export class ContainerNode {
     });
   }
 
-  /** Its packet filter with the counters; empty while it does not run. */
+  /** The packet filter with its counters; empty while the container does not run. */
   async count(): Promise<string> {
     const agent = this.#live;
     const saved = await agent?.count().catch((cause: unknown) => {

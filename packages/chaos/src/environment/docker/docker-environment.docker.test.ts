@@ -40,7 +40,7 @@ async function labelled(runId: string): Promise<string> {
   return found.map(({ stdout }) => stdout).join('');
 }
 
-// They take a minute and need an engine, so they are asked for.
+// These tests take a minute and need an engine, so they are opt-in.
 describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWORTHY_TEST_DOCKER=1)', () => {
   const runId = `test-${process.pid}`;
   let directory: string;

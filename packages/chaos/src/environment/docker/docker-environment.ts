@@ -49,10 +49,7 @@ export async function createDockerEnvironment(
 ): Promise<Environment> {
   const { system } = options;
   if (system.container === undefined) {
-    throw new ChaosError(
-      'environment_unavailable',
-      `${system.name} does not tell how it runs in a container`,
-    );
+    throw new ChaosError('environment_unavailable', `${system.name} has no \`container\` specification`);
   }
   const version = await engineVersion(ENGINE_MS);
   const image = await prepareImage(system.container.image);

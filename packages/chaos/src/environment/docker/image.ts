@@ -52,8 +52,8 @@ async function builderSettings(): Promise<Record<string, string>> {
 }
 
 function lastLines(text: string): string {
-  const told = text
+  const relevant = text
     .split('\n')
     .filter((line) => line.trim() !== '' && !/DEPRECATED|BuildKit|environment-variable/.test(line));
-  return told.slice(-3).join('; ');
+  return relevant.slice(-3).join('; ');
 }

@@ -27,7 +27,7 @@ if (path !== undefined && path !== '') {
   for (const name of ['write', 'writev', 'fsync', 'fdatasync']) {
     const original = fs[name];
     const isWrite = name.startsWith('write');
-    const hurt = (...args) => {
+    const faulty = (...args) => {
       const found = fs.existsSync(path) ? fault() : null;
       const done = args.at(-1);
       if (found === null || typeof done !== 'function') original(...args);
@@ -35,7 +35,7 @@ if (path !== undefined && path !== '') {
       else setTimeout(() => original(...args), found.delayMs ?? 0);
     };
     // Keeps the properties that `promisify` relies on.
-    fs[name] = Object.defineProperties(hurt, Object.getOwnPropertyDescriptors(original));
+    fs[name] = Object.defineProperties(faulty, Object.getOwnPropertyDescriptors(original));
   }
   require('node:module').syncBuiltinESMExports();
 }

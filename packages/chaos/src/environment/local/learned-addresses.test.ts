@@ -29,7 +29,7 @@ describe('nodes that tell each other where they are', () => {
   });
 
   const leader = async (): Promise<string | undefined> => (await findRoles(environment)).leader;
-  /** Whether the log has told a node the address of everybody. */
+  /** Whether a node has learned the addresses of all members from the log. */
   const hasLearned = async (node: string): Promise<boolean> => {
     const log = await readFile(environment.logFile(node), 'utf8');
     return log
@@ -37,7 +37,7 @@ describe('nodes that tell each other where they are', () => {
       .some((line) => line.includes('"configuration"') && NODES.every((id) => line.includes(`"${id}:`)));
   };
 
-  it('are still cut off from each other, whoever told', async () => {
+  it('are still cut off from each other, however they learned the addresses', async () => {
     const first = await until('a leader', leader, { retryOnError: true });
     await until('the addresses', async () => (await Promise.all(NODES.map(hasLearned))).every(Boolean), {
       retryOnError: true,

@@ -173,7 +173,7 @@ class LocalEnvironment implements Environment, NodePool {
     const known = this.#nodes.get(node);
     if (known !== undefined) await this.empty(node);
     const [slot = known] = known === undefined ? await this.#makeSlots([node]) : [known];
-    if (slot === undefined) throw new Error('a site was asked for, and none was made');
+    if (slot === undefined) throw new Error(`no ports were allocated for ${node}`);
     const members = through.map((id) => this.#node(id));
     const added = this.#createNode(slot, [...members, slot], members);
     this.#nodes.set(node, added);

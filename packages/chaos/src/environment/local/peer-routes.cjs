@@ -13,7 +13,7 @@ if (path !== undefined && path !== '') {
 
   const portOf = (host, port) => JSON.parse(readFileSync(path, 'utf8'))[`${host}:${port}`];
   /** Redirects the options of a connection to the proxy, if they name a peer. */
-  const lead = (options) => {
+  const redirect = (options) => {
     if (typeof options?.host !== 'string' || options.port === undefined) return options;
     const port = portOf(options.host, options.port);
     return port === undefined ? options : { ...options, host: '127.0.0.1', port };
@@ -22,9 +22,9 @@ if (path !== undefined && path !== '') {
   Socket.prototype.connect = function (...args) {
     const [first] = args;
     // net.connect passes its arguments on as a list of its own making, of which the options are the first.
-    if (Array.isArray(first)) first[0] = lead(first[0]);
-    else if (typeof first === 'object') args[0] = lead(first);
-    else if (typeof args[1] === 'string') args[0] = lead({ port: first, host: args[1] });
+    if (Array.isArray(first)) first[0] = redirect(first[0]);
+    else if (typeof first === 'object') args[0] = redirect(first);
+    else if (typeof args[1] === 'string') args[0] = redirect({ port: first, host: args[1] });
     return connect.apply(this, args);
   };
 }

@@ -133,7 +133,7 @@ describe('a network of proxies', () => {
     expect(b.connections).toBe(1);
   });
 
-  it('lets nobody dial over a cut, and through once it heals', async () => {
+  it('holds new connections during a cut, and completes them once it heals', async () => {
     network.cut([AB]);
     const socket = dial();
     await loss('a>b');

@@ -20,7 +20,7 @@ export function makeViolations(context: Context, timeline: Timeline): HTMLElemen
   if (anomalies.length + violations.length === 0) return undefined;
   return section(
     'violations',
-    anomalies.length > 0 ? 'Contradictions' : 'Violations',
+    anomalies.length > 0 ? 'Anomalies' : 'Violations',
     undefined,
     ...anomalies.slice(0, 1).map((anomaly) => makeAnomaly(context, timeline, anomaly)),
     anomalies.length > 1 && makeOthers(context, timeline, anomalies.slice(1)),
@@ -54,8 +54,8 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
       { class: 'hint' },
       `Key ${format.key(anomaly.key)}. ` +
         (anomaly.minimal
-          ? `These ${format.plural(numbers.length, 'operation')} cannot be put in any order; without any one of them, the rest can.`
-          : `These ${format.plural(numbers.length, 'operation')} cannot be put in any order; there may be a smaller set.`),
+          ? `These ${format.plural(numbers.length, 'operation')} are not linearizable; without any one of them, the rest are.`
+          : `These ${format.plural(numbers.length, 'operation')} are not linearizable; there may be a smaller set.`),
       shown.length < numbers.length && ` The first ${shown.length} are shown.`,
     ),
     shown.length > 0 && drawAnomaly(context, shown, jump),
@@ -71,7 +71,7 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
           h(
             'span',
             { class: 'hint' },
-            ` process ${operation.process}, ${format.moment(operation.start, 1e3)} to ${operation.completed ? format.moment(operation.end, 1e3) : 'the end, unanswered'}, ${operation.outcome}` +
+            ` process ${operation.process}, ${format.moment(operation.start, 1e3)} to ${operation.completed ? format.moment(operation.end, 1e3) : 'the end, never completed'}, ${operation.outcome}` +
               (operation.node === undefined ? '' : `, ${operation.node}`),
           ),
         );

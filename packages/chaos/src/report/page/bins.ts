@@ -54,7 +54,7 @@ export function makeBins(model: Model, { mask }: Selection): Bins {
   };
 }
 
-/** Of an ascending list, by nearest rank. */
+/** The quantile of an ascending list, by nearest rank. */
 export function quantile(sorted: readonly number[], share: number): number | null {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? null;
 }

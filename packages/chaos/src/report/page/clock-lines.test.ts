@@ -19,7 +19,7 @@ const kill: FaultWindow = {
 };
 
 describe('clockLines', () => {
-  it('counts a monotonic clock from the first reading of each life', () => {
+  it('counts a monotonic clock from the first reading of each incarnation', () => {
     const samples = [
       sample('n1', 10, -1500),
       sample('n1', 20, -1400),

@@ -69,7 +69,7 @@ function describeOperation(model: Model, number: number): Description {
         operation.value === null ? undefined : format.value(operation.value),
       ],
       ['result', operation.outcome === 'ok' ? result(operation) : undefined],
-      ['value there', operation.current === undefined ? undefined : format.value(operation.current)],
+      ['actual value', operation.current === undefined ? undefined : format.value(operation.current)],
       ['invoked', precise(operation.start)],
       ['completed', operation.completed ? precise(operation.end) : 'never'],
       ['took', operation.completed ? format.duration(operation.end - operation.start) : undefined],
@@ -106,13 +106,20 @@ function describeFault(model: Model, fault: Extract<Target, { kind: 'fault' }>['
   };
 }
 
+/** Standard terms for measurements whose stored names are not. */
+const measurementLabels = new Map([
+  ['goesPast', 'cut bypassed'],
+  ['leadsAsBefore', 'still leader'],
+  ['untoldLinks', 'unprobed links'],
+]);
+
 /** What a probe measured, in words: `{ wallOffsetMs: 5003 }` is "wall offset 5,003 ms". */
 export function measured(values: Readonly<Record<string, number | string | boolean>> | undefined): string {
   return Object.entries(values ?? {})
     .map(([name, given]) => {
-      const words = name
-        .replace(/Ms$/, '')
-        .replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+      const words =
+        measurementLabels.get(name) ??
+        name.replace(/Ms$/, '').replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
       return `${words} ${typeof given === 'number' ? round(given) : String(given)}${name.endsWith('Ms') ? ' ms' : ''}`;
     })
     .join(', ');

@@ -44,13 +44,13 @@ export function summary(operation: Operation): string {
 
 /** The outcome of an operation, in words. */
 export function outcome(operation: Operation): string {
-  if (!operation.completed) return 'unknown: nothing came back before the run ended';
+  if (!operation.completed) return 'info: indeterminate, not completed before the run ended';
   switch (operation.outcome) {
     case 'ok':
       return 'ok';
     case 'fail':
       return 'fail: certainly did not happen';
     case 'info':
-      return 'info: may or may not have happened';
+      return 'info: indeterminate, may or may not have happened';
   }
 }

@@ -39,16 +39,16 @@ export function makeHeader(model: Model): HTMLElement {
 
 /** Anomalies and violations have a section of their own. */
 function isShownBelow(line: string, { linearizability, invariants }: Results): boolean {
-  const told = [...linearizability.anomalies, ...invariants.violations];
-  return told.some(({ sentence }) => sentence !== '' && line.includes(sentence));
+  const findings = [...linearizability.anomalies, ...invariants.violations];
+  return findings.some(({ sentence }) => sentence !== '' && line.includes(sentence));
 }
 
 function plainReason({ verdict, linearizability, invariants, faults }: Results): string {
   const operations = format.plural(linearizability.operations, 'operation');
-  if (verdict === 'invalid') return `${operations} were checked, and something cannot have happened.`;
+  if (verdict === 'invalid') return `${operations} were checked, and a violation was found.`;
   if (verdict === 'unknown') return linearizability.reason ?? 'The run is inconclusive.';
   const kept = invariants.verdict === 'valid' ? ', and no invariant was violated' : '';
-  return `All ${operations} fit one order that explains every answer${kept} under ${format.plural(faults.installed, 'fault')}.`;
+  return `All ${operations} are linearizable${kept} under ${format.plural(faults.installed, 'fault')}.`;
 }
 
 /** The environment's name, and what it says of itself if that does not begin with its name anyway. */
@@ -155,7 +155,7 @@ function facts(model: Model): HTMLElement {
       `linearizability ${results.linearizability.verdict}, invariants ${results.invariants.verdict}`,
       true,
     ],
-    ...(experiment.ending === undefined ? [] : [['In the end', ending(experiment.ending), true] as const]),
+    ...(experiment.ending === undefined ? [] : [['Final state', ending(experiment.ending), true] as const]),
     ['Nemeses', experiment.nemeses.length === 0 ? 'none' : experiment.nemeses.join(', '), true],
   ];
   return h(

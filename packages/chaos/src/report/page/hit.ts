@@ -49,18 +49,18 @@ function noteAt(frame: Frame, x: number): Target | undefined {
 
 function faultAt(frame: Frame, { faults }: Lanes, time: number, y: number): Target | undefined {
   const lane = faults.lanes[Math.floor((y - faults.top) / faults.laneHeight)];
-  const air = slack / frame.scale;
+  const tolerance = slack / frame.scale;
   const fault = lane?.find(
-    ({ from, to }) => from - air <= time && time <= (to ?? frame.model.duration) + air,
+    ({ from, to }) => from - tolerance <= time && time <= (to ?? frame.model.duration) + tolerance,
   );
   return fault === undefined ? undefined : { kind: 'fault', fault };
 }
 
 function leaderTermAt(frame: Frame, { nodes }: Lanes, time: number, y: number): Target | undefined {
   const name = nodes.names[Math.floor((y - nodes.top) / nodes.laneHeight)];
-  const air = slack / frame.scale;
+  const tolerance = slack / frame.scale;
   const reign = frame.model.data.results.reigns
-    .filter(({ node, from, to }) => node === name && from - air <= time && time <= to + air)
+    .filter(({ node, from, to }) => node === name && from - tolerance <= time && time <= to + tolerance)
     .at(-1);
   if (reign !== undefined) return { kind: 'reign', reign };
   const fault = frame.model.faults.find(
@@ -85,15 +85,15 @@ function clockAt(frame: Frame, { clocks }: Lanes, x: number, y: number): Target 
 /** The operation of a row nearest to a moment, if it is within reach; what the filter admits comes first. */
 function operationNear(frame: Frame, row: Row, mask: Uint8Array, time: number): number | undefined {
   const { model } = frame;
-  const air = slack / frame.scale;
+  const tolerance = slack / frame.scale;
   let best: { number: number; score: number } | undefined;
-  for (let at = firstOpenAt(model, row, time - air); at < row.operations.length; at++) {
+  for (let at = firstOpenAt(model, row, time - tolerance); at < row.operations.length; at++) {
     const number = row.operations[at]!;
     const start = model.start[number]!;
-    if (start > time + air) break;
+    if (start > time + tolerance) break;
     const distance = Math.max(start - time, time - model.end[number]!, 0);
-    if (distance > air) continue;
-    const score = distance / air + (mask[number] === 1 ? 0 : 2) - model.outcome[number]! * 0.2;
+    if (distance > tolerance) continue;
+    const score = distance / tolerance + (mask[number] === 1 ? 0 : 2) - model.outcome[number]! * 0.2;
     if (best === undefined || score < best.score) best = { number, score };
   }
   return best?.number;

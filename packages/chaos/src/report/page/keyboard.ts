@@ -7,9 +7,9 @@ export const keys: KeyHelp = [
   ['+ −', 'zoom in, zoom out'],
   ['← →', 'earlier, later'],
   ['Home', 'the whole run'],
-  ['N P', 'next, previous operation that the filter admits'],
+  ['N P', 'next, previous operation that matches the filter'],
   ['↑ ↓', 'to the process above, below'],
-  ['Esc', 'let go'],
+  ['Esc', 'unpin'],
   ['/', 'search'],
 ];
 

@@ -6,14 +6,14 @@ import { chaosClass, chaosClasses, type ChaosClass } from './fault-class.ts';
 const outcomeWords = {
   ok: 'ok',
   fail: 'fail: did not happen',
-  info: 'info: nobody knows, end open',
+  info: 'info: indeterminate',
 } as const;
 const faultWords: Readonly<Record<ChaosClass, string>> = {
   partition: 'partition',
   kill: 'kill',
   pause: 'pause',
   clock: 'clock',
-  member: 'members changed',
+  member: 'membership change',
   other: 'other fault',
 };
 

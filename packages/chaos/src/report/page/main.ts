@@ -35,7 +35,7 @@ function build(): void {
     ...(violations === undefined ? [] : [violations]),
     section(
       'timeline',
-      'The run',
+      'Timeline',
       'Drag to pan, scroll or pinch to zoom, shift-drag to zoom into a range, click to pin.',
       toolbar.element,
       minimap.element,

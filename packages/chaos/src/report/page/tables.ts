@@ -19,7 +19,7 @@ export function makeTables(context: Context, timeline: Timeline): HTMLElement[] 
   ];
 }
 
-/** A moment that can be gone to. */
+/** A link to a moment in the timeline. */
 function link(timeline: Timeline, from: number, to: number): HTMLElement {
   return button(format.moment(from), () => timeline.showOperations([], around(from, to)), {
     class: 'link',
@@ -37,7 +37,7 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
         h('span', { class: 'kind' }, h('span', { class: `mark fault-${chaosClass(row.kind)}` }), row.kind),
     },
     { name: 'Nodes', cell: (row: FaultWindow) => format.visible(row.nodes.join(', ')) },
-    { name: 'What happened', cell: (row: FaultWindow) => format.visible(row.description) },
+    { name: 'Description', cell: (row: FaultWindow) => format.visible(row.description) },
     {
       name: 'From',
       number: true,
@@ -145,8 +145,8 @@ function leaderTerms({ model }: Context, timeline: Timeline): HTMLElement {
 function clocks({ model }: Context): HTMLElement[] {
   const samples = model.data.results.clocks;
   if (samples.length === 0) return [];
-  const rows = model.clocks.map(({ node, incarnations: lives }) => {
-    const own = lives.flat();
+  const rows = model.clocks.map(({ node, incarnations }) => {
+    const own = incarnations.flat();
     const farthest = (of: 'wallOffsetMs' | 'monotonicOffsetMs'): string | undefined => {
       const found = own.toSorted((a, b) => Math.abs(b[of]) - Math.abs(a[of]))[0];
       return found === undefined ? undefined : `${format.offset(found[of])} at ${format.moment(found.time)}`;
@@ -170,9 +170,9 @@ function clocks({ model }: Context): HTMLElement[] {
         [
           { name: 'Node', cell: (row) => format.visible(row.node) },
           { name: 'Readings', number: true, cell: (row) => format.count(row.readings) },
-          { name: 'Wall clock, farthest', number: true, cell: (row) => row.wall },
-          { name: 'Monotonic clock, farthest', number: true, cell: (row) => row.monotonic },
-          { name: 'Wall clock, last', number: true, cell: (row) => row.last },
+          { name: 'Wall clock, largest offset', number: true, cell: (row) => row.wall },
+          { name: 'Monotonic clock, largest offset', number: true, cell: (row) => row.monotonic },
+          { name: 'Wall clock, last offset', number: true, cell: (row) => row.last },
         ],
         rows,
       ),

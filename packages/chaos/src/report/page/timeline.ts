@@ -27,7 +27,7 @@ export class Timeline extends Pane<Target> {
   readonly context: Context;
   readonly lanes: Lanes;
   readonly #rowOf: Int32Array;
-  /** Operations marked because somebody asked where they are. */
+  /** Operations highlighted by "Show in the timeline" or a link. */
   #marked: readonly number[] = [];
 
   constructor(context: Context) {
@@ -52,7 +52,7 @@ export class Timeline extends Pane<Target> {
     new ResizeObserver(() => this.#resize()).observe(this.element);
   }
 
-  /** Everything is in sight. */
+  /** All rows are always visible. */
   scrollRows(): void {}
 
   /** Goes to some operations and marks them. */
@@ -68,7 +68,7 @@ export class Timeline extends Pane<Target> {
     super.unpin();
   }
 
-  /** Pins an operation for those who use the keyboard, and says what it is. */
+  /** Pins an operation for keyboard users, and announces it. */
   pinOperation(number: number): void {
     const { model, view } = this.context;
     const [start, end] = [model.start[number]!, model.end[number]!];

@@ -52,7 +52,7 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
     };
     context.setFilter(isEmpty(filter) ? everything : filter);
   };
-  const log = (): void => {
+  const showCount = (): void => {
     const { matches, all } = context.selection;
     found.textContent = all
       ? format.plural(model.count, 'operation')
@@ -60,8 +60,8 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
     reset.hidden = isEmpty(context.filter);
   };
   for (const input of [key, process]) input.addEventListener('change', update);
-  context.on('filter', log);
-  log();
+  context.on('filter', showCount);
+  showCount();
   return {
     element: h(
       'div',

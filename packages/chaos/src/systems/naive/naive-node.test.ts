@@ -42,7 +42,7 @@ describe('NaiveNode', () => {
     expect(node('n3').read('k')).toBeNull();
   });
 
-  it('promises to both sides of a split what it cannot keep', async () => {
+  it('acknowledges conflicting writes on both sides of a partition', async () => {
     const { node, net } = cluster();
     net.split = true;
     expect(node('n3').leader).toBe('n3');

@@ -6,7 +6,7 @@ import { httpStatus } from '../seaworthy/status.ts';
 /** The program as it was built, be this module the source or its build. */
 const PROGRAM = fileURLToPath(new URL('../../../dist/systems/naive/naive-server.js', import.meta.url));
 
-/** See `NaiveNode`: what a store looks like that a run of this package must call invalid. */
+/** The deliberately wrong store of `NaiveNode`, which a run with partitions must find invalid. */
 export function naiveSystem(): SystemUnderTest {
   return {
     name: 'naive-replication',

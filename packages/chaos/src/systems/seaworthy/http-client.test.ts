@@ -70,7 +70,7 @@ const error = (status: number, code: string, more = {}): Answer => ({
 });
 
 describe('HttpClient', () => {
-  it('asks in the words of the HTTP door', async () => {
+  it('sends the requests of the HTTP API', async () => {
     const one = await node('n1', ok({ succeeded: true, revision: 4 }));
     const invoke = await open([one]);
     await invoke({ f: 'put', key: 'a/b', value: 'x' });
@@ -101,12 +101,12 @@ describe('HttpClient', () => {
       { type: 'ok', value: false, current: 'c' },
     ],
     [
-      'a write nobody knows of',
+      'an indeterminate write',
       put,
       error(504, 'outcome_unknown'),
       { type: 'info', error: 'outcome_unknown: words' },
     ],
-    ['a read nobody knows of', get, error(504, 'outcome_unknown'), { type: 'fail' }],
+    ['an indeterminate read', get, error(504, 'outcome_unknown'), { type: 'fail' }],
     ['a server in trouble', put, error(500, 'internal'), { type: 'info' }],
     ['a busy server', put, error(503, 'busy'), { type: 'fail', error: 'busy: words' }],
     [
@@ -122,13 +122,13 @@ describe('HttpClient', () => {
     else expect(await invoke(operation)).toMatchObject({ node: 'n1', ...expected });
   });
 
-  it('does not know of a write that nobody answers, and calls such a read failed', async () => {
+  it('records a write without a response as info, and such a read as fail', async () => {
     const invoke = await open([await node('n1', 'silence')], 'stay', 50);
     expect(await invoke(put)).toMatchObject({ type: 'info', error: 'timeout: no answer came in time' });
     expect(await invoke(get)).toMatchObject({ type: 'fail' });
   });
 
-  it('knows that nothing happened where nobody listens, and goes on to the next node', async () => {
+  it('records a refused connection as fail, and goes on to the next node', async () => {
     const two = await node('n2', ok({ value: 'v' }));
     const invoke = await open([{ id: 'n1', clientUrl: 'http://127.0.0.1:1' }, two]);
     expect((await invoke(get)).type).toBe('fail');
@@ -147,7 +147,7 @@ describe('HttpClient', () => {
     expect(await next(get)).toMatchObject({ type: 'ok', node: 'n3' });
   });
 
-  it('learns of a node that came later from whoever follows it', async () => {
+  it('learns of a node that came later from a redirect', async () => {
     const late = await node('n6', ok({ value: 'v' }));
     const named = { leader: 'n6..k3f9x2ab', leaderUrl: late.clientUrl };
     const invoke = await open([await node('n1', error(307, 'not_leader', named))]);

@@ -12,7 +12,7 @@ export function createLiveFeed(environment: Environment, end: AbortSignal): Live
     environment.nodes.map(({ id, clientUrl }) => ({
       node: id,
       look: async (since) => {
-        if (system.look === undefined) throw new Error(`${system.name} does not tell`);
+        if (system.look === undefined) throw new Error(`${system.name} has no node reports`);
         return await system.look(clientUrl, since, AbortSignal.timeout(REPORT_TIMEOUT_MS));
       },
     }));

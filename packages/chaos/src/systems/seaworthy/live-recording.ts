@@ -1,4 +1,5 @@
 import type { Environment } from '../../environment/environment.ts';
+import { displayText } from '../../history/display-text.ts';
 import { fileSink, type Recorder } from '../../history/recorder.ts';
 import type { RunFolder } from '../../run/run-folder.ts';
 import { createLiveFeed } from './live-feed.ts';
@@ -25,7 +26,7 @@ export function recordLiveFeed(
     end: () => leave(),
   });
   const forget = recorder.subscribe(({ process, value }) => {
-    if (process === 'nemesis') feed.note(value.description);
+    if (process === 'nemesis') feed.note(displayText(value.description));
   });
   return async () => {
     forget();

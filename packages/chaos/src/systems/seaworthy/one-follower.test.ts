@@ -58,7 +58,7 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-/** The leader, and two that follow it. */
+/** The leader and two followers. */
 async function cast(): Promise<[leader: string, follower: string, other: string]> {
   const leader = await until('a leader', () =>
     IDS.find((id) => servers.get(id)?.status()?.role === 'leader'),
@@ -68,7 +68,7 @@ async function cast(): Promise<[leader: string, follower: string, other: string]
   return [leader, follower, other];
 }
 
-/** Leadership goes from one to another, which then ends: the last two elect one of them. */
+/** Transfers leadership to another node and stops that one, so that the remaining two hold an election. */
 async function upset(leader: string, heir: string): Promise<void> {
   await servers.get(leader)?.node?.transferLeadership(heir as NodeId);
   await until(`${heir} to lead`, () => servers.get(heir)?.status()?.role === 'leader');

@@ -93,7 +93,7 @@ export class WireCalls {
       if (at === 0) at = seen;
       items.push(...outcome.items.map(fromWire));
       count += outcome.count;
-      if (outcome.next === null || at === 0 || !continuesWatch(range, outcome.next, reverse)) {
+      if (outcome.next === null || at === 0 || !advances(range, outcome.next, reverse)) {
         const result = { did: 'get', items, count, more: false } as const;
         return { type: 'ok', answer: { did: 'txn', succeeded: true, revision: seen, results: [result] } };
       }
@@ -114,7 +114,7 @@ export class WireCalls {
 }
 
 /** Whether pagination advances; a faulty server could otherwise page for ever. */
-function continuesWatch({ key, end }: KeyRange, next: Uint8Array, reverse: boolean): boolean {
+function advances({ key, end }: KeyRange, next: Uint8Array, reverse: boolean): boolean {
   if (!reverse) return Buffer.compare(next, key) > 0;
   return end === null || end.length === 0 || Buffer.compare(next, end) < 0;
 }

@@ -36,18 +36,18 @@ export class LeaseGenerator implements KeysGenerator {
       const then = [one, other].map((put) => ({ put, value: value(), lease }));
       return this.#txn('lease', { then });
     }
-    const whim = random.fraction();
-    if (whim < 0.1) this.#held.delete(process);
+    const roll = random.fraction();
+    if (roll < 0.1) this.#held.delete(process);
     // The lease is abandoned, and will expire.
-    if (whim < 0.06) return this.#txn('lease', { then: [{ get: one }, { lease, keys: true }] });
-    if (whim < 0.1) return this.#txn('lease', { then: [{ revoke: lease }] });
-    if (whim < 0.15) return this.#txn('lease', { then: [{ append: one, value: value() }] });
+    if (roll < 0.06) return this.#txn('lease', { then: [{ get: one }, { lease, keys: true }] });
+    if (roll < 0.1) return this.#txn('lease', { then: [{ revoke: lease }] });
+    if (roll < 0.15) return this.#txn('lease', { then: [{ append: one, value: value() }] });
     // A key that is put without its lease stays.
-    if (whim < 0.2) return this.#txn('lease', { then: [{ put: other, value: value() }] });
+    if (roll < 0.2) return this.#txn('lease', { then: [{ put: other, value: value() }] });
     // These are refused, as they change a key twice, and must leave the lease and its keys as they were.
     const twice = [{ put: one, value: value() }, { increment: one }];
-    if (whim < 0.23) return this.#txn('lease', { then: [{ grant: 60_000 }, { renew: lease }, ...twice] });
-    if (whim < 0.26) return this.#txn('lease', { then: [{ revoke: lease }, ...twice] });
+    if (roll < 0.23) return this.#txn('lease', { then: [{ grant: 60_000 }, { renew: lease }, ...twice] });
+    if (roll < 0.26) return this.#txn('lease', { then: [{ revoke: lease }, ...twice] });
     return this.#txn('renew', { then: [{ renew: lease }] });
   }
 
