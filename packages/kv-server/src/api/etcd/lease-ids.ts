@@ -40,8 +40,8 @@ export function encodeLeaseId(id: bigint): Uint8Array {
 }
 
 /**
- * The id that etcd's clients know a lease by. Native clients can give a lease any alias, so the alias counts only if it is a long id
- * that leads back to this lease.
+ * The id that etcd's clients know a lease by. Native clients can give a lease any alias, so the alias counts
+ * only if it is a long id that leads back to this lease.
  */
 export function decodeLeaseId(lease: number, alias: Uint8Array | null): Int {
   if (alias?.length !== ALIAS_BYTES) return lease;

@@ -81,7 +81,9 @@ export function checkTxn(request: TxnRequest): void {
   checkKeysDiffer(request);
 }
 
-/** Applies the limits of the store too, so that no work is spent on a transaction that the store would refuse. */
+/**
+ * Applies the limits of the store too, so that no work is spent on a transaction that the store would refuse.
+ */
 function checkParts(
   { compare, success, failure }: TxnRequest,
   depth: number,

@@ -93,8 +93,8 @@ const DEFAULTS: Readonly<Record<Kind, unknown>> = {
 };
 const MAX_DEPTH = 32;
 /**
- * Fields and list items of one request, nested and unknown ones included. The largest transaction has fewer. Two bytes can decode to
- * an object of a hundred, so the limit on bytes bounds neither time nor memory.
+ * Fields and list items of one request, nested and unknown ones included. The largest transaction has fewer.
+ * Two bytes can decode to an object of a hundred, so the limit on bytes bounds neither time nor memory.
  */
 export const MAX_REQUEST_FIELDS = 16_384;
 const writer = new ProtoWriter();
@@ -114,7 +114,10 @@ export class MessageType<All extends Fields = Fields> {
   readonly #defaults: Readonly<Record<string, unknown>>;
   readonly #tooManyFields: string;
 
-  /** `tooManyFields`: the error for a request beyond {@link MAX_REQUEST_FIELDS}, where clients expect a certain text. */
+  /**
+   * `tooManyFields`: the error for a request beyond {@link MAX_REQUEST_FIELDS}, where clients expect a
+   * certain text.
+   */
   constructor(fields: All, tooManyFields = `the message has more than ${MAX_REQUEST_FIELDS} fields`) {
     this.fields = fields;
     this.#tooManyFields = tooManyFields;
@@ -126,7 +129,10 @@ export class MessageType<All extends Fields = Fields> {
     );
   }
 
-  /** Byte fields are views. Throws a `GrpcError` if it is malformed, or as soon as it has more than `maxFields`. */
+  /**
+   * Byte fields are views. Throws a `GrpcError` if it is malformed, or as soon as it has more than
+   * `maxFields`.
+   */
   decode(encoded: Buffer, maxFields = Infinity): Message<All> {
     const budget = { left: maxFields, refusal: this.#tooManyFields };
     return this.read(new ProtoReader(encoded), 0, budget) as Message<All>;

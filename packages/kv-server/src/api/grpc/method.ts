@@ -19,7 +19,10 @@ export interface CallContext {
   readonly hold?: () => () => void;
   /** Reports progress of a long call, which extends the server's timeout for it. */
   readonly onProgress?: () => void;
-  /** Whether the deadline has passed or the client has cancelled the call. What has not begun by then is not carried out. */
+  /**
+   * Whether the deadline has passed or the client has cancelled the call. What has not begun by then is not
+   * carried out.
+   */
   readonly isCancelled?: () => boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Defences against web pages, which can make a browser send requests to any address that it reaches: cross-site request forgery, and
- * DNS rebinding, where the name of a page comes to point at this server. Programs are not affected.
+ * Defences against web pages, which can make a browser send requests to any address that it reaches:
+ * cross-site request forgery, and DNS rebinding, where the name of a page comes to point at this server.
+ * Programs are not affected.
  */
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';

@@ -12,7 +12,10 @@ export interface Operations {
   status(withHash: boolean): ServerStatus | null | Promise<ServerStatus | null>;
   /** What the server is doing while it has no status, as a phrase that completes "it …". */
   doing?(): string;
-  /** Liveness: whether the process works; nothing here depends on other nodes, or a partition would get healthy ones restarted. */
+  /**
+   * Liveness: whether the process works; nothing here depends on other nodes, or a partition would get
+   * healthy ones restarted.
+   */
   liveness(): readonly Check[];
   readiness(): readonly Check[];
   /** Conditions that need an operator's attention but do not affect readiness. Default: none. */

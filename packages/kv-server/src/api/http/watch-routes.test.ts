@@ -43,7 +43,9 @@ async function change(
   );
 }
 
-/** Sends a request to watch; its events are in the text as they came, with the sizes of chunks around them. */
+/**
+ * Sends a request to watch; its events are in the text as they came, with the sizes of chunks around them.
+ */
 function watch(apis: OpenApis, query: string, headers: Record<string, string> = {}): Peer {
   return new Peer(apis).begin('GET', `/v1/watch?${query}`, headers);
 }

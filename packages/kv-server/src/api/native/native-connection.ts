@@ -73,8 +73,8 @@ const LIGHT_CLIENT_REQUESTS = 32;
  */
 const ADVERTISED_IN_FLIGHT = 1_024;
 /**
- * After this many `busy` replies in one tick, the connection is paused for `BACKOFF_MS`: its next requests would
- * be refused too, at the expense of other clients.
+ * After this many `busy` replies in one tick, the connection is paused for `BACKOFF_MS`: its next requests
+ * would be refused too, at the expense of other clients.
  */
 const MANY_REFUSALS = 256;
 const BACKOFF_MS = 100;

@@ -51,7 +51,8 @@ export function webClientSocket(
         handlers.onMessage(data, isBinary);
       });
       webSocket.on('pong', () => handlers.onAlive());
-      // `ws` has closed the connection with the right code by then, 1009 for a frame that is too large among them.
+      // `ws` has closed the connection with the right code by then, 1009 for a frame that is too large among
+      // them.
       webSocket.on('error', (error: Error) => handlers.onError(error));
       webSocket.on('close', () => handlers.onClose());
       stream.on('drain', () => handlers.onDrain());

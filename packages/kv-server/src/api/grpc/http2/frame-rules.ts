@@ -5,7 +5,10 @@ export const MAX_WINDOW = 0x7fff_ffff;
 const PRIORITY_BYTES = 5;
 const SETTING_BYTES = 6;
 
-/** Throws {@link Http2Error} if a frame has a length or a stream that its type does not allow (RFC 9113, section 6). */
+/**
+ * Throws {@link Http2Error} if a frame has a length or a stream that its type does not allow (RFC 9113,
+ * section 6).
+ */
 export function checkFrame(frame: Frame): void {
   const { type, stream, payload } = frame;
   // Frames of unknown types are ignored, whatever they hold (section 5.5).
@@ -52,14 +55,20 @@ export function contentOf({ type, flags, payload }: Frame): Buffer {
   return payload.subarray(start, end);
 }
 
-/** What a SETTINGS frame means for this server, which never pushes and sends frames of the smallest maximum size. */
+/**
+ * What a SETTINGS frame means for this server, which never pushes and sends frames of the smallest maximum
+ * size.
+ */
 export interface ClientSettings {
   /** Null if the frame does not set it. */
   readonly initialWindow: number | null;
   readonly setsHeaderTable: boolean;
 }
 
-/** Throws {@link Http2Error} at a value out of range (section 6.5.2). Of several values for one setting, the last counts. */
+/**
+ * Throws {@link Http2Error} at a value out of range (section 6.5.2). Of several values for one setting, the
+ * last counts.
+ */
 export function readSettings(payload: Buffer): ClientSettings {
   let initialWindow: number | null = null;
   let setsHeaderTable = false;

@@ -15,7 +15,9 @@ export interface HeaderBlock {
   readonly headers: readonly Header[] | null;
 }
 
-/** Joins HEADERS and CONTINUATION frames and decodes them (RFC 9113, section 4.3). Throws {@link Http2Error}. */
+/**
+ * Joins HEADERS and CONTINUATION frames and decodes them (RFC 9113, section 4.3). Throws {@link Http2Error}.
+ */
 export class HeaderBlocks {
   readonly #decoder = new HeaderDecoder(MAX_HEADER_BYTES);
   /** The block that awaits CONTINUATION frames. */

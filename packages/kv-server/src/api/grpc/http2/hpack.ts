@@ -153,7 +153,10 @@ function malformed(what: string): Http2Error {
 
 const STATUS_200 = 0x88;
 
-/** A dynamic table size update to 0 (RFC 7541, section 6.3). It meets every limit that a client may set, then or later. */
+/**
+ * A dynamic table size update to 0 (RFC 7541, section 6.3). It meets every limit that a client may set, then
+ * or later.
+ */
 export const NO_TABLE: Buffer = Buffer.of(0x20);
 
 /** Encodes response headers without the dynamic table, so that the bytes can be reused on any stream. */

@@ -44,7 +44,10 @@ function buildTree(): Int16Array {
   return tree;
 }
 
-/** The text that the bytes from `start` to `end` stand for, one character per byte; null if they are malformed. */
+/**
+ * The text that the bytes from `start` to `end` stand for, one character per byte; null if they are
+ * malformed.
+ */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | null {
   let text = '';
   let node = 0;

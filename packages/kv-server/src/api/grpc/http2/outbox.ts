@@ -83,7 +83,10 @@ export class Outbox {
     this.#flushSoon();
   }
 
-  /** The client has set the size of the header table. The next header block must confirm a size within it (RFC 9113, section 4.3.1). */
+  /**
+   * The client has set the size of the header table. The next header block must confirm a size within it (RFC
+   * 9113, section 4.3.1).
+   */
   confirmHeaderTable(): void {
     if (this.#tableUpdate === 'unasked') this.#tableUpdate = 'due';
   }

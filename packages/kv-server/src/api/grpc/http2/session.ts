@@ -389,7 +389,8 @@ export class Http2Session implements StreamLink {
     this.#hasSettings = true;
     this.#cancelHandshake();
     const { initialWindow, setsHeaderTable } = readSettings(payload);
-    // First: the client applies its settings when it has the acknowledgement, and would refuse what uses them earlier.
+    // First: the client applies its settings when it has the acknowledgement, and would refuse what uses them
+    // earlier.
     this.#outbox.send(FRAME.settings, FLAG.ack, 0, Buffer.alloc(0));
     if (setsHeaderTable) this.#outbox.confirmHeaderTable();
     if (initialWindow !== null) this.#setInitialWindow(initialWindow);
@@ -443,7 +444,9 @@ export class Http2Session implements StreamLink {
   }
 }
 
-/** Whether the body of a request differs from its `content-length`, which makes it malformed (section 8.1.1). */
+/**
+ * Whether the body of a request differs from its `content-length`, which makes it malformed (section 8.1.1).
+ */
 function hasWrongLength({ missingBytes }: Http2Stream, isWhole: boolean): boolean {
   return missingBytes !== null && (isWhole ? missingBytes !== 0 : missingBytes < 0);
 }

@@ -87,7 +87,9 @@ export class Http2Stream {
     this.#link.pump(this);
   }
 
-  /** Shortens {@link body} once half of it is sent. To do so for each piece would move a long list each time. */
+  /**
+   * Shortens {@link body} once half of it is sent. To do so for each piece would move a long list each time.
+   */
   dropSent(): void {
     if (2 * this.firstUnsent < this.body.length) return;
     this.body.copyWithin(0, this.firstUnsent);
