@@ -15,7 +15,7 @@ const ORDER = [
   // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
   /\/packages\/(?:storage-fs|transport-ws|core|client|porcupine)\//,
   // These wait for processes. Started late, they would end the run with idle cores.
-  /\/e2e\/|\/(?:cli|simulation|feature-run|run-hostile|own-store|local-environment|balancer|bench)\.test\./,
+  /\/e2e\/|\/(?:cli|simulation|feature-run|run-hostile|local-environment|balancer|bench)\.test\./,
 ];
 
 class OrderedSequencer extends BaseSequencer {

@@ -1,4 +1,8 @@
 import { longTimeouts, vitestConfig } from '../../.config/vitest.ts';
 
-/** The examples that test etcd, NATS and PostgreSQL; they take most of a minute. */
-export default vitestConfig({ include: ['src/**/*.examples.test.ts'], ...longTimeouts });
+/** The examples that test etcd, NATS, PostgreSQL and a store of their own; they take a minute. */
+export default vitestConfig({
+  include: ['src/**/*.examples.test.ts'],
+  fileParallelism: false,
+  ...longTimeouts,
+});

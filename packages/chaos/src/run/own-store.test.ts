@@ -1,26 +1,11 @@
-import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { readFile } from 'node:fs/promises';
 
-import { ManualPage, NODE_FLAGS } from '@seaworthy/test-support';
+import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-const EXAMPLE = fileURLToPath(new URL('../../examples/own-store/test.mjs', import.meta.url));
+const EXAMPLE = new URL('../../examples/own-store/test.mjs', import.meta.url);
 
-it('the example of a system of one’s own runs, and loses what its first node knew', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-own-'));
-  try {
-    const run = promisify(execFile)(process.execPath, [...NODE_FLAGS, EXAMPLE, '10'], { cwd: folder });
-    expect((await run).stdout).toMatch(/^invalid: .*\n.*index\.html\n$/);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
-});
-
-it('the manual shows it as it is', async () => {
+it('the manual shows the example of a system of one’s own as it is', async () => {
   const samples = ManualPage.read('guides/test-your-system.md').blocks('js');
   expect(samples).toContain(await readFile(EXAMPLE, 'utf8'));
 });
