@@ -34,7 +34,7 @@ describe('a pool of workers', () => {
     ['ends its process', SEEDS.exits, /exit code 7\ngoing down$/],
     ['throws', SEEDS.throws, /^Error: the engine is broken\n/],
     ['forgets a rejection', SEEDS.rejects, /exit code 1\n[\s\S]*unhandled on purpose/],
-  ])('tells of a run that %s, and goes on', async (_, seed, reason) => {
+  ])('reports a run that %s, and goes on', async (_, seed, reason) => {
     const outcome = await pool.run(planOf(seed));
     expect(outcome).toEqual({ type: 'crash', reason: expect.stringMatching(reason) as string });
     expect(await pool.run(planOf(1))).toMatchObject({ type: 'result' });
