@@ -92,6 +92,7 @@ async function runExample(source: string, names: Readonly<Record<string, unknown
 
 describe('the programs of the manual print what the comments after console.log say', () => {
   it.each([
+    '../README.md',
     '../packages/client/README.md',
     '../packages/kv-server/README.md',
     'start.md',
