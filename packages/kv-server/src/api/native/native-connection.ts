@@ -28,6 +28,7 @@ import { refusal, tooFast } from '../../service/refusals.ts';
 import type { RequestContext } from '../../service/request-context.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { ClientSocket } from './client-socket.ts';
+import { DeprecatedMembers } from './deprecated-members.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
@@ -117,7 +118,7 @@ export interface NativeConnectionOptions {
  * Backpressure keeps a slow reader from exhausting memory: as unsent replies grow, the connection is paused,
  * then its gets are refused, and finally it is closed.
  */
-export class NativeConnection {
+export class NativeConnection extends DeprecatedMembers {
   readonly #options: NativeConnectionOptions;
   readonly #refusals = new EncodedRefusals();
   readonly #backpressure = new ReplyBackpressure(() => this.#unsentBytes() < PAUSE_BYTES);
@@ -154,6 +155,7 @@ export class NativeConnection {
   #isBackingOff = false;
 
   constructor(options: NativeConnectionOptions) {
+    super();
     this.#options = options;
     this.#lastAliveAt = options.clock.monotonicNow();
     const { socket, welcome, forwardWrites, onClose } = options;

@@ -1,0 +1,21 @@
+/** The released members of the connection that `NativeApi.upgrade` hands to its callback. They keep working. */
+export abstract class DeprecatedMembers {
+  abstract readonly isPaused: boolean;
+  abstract readonly lastRequestAt: number | null;
+  abstract evict(): void;
+
+  /** @deprecated Use {@link NativeConnection.isPaused}. */
+  get isHeldUp(): boolean {
+    return this.isPaused;
+  }
+
+  /** @deprecated Use {@link NativeConnection.lastRequestAt}. */
+  get lastAsked(): number | null {
+    return this.lastRequestAt;
+  }
+
+  /** @deprecated Use {@link NativeConnection.evict}. */
+  dismiss(): void {
+    this.evict();
+  }
+}
