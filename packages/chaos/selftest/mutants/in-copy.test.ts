@@ -69,7 +69,7 @@ describe('a program', () => {
     expect(await run('console.log("a"); process.exitCode = 3', 600_000)).toEqual({
       type: 'ended',
       exitCode: 3,
-      lastWords: 'a\n',
+      outputTail: 'a\n',
     });
   });
 
