@@ -200,7 +200,7 @@ async function measure(cluster, open) {
 
   const alone = cpu();
   const unheard = await putAtRate(client);
-  figures['servers: CPU µs a put, nobody watching'] = ((cpu() - alone) * 1e6) / unheard;
+  figures['servers: CPU µs a put, without watchers'] = ((cpu() - alone) * 1e6) / unheard;
   await client.close();
   return Object.fromEntries(Object.entries(figures).map(([name, figure]) => [name, round(figure)]));
 }

@@ -330,7 +330,7 @@ export class SimulatedNode {
         if (!this.damaged)
           this.#options.onViolation(
             'false-damage',
-            `${this.id} found damage on a disk that nobody harmed: ${message}`,
+            `${this.id} found damage on a disk without an injected fault: ${message}`,
           );
       },
       segmentBytes: this.#options.limits?.segmentBytes ?? SEGMENT_BYTES,

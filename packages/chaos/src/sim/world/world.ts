@@ -377,7 +377,7 @@ export class World {
   /** Without operators there are no mistakes, so every refusal is a violation. */
   #onRefused(node: SimulatedNode, error: MembershipError | null): void {
     if (this.nodeListener !== null) this.nodeListener.refused(node, error);
-    else this.violate('false-refusal', `${node.id} ended without anybody's mistake: ${String(error)}`);
+    else this.violate('false-refusal', `${node.id} exited without an operator mistake: ${String(error)}`);
   }
 
   #onDown(node: SimulatedNode): void {

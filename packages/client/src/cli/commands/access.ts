@@ -34,7 +34,7 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
 
 function report(context: CommandContext, status: AccessStatus): void {
   const { enabled, user } = status;
-  const who = enabled ? `; you are ${user ?? 'unknown'}` : '; everybody may do everything';
+  const who = enabled ? `; you are ${user ?? 'unknown'}` : '; every client has full access';
   context.printer().result(`access control is ${enabled ? 'on' : 'off'}${who}`, status);
 }
 
