@@ -10,12 +10,12 @@ export function makeLegend({ model }: Context): HTMLElement {
   return h(
     'p',
     { class: 'legend' },
-    item('mark-look', 'looks'),
-    item('mark-ok', 'acts'),
-    item('mark-fail', 'failed: did not happen', outcomes.has(1)),
-    item('mark-info', 'unknown outcome, end open', outcomes.has(2)),
-    item('mark-unplaced', 'in no order', unplaced),
-    h('span', {}, h('span', { class: 'tick' }), 'takes effect here'),
+    item('mark-look', 'read'),
+    item('mark-ok', 'write'),
+    item('mark-fail', 'fail: did not happen', outcomes.has(1)),
+    item('mark-info', 'info: indeterminate', outcomes.has(2)),
+    item('mark-unplaced', 'not linearized', unplaced),
+    h('span', {}, h('span', { class: 'tick' }), 'linearization point'),
     h('span', {}, h('span', { class: 'line' }), 'order'),
     model.violations.length > 0 && h('span', { class: 'cross' }, '× cannot come next'),
   );

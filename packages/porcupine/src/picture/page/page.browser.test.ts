@@ -98,6 +98,13 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
+    it('uses the standard terms in its legend', async () => {
+      await open(renderPicture(staleRead, check(staleRead, kv), { model: kv }));
+      const legend = await page.locator('.legend').textContent();
+      for (const term of ['read', 'write', 'info: indeterminate', 'linearization point'])
+        expect(legend).toContain(term);
+    });
+
     it('opens an invalid history of many keys at its first violation, on the key where it is', async () => {
       await openSample({ operations: 4_000, keys: 20, functions: ['read', 'write'], lies: 0.001 });
       expect(await page.locator('.badge').textContent()).toBe('Invalid');
