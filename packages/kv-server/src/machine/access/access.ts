@@ -17,7 +17,7 @@ import { Rights } from './rights.ts';
 export const ROOT = 'root';
 
 export interface User {
-  /** The hash from `hashPassword`; null if the user cannot log in with a password. */
+  /** The hash from `Passwords.hash`; null if the user cannot log in with a password. */
   readonly password: string | null;
   readonly roles: string[];
 }
