@@ -25,13 +25,7 @@ async function skew(setting: ClockSetting, report: Report, lengthMs = 3000): Pro
   };
   environment.readClock = () => readNodeClock({ ...environment.system, status }, '');
   const fault = clockFault({ environment, node: 'n1', setting, note: '' });
-  let isOver = false;
-  const injected = fault.inject(() => undefined).finally(() => (isOver = true));
-  // Not all timers: an earlier test file of this worker may have left one that renews itself.
-  const runTimers = async (): Promise<void> => {
-    while (!isOver) await vi.advanceTimersToNextTimerAsync();
-  };
-  await Promise.all([injected, runTimers()]);
+  await Promise.all([fault.inject(() => undefined), vi.runAllTimersAsync()]);
   const early = await fault.verify();
   vi.advanceTimersByTime(lengthMs);
   return (await fault.verifyLate?.()) ?? early;
