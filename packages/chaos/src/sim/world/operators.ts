@@ -278,7 +278,7 @@ export class Operators implements OperatorActions {
   /** Describes a missing or surplus member; null if the membership is as intended. */
   whyUnsettled(): string | null {
     const configuration = this.#world.leader?.server?.node?.status().configuration;
-    if (configuration === undefined) return 'nobody leads';
+    if (configuration === undefined) return 'there is no leader';
     const members: readonly string[] = membersOf(configuration);
     const ids = new Set<string>();
     for (const [node, { wanted, usual }] of this.#hostPlans) {
