@@ -12,12 +12,10 @@ const cores = availableParallelism();
 
 /** The files of the first tier run in this order; those that match nothing come last. */
 const ORDER = [
-  // Needs a fresh worker: its fake timers would also run the timers that earlier files left behind.
-  /\/clock-fault\.test\./,
   // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
   /\/packages\/(?:storage-fs|transport-ws|core|client|porcupine)\//,
   // These wait for processes. Started late, they would end the run with idle cores.
-  /\/e2e\/|\/(?:cli|simulation|feature-run|run-hostile|local-environment|balancer|bench)\.test\./,
+  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples)\.test\./,
 ];
 
 class OrderedSequencer extends BaseSequencer {

@@ -25,7 +25,12 @@ async function skew(setting: ClockSetting, report: Report, lengthMs = 3000): Pro
   };
   environment.readClock = () => readNodeClock({ ...environment.system, status }, '');
   const fault = clockFault({ environment, node: 'n1', setting, note: '' });
-  await Promise.all([fault.inject(() => undefined), vi.runAllTimersAsync()]);
+  // Not `runAllTimers`: the worker is shared, and a periodic timer of another file would never let it end.
+  let isInjected = false;
+  const injection = fault.inject(() => undefined).finally(() => (isInjected = true));
+  await vi.advanceTimersByTimeAsync(0);
+  while (!isInjected) await vi.advanceTimersToNextTimerAsync();
+  await injection;
   const early = await fault.verify();
   vi.advanceTimersByTime(lengthMs);
   return (await fault.verifyLate?.()) ?? early;

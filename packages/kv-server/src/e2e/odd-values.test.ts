@@ -1,4 +1,5 @@
 import { SeededRandom } from '@seaworthy/core/testing';
+import { share } from '@seaworthy/test-support';
 import { expect, it, vi } from 'vitest';
 
 import { GATEWAY_PATHS } from '../api/etcd/gateway.ts';
@@ -11,7 +12,7 @@ const NUMBERS = [0, 0, 1, 2, -1, 2 ** 31, 9e9, Number.MAX_SAFE_INTEGER];
 const LONG_NUMBERS = [...NUMBERS, '9223372036854775807', '-9223372036854775808'];
 /** These wait, call other hosts, or would lock the test out. */
 const LEFT_OUT = /watch|observe|campaign|lock\/lock|cluster|transfer|auth\/enable/;
-const ROUNDS = 12;
+const ROUNDS = share(15);
 
 type Call = readonly [method: string, path: string, body?: object];
 
