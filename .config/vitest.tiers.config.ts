@@ -55,7 +55,7 @@ export default defineConfig({
       project({
         name: 'slow',
         ...longTimeouts,
-        include: named('*.{browser,docker,external,self,sweep}'),
+        include: named('*.{browser,cluster,docker,external,self,sweep}'),
         maxWorkers: cores,
         sequence: { groupOrder: 2 },
       }),
