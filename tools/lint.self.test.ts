@@ -96,7 +96,7 @@ describe('lint guards the shape', () => {
         }
         return 2;
       }`;
-    expect(await broken('packages/client/src/lint-probe.ts', code)).toEqual([
+    expect(await broken('packages/client/src/util/lint-probe.ts', code)).toEqual([
       '@typescript-eslint/no-floating-promises',
       '@typescript-eslint/switch-exhaustiveness-check',
     ]);

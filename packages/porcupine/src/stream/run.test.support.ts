@@ -1,9 +1,9 @@
-import { Rng } from '../rng.test.support.ts';
+import type { Rng } from '../rng.test.support.ts';
 import type { HistoryCodec } from '../history/history.ts';
 import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
 import { createChecker } from './checker.ts';
-import type { StreamOptions } from './checker.ts';
+import type { StreamOptions, StreamResult } from './checker.ts';
 
 /** Events that carry inputs and outputs as they are. */
 const codec: HistoryCodec<never, never> = {
@@ -35,7 +35,7 @@ export function run<S, I, O>(
   model: Model<S, I, O> & HistoryCodec<I, O>,
   events: readonly object[],
   options?: StreamOptions,
-) {
+): StreamResult & { readonly early: boolean } {
   const checker = createChecker(model, options);
   let early = false;
   for (const event of events) {

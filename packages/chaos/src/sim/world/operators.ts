@@ -175,7 +175,10 @@ export class Operators implements OperatorActions {
     if (isCopy) return;
     const remedy = this.#remedyFor(node, error);
     if (remedy === null)
-      return world.violate('false-refusal', `${node.id} exited without an operator mistake: ${String(error)}`);
+      return world.violate(
+        'false-refusal',
+        `${node.id} exited without an operator mistake: ${String(error)}`,
+      );
     if (remedy === 'none') return this.#updatePlan(node, { wanted: false });
     world.scheduler.schedule(REACTION_MS, () => this.#applyRemedy(node, remedy));
   }
