@@ -190,7 +190,7 @@ function addRun(program: Command, io: CliIo, exit: (code: number) => void): void
       `${ENVIRONMENT_CHOICES.join(', ')}; auto uses docker if available, sim simulates many clusters (default: auto)`,
     )
     .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
-    .addOption(new Option('--door <name>', 'deprecated alias of --api').hideHelp())
+    .option('--door <name>', 'deprecated alias of --api')
     .option('--system <name>', `${SYSTEM_NAMES.join(', ')} (default: seaworthy)`)
     .option('--nodes <number>', 'number of nodes (default: 5)')
     .option('--time-limit <duration>', 'duration of the faults, such as 60, 90s or 2m (default: 90)')
