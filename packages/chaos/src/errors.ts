@@ -7,6 +7,8 @@
  * - `bad_run_folder`: a folder is not that of a finished run.
  * - `bad_client`: the test's client lacks a method, or returned a value that cannot be recorded. This says
  * nothing about the system.
+ * - `bad_test`: a generator, checker, fault or other function of the test threw or returned an invalid value. This
+ * says nothing about the system.
  * - `no_leader`: the cluster started, but elected no leader in time.
  * - `no_answer`: a function of the test, which the message names, did not return within its deadline.
  * - `interrupted`: the run was aborted, or has already ended.
@@ -22,6 +24,7 @@ export type ChaosErrorCode =
   | 'bad_history'
   | 'bad_run_folder'
   | 'bad_client'
+  | 'bad_test'
   | 'no_leader'
   | 'no_answer'
   | 'interrupted'

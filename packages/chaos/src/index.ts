@@ -7,6 +7,15 @@
 export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
 export { runExperiment } from './systems/seaworthy/run-experiment.ts';
 export type { Experiment } from './run/experiment.ts';
+export {
+  defineSystem,
+  type SystemDefinition,
+  type SystemNode,
+  type SystemStatus,
+} from './environment/define-system.ts';
+export type { Endpoint } from './environment/endpoint.ts';
+export type { Client, Connection, ConnectionContext } from './clients/connection.ts';
+export type { Json, Operation, Outcome } from './history/operation.ts';
 export type { Nemesis, NemesisContext } from './nemesis/nemesis.ts';
 export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';

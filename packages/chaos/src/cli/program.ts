@@ -55,6 +55,7 @@ const BAD_INPUT: readonly string[] = [
   'bad_history',
   'bad_run_folder',
   'bad_client',
+  'bad_test',
 ];
 
 function isBadInput(error: unknown): boolean {

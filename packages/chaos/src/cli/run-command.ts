@@ -62,7 +62,8 @@ export async function runCommand(
       output,
       signal: interrupt.signal,
       keepData: settings.keep ?? false,
-      command: ({ name: env }) => commandOf({ ...settings, env, seed: experiment.seed }),
+      command: ({ name }) =>
+        commandOf({ ...settings, env: name === 'docker' ? name : 'local', seed: experiment.seed }),
     });
     output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
     return exitCodeOf(outcome.results.verdict);

@@ -36,12 +36,13 @@ function checkOptions(choice: EnvironmentChoice, options: EnvironmentOptions): v
     );
   warnOfUnknownOptions('chooseEnvironment', options, {
     ...{ system: true, nodes: true, runId: true },
-    ...{ directory: true, firstPort: true, keepData: true },
+    ...{ directory: true, firstPort: true, keepData: true, facilities: true },
   });
   const { system } = options;
   warnOfUnknownOptions('the system under test', system, {
     ...{ name: true, electionTimeoutMs: true, runtime: true, command: true },
     ...{ container: true, status: true, look: true, members: true },
+    ...{ hasStatus: true, leadership: true, ports: true, setUp: true, user: true, requires: true },
   });
   if (system.container === undefined) return;
   warnOfUnknownOptions('the container of the system under test', system.container, {

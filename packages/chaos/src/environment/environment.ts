@@ -1,4 +1,4 @@
-import type { SystemUnderTest } from './system.ts';
+import type { NodeActions, SystemUnderTest } from './system.ts';
 
 /** From → to; a link is cut when what `from` sends does not reach `to`. */
 export interface Link {
@@ -54,6 +54,10 @@ export interface NodeAddress {
   readonly id: string;
   /** Such as `http://127.0.0.1:17401`. */
   readonly clientUrl: string;
+  /** For a system that declares `ports`: the port at the host of `clientUrl` that leads to each of them. */
+  readonly ports?: Readonly<Record<string, number>>;
+  /** The address by which the other nodes know this one, where clients use another. */
+  readonly peerHost?: string;
 }
 
 /** How many files a node had stored, and how many are left. */
@@ -96,6 +100,9 @@ export interface NodePool {
   peerAddress(node: string): string;
 }
 
+/** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
+export type Facility = 'traffic' | 'disk' | 'cpu' | 'clock';
+
 export interface EnvironmentOptions {
   readonly system: SystemUnderTest;
   /** The ids of the nodes, such as `n1`. */
@@ -108,14 +115,16 @@ export interface EnvironmentOptions {
   readonly firstPort?: number;
   /** Keeps what the nodes stored, where it is kept in the run's folder. */
   readonly keepData?: boolean;
+  /** What the planned faults need. Default: nothing. */
+  readonly facilities?: readonly Facility[];
 }
 
 /**
- * Runs a cluster and injects faults into it: in containers, or as processes. Every method is idempotent;
+ * Runs a cluster and injects faults into it: in containers, as processes, or on other machines. Every method is idempotent;
  * every fault can be undone; `stop` leaves nothing behind.
  */
 export interface Environment {
-  readonly name: 'docker' | 'local';
+  readonly name: 'docker' | 'local' | 'compose' | 'ssh';
   /** One line for people: what it is and why it was chosen. */
   readonly description: string;
   readonly system: SystemUnderTest;
@@ -139,6 +148,10 @@ export interface Environment {
   resume(node: string): Promise<void>;
   /** The evidence for kills and pauses. Missing or undefined where processes cannot be listed: then only `status` is asked. */
   processes?(node: string): Promise<ProcessCount | undefined>;
+  /** Whether the node listens on its first port. Needed for a system without `status`. */
+  listens?(node: string): Promise<boolean>;
+  /** For a test's own faults: runs programs where the node runs. */
+  actions?(node: string): NodeActions;
   /** Cuts exactly these links between nodes; all others are whole. An empty list heals. */
   cut(links: readonly Link[]): Promise<void>;
   /**

@@ -1,3 +1,5 @@
+import type { NodeAddress } from './environment.ts';
+
 /** The status that a node reports. */
 export interface NodeStatus {
   readonly node: string;
@@ -27,12 +29,43 @@ export interface NodeContext {
   readonly join?: readonly string[];
   /** Survives kills and restarts. */
   readonly dataDir: string;
+  /** For a system that declares `ports`: all nodes, this one included, as this node reaches them. */
+  readonly nodes?: readonly NodeLocation[];
+}
+
+/** A node's address and its port numbers, by the names in {@link SystemUnderTest.ports}. */
+export interface NodeLocation<Port extends string = string> {
+  readonly id: string;
+  readonly host: string;
+  readonly ports: Readonly<Record<Port, number>>;
+}
+
+export interface PortSpec {
+  readonly port: number;
+  readonly protocol: 'tcp' | 'udp';
 }
 
 export interface NodeCommand {
   readonly argv: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
+
+/** Acts where a node runs, as the system's user, in the node's data directory. */
+export interface NodeActions {
+  /** Runs a program and resolves with its standard output. Rejects with its standard error unless it exits with 0. */
+  run(argv: readonly string[], options?: { readonly input?: string }): Promise<string>;
+}
+
+/** A program that must be installed where the nodes run. */
+export interface Requirement {
+  /** A name on the `PATH`, or a path. */
+  readonly program: string;
+  /** The command that installs it. */
+  readonly install: string;
+}
+
+/** `elected`: another node takes over from a leader that is cut off. `fixed`: a primary that never fails over. */
+export type Leadership = 'elected' | 'fixed' | 'none';
 
 /** An image to run, or what to build one from. */
 export type ContainerImage =
@@ -95,7 +128,7 @@ export interface StateDigest {
   readonly hash: string;
 }
 
-/** A system that can be started as a cluster and reports its leader. */
+/** A system that can be started as a cluster. `defineSystem` makes one from a shorter description. */
 export interface SystemUnderTest {
   readonly name: string;
   /**
@@ -109,8 +142,22 @@ export interface SystemUnderTest {
   command(context: NodeContext): NodeCommand;
   /** Missing if it cannot run in a container. */
   readonly container?: ContainerSpec;
-  /** Asks the node at `clientUrl`; rejects if it does not answer. */
-  status(clientUrl: string, signal: AbortSignal): Promise<NodeStatus>;
+  /** Asks the node at `clientUrl`; rejects if it does not answer. The runner also passes the `node` of that URL. */
+  status(clientUrl: string, signal: AbortSignal, node?: NodeAddress): Promise<NodeStatus>;
+  /** False if `status` does not ask the node. A node then counts as up while it listens on its first port. */
+  readonly hasStatus?: boolean;
+  /** Default `elected`. */
+  readonly leadership?: Leadership;
+  /**
+   * The ports of a node by name, the clients' port first. Default: one for clients and one for peers, which the
+   * environment chooses.
+   */
+  readonly ports?: Readonly<Record<string, PortSpec>>;
+  /** Called before the first start of a node, and after its data was wiped. Earlier nodes are already running. */
+  setUp?(context: NodeContext, actions: NodeActions): Promise<void>;
+  /** The user that runs a node if it would otherwise run as root. */
+  readonly user?: string;
+  readonly requires?: readonly Requirement[];
   /** Missing if the membership is fixed. */
   readonly members?: MemberOperations;
 }

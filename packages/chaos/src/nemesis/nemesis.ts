@@ -1,4 +1,4 @@
-import type { Environment } from '../environment/environment.ts';
+import type { Environment, Facility } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
 
 /** The resources and limits of a nemesis. */
@@ -19,6 +19,8 @@ export interface NemesisContext {
 export interface Nemesis {
   /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
   readonly names: readonly string[];
+  /** What the environment must set up for these faults before the nodes start. */
+  readonly facilities?: readonly Facility[];
   /** Replaces `names` where the kinds depend on what the environment and its system support. Called once the nodes are up. */
   namesIn?(environment: Environment): Promise<readonly string[]>;
   /**

@@ -75,7 +75,10 @@ function processFault(options: ProcessFaultOptions, fault: ProcessFault): Inject
     if (responds) return { status: 'indeterminate', reason: `${node} still responds`, measured };
     return {
       status: 'installed',
-      evidence: `${finding.seen}, and it did not answer during the fault`,
+      evidence:
+        environment.system.hasStatus === false
+          ? finding.seen
+          : `${finding.seen}, and it did not answer during the fault`,
       measured,
     };
   };
@@ -138,9 +141,11 @@ async function countProcesses({ environment, node }: ProcessFaultOptions): Promi
 
 /** Never settles if `status` does not. */
 async function answers({ environment, node }: ProcessFaultOptions, signal: AbortSignal): Promise<boolean> {
-  const clientUrl = environment.nodes.find(({ id }) => id === node)?.clientUrl ?? '';
+  const address = environment.nodes.find(({ id }) => id === node);
+  // Without `status`, an open port is no answer: the kernel keeps it open for a paused process.
+  if (address === undefined || environment.system.hasStatus === false) return false;
   try {
-    await environment.system.status(clientUrl, signal);
+    await environment.system.status(address.clientUrl, signal, address);
     return true;
   } catch {
     return false;

@@ -1,3 +1,4 @@
+import { askStatus } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Target } from './schedule.ts';
 
@@ -7,7 +8,7 @@ const RESPONSE_TIMEOUT_MS = 400;
  * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
  * responded.
  */
-export async function findRoles(environment: Pick<Environment, 'nodes' | 'system'>): Promise<{
+export async function findRoles(environment: Pick<Environment, 'nodes' | 'system' | 'listens'>): Promise<{
   leader: string | undefined;
   /** All nodes that claim to be leader. */
   leaders: readonly string[];
@@ -16,9 +17,9 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
   answering: readonly string[];
 }> {
   const statuses = await Promise.all(
-    environment.nodes.map(async ({ id, clientUrl }) => {
-      const status = environment.system.status(clientUrl, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
-      return { id, status: await status.catch(() => undefined) };
+    environment.nodes.map(async (node) => {
+      const status = askStatus(environment, node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
+      return { id: node.id, status: await status.catch(() => undefined) };
     }),
   );
   let leader: { id: string; term: number } | undefined;

@@ -1,3 +1,4 @@
+import { askStatus } from '../environment/ask-status.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { messageOf } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
@@ -16,15 +17,16 @@ export interface AbsentNode {
  * `withinMs`.
  */
 export async function awaitNodes(
-  environment: Pick<Environment, 'nodes' | 'system' | 'pool'>,
+  environment: Pick<Environment, 'nodes' | 'system' | 'pool' | 'listens'>,
   withinMs: number,
   signal: AbortSignal,
 ): Promise<AbsentNode[]> {
   const end = performance.now() + withinMs;
-  const awaitNode = async ({ id: node, clientUrl }: NodeAddress): Promise<AbsentNode[]> => {
+  const awaitNode = async (address: NodeAddress): Promise<AbsentNode[]> => {
+    const node = address.id;
     while (!signal.aborted) {
       try {
-        await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) => environment.system.status(clientUrl, late));
+        await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) => askStatus(environment, address, late));
         break;
       } catch (error) {
         if (signal.aborted) break;

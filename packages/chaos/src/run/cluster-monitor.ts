@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 import type { ClockSample } from '../check/results.ts';
+import { askStatus } from '../environment/ask-status.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Recorder } from '../history/recorder.ts';
@@ -20,7 +21,7 @@ export interface Leader {
 }
 
 export interface ClusterMonitorOptions {
-  readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock'>;
+  readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock' | 'listens'>;
   readonly recorder: Recorder;
   /** Between two status polls of a node. Default 200. */
   readonly intervalMs?: number;
@@ -102,8 +103,10 @@ export class ClusterMonitor {
   async #watch(node: NodeAddress): Promise<void> {
     const { environment, intervalMs = 200, clockIntervalMs = 1000 } = this.#options;
     const isThere = (): boolean => environment.nodes.some(({ id }) => id === node.id);
+    // Without `status`, roles never change.
+    const statusMs = environment.system.hasStatus === false ? 10 * intervalMs : intervalMs;
     await Promise.all([
-      this.#repeat(intervalMs, () => this.#pollStatus(node), isThere),
+      this.#repeat(statusMs, () => this.#pollStatus(node), isThere),
       this.#repeat(clockIntervalMs, () => this.#readClock(node), isThere),
     ]);
     this.#statuses.delete(node.id);
@@ -121,7 +124,7 @@ export class ClusterMonitor {
     let status: RoleAndTerm | undefined;
     try {
       status = await withDeadline(STATUS_TIMEOUT_MS, this.#end.signal, (signal) =>
-        this.#options.environment.system.status(node.clientUrl, signal),
+        askStatus(this.#options.environment, node, signal),
       );
       this.#answers.set(node.id, `its role is ${JSON.stringify(status.role)}`);
     } catch (error) {

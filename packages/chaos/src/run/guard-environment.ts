@@ -5,14 +5,22 @@ import type { NodeStatus } from '../environment/system.ts';
 import type { CallGuard } from './call-guard.ts';
 
 /** Methods that return their result at once. */
-const SYNCHRONOUS = new Set(['capability', 'logFile', 'waits', 'release', 'peerAddress', 'command']);
+const SYNCHRONOUS = new Set([
+  'capability',
+  'logFile',
+  'waits',
+  'release',
+  'peerAddress',
+  'command',
+  'actions',
+]);
 /** Methods of an environment that change the cluster: a run in which one of them hung is inconclusive. */
 const CHANGES = new Set([
   ...['start', 'kill', 'restart', 'replace', 'pause', 'resume', 'cut', 'stop'],
   ...['setClock', 'resetClock', 'setDisk', 'add', 'empty'],
 ]);
 const QUERIES = new Set([
-  ...['probe', 'witness', 'readClock', 'fate', 'processes'],
+  ...['probe', 'witness', 'readClock', 'fate', 'processes', 'listens'],
   ...['status', 'look', 'list', 'remove', 'digest'],
 ]);
 const PARTS = new Set(['system', 'pool', 'members']);

@@ -63,6 +63,7 @@ export async function executeExperiment(
     runId: randomBytes(4).toString('hex'),
     directory: folder.path,
     keepData: options.keepData ?? false,
+    facilities: experiment.nemesis?.facilities ?? [],
   };
   const made = await guard
     .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>

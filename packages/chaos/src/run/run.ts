@@ -154,17 +154,24 @@ export class Run {
     if (this.#observer !== undefined)
       this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
     if (this.#interrupted.aborted) return;
-    const leader = await this.#awaitLeader(leaderTimeoutMs);
-    if (leader === undefined) return;
-    for (const { node, why } of await awaitNodes(environment, leaderTimeoutMs, this.#interrupted)) {
+    const hasLeader = environment.system.leadership !== 'none';
+    const leader = hasLeader ? await this.#awaitLeader(leaderTimeoutMs) : undefined;
+    if (hasLeader && leader === undefined) return;
+    const absent = await awaitNodes(environment, leaderTimeoutMs, this.#interrupted);
+    const [first] = absent;
+    if (first !== undefined && !hasLeader && absent.length === environment.nodes.length)
+      throw new ChaosError(
+        'environment_failed',
+        `no node came up; ${first.node}: ${first.why}; see ${environment.logFile(first.node)}`,
+      );
+    for (const { node, why } of absent) {
       this.#neverUp.add(node);
       this.problems.push(`${node} never came up: ${why}`);
       this.#progress.print(`${node} never came up: ${why}.`);
     }
     const running = environment.nodes.length - this.#neverUp.size;
-    this.#progress.print(
-      `${running} nodes are running; ${leader.node} is the leader in term ${leader.term}.`,
-    );
+    const leads = leader === undefined ? '' : `; ${leader.node} is the leader in term ${leader.term}`;
+    this.#progress.print(`${running} nodes are running${leads}.`);
     const limits = { timeoutMs: this.#callTimeoutMs };
     const { nemesis } = this.#experiment;
     this.nemeses = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
@@ -248,11 +255,12 @@ export class Run {
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
   async #awaitRecovery(): Promise<void> {
     const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
-    const { system, pool, nodes } = this.#environment;
+    const { system, pool, nodes, listens } = this.#environment;
     const awaited = {
       system,
       nodes: nodes.filter(({ id }) => !this.#neverUp.has(id)),
       ...(pool && { pool }),
+      ...(listens && { listens }),
     };
     for (const { node, why } of await awaitNodes(awaited, leaderTimeoutMs, this.#interrupted))
       this.problems.push(`${node} is down after all faults were repaired: ${why}`);

@@ -1,0 +1,34 @@
+import type { HistoryEvent } from '../history/event.ts';
+
+/** Something that the system must not have done. */
+export interface CheckerViolation {
+  /** One sentence for people. */
+  readonly sentence: string;
+  /** The history indices of the invocations that show it. */
+  readonly operations?: readonly number[];
+  readonly key?: string;
+}
+
+export interface CheckerResult {
+  readonly verdict: 'valid' | 'invalid' | 'unknown';
+  /** The first few; `counts` says how many there are. */
+  readonly violations: readonly CheckerViolation[];
+  /** Why the verdict is `unknown`. */
+  readonly reason?: string;
+  /** Figures for the summary, such as `{ acknowledged: 1200, lost: 3 }`. */
+  readonly counts?: Readonly<Record<string, number>>;
+}
+
+/** The check of one history. It receives the events in order, while the run goes on or from a stored run. */
+export interface Check {
+  observe(event: HistoryEvent): void;
+  /** Whether the events so far prove a violation, whatever follows. */
+  isViolated?(): boolean;
+  finish(): CheckerResult | Promise<CheckerResult>;
+}
+
+/** Judges histories. */
+export interface Checker {
+  readonly name: string;
+  start(): Check;
+}

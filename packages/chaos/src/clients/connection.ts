@@ -1,0 +1,31 @@
+import type { Endpoint } from '../environment/endpoint.ts';
+import type { Operation, Outcome } from '../history/operation.ts';
+
+export interface ConnectionContext<Port extends string = string> {
+  /** The client process that the connection serves. */
+  readonly process: number;
+  /** All nodes, in the order of the test. */
+  readonly nodes: readonly Endpoint<Port>[];
+  /** The timeout of an operation. */
+  readonly timeoutMs: number;
+}
+
+/** Serves one client process, one operation at a time. */
+export interface Connection {
+  /**
+   * Performs an operation. If it throws or times out, the operation counts as `info` (a read as `fail`), and the
+   * process gets a new connection. A `ChaosError` with the code `bad_client` ends the run without a verdict.
+   */
+  invoke(operation: Operation, signal: AbortSignal): Outcome | Promise<Outcome>;
+  /** Called on one connection before the first operation, and on a new one if it throws, until the cluster is ready. */
+  setup?(signal: AbortSignal): unknown;
+  /** Called on one connection after the last operation. */
+  teardown?(signal: AbortSignal): unknown;
+  close?(): unknown;
+}
+
+/** Connects a client process to its node. If it throws, the pending operation counts as `fail`. */
+export type Client<Port extends string = string> = (
+  node: Endpoint<Port>,
+  context: ConnectionContext<Port>,
+) => Connection | Promise<Connection>;

@@ -1,0 +1,16 @@
+import type { Environment, NodeAddress } from './environment.ts';
+import type { NodeStatus } from './system.ts';
+
+/** The status of a node. Rejects if the node does not answer or, in a system without `status`, does not listen. */
+export async function askStatus(
+  environment: Pick<Environment, 'system' | 'nodes' | 'listens'>,
+  node: NodeAddress,
+  signal: AbortSignal,
+): Promise<NodeStatus> {
+  const { system, nodes } = environment;
+  if (system.hasStatus !== false) return await system.status(node.clientUrl, signal, node);
+  if ((await environment.listens?.(node.id)) === false)
+    throw new Error('it does not listen on its first port');
+  const isPrimary = system.leadership === 'fixed' && node.id === nodes[0]?.id;
+  return { node: node.id, role: isPrimary ? 'leader' : 'member', term: 0 };
+}
