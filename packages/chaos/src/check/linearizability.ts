@@ -1,16 +1,11 @@
 import { performance } from 'node:perf_hooks';
 
-import {
-  checkHistory,
-  kv,
-  readHistory,
-  register,
-  type CheckResult,
-  type UnknownReason,
-} from '@seaworthy/porcupine';
+import { kv, register } from '@seaworthy/porcupine';
 
+import type { Checker, CheckerResult } from '../checkers/checker.ts';
+import { linearizable } from '../checkers/linearizable.ts';
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
-import type { Anomaly, Results } from './results.ts';
+import type { Results } from './results.ts';
 
 export type ModelName = 'kv' | 'register';
 
@@ -19,43 +14,39 @@ export interface LinearizabilityOptions {
   readonly timeLimitMs?: number;
 }
 
-export const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
-  time: 'the search ran out of time',
-  memory: 'the search ran out of memory',
-  aborted: 'the check was aborted',
-  stopped: 'the search was stopped',
-  'no-success': 'no operation succeeded',
-};
-
 /** Checks that the single-key operations of the history are linearizable. */
 export function checkLinearizability(
   history: readonly HistoryEvent[],
   model: ModelName,
-  { timeLimitMs = 120_000 }: LinearizabilityOptions = {},
+  options: LinearizabilityOptions = {},
 ): Results['linearizability'] {
   const start = performance.now();
-  const cells = model === 'kv' ? kv : register;
-  const parsed = readHistory(
-    history.filter((event) => !isOfKeys(event)),
-    cells,
-  );
-  const result = checkHistory(parsed, cells, { timeLimit: timeLimitMs });
-  return {
-    verdict: result.verdict,
-    model,
-    operations: parsed.operations.length + parsed.failed.length,
-    anomalies: result.partitions.flatMap(toAnomaly),
-    ...(result.reason === undefined ? {} : { reason: UNKNOWN_REASONS[result.reason] }),
-    milliseconds: performance.now() - start,
-  };
+  const check = checkerOfModel(model, Infinity).start(options);
+  for (const event of history) if (!isOfKeys(event)) check.observe(event);
+  return toLinearizability(model, check.finish() as CheckerResult, performance.now() - start);
 }
 
-function toAnomaly({
-  key,
-  verdict,
-  explanation,
-}: CheckResult<unknown, unknown>['partitions'][number]): Anomaly[] {
-  if (verdict !== 'invalid' || explanation === undefined) return [];
-  const { sentence, operations, minimal } = explanation;
-  return [{ key: String(key), sentence: `${sentence}.`, operations, minimal }];
+export function checkerOfModel(model: ModelName, windowEvents?: number): Checker {
+  return linearizable(model === 'kv' ? kv : register, windowEvents === undefined ? {} : { windowEvents });
+}
+
+/** The result of a linearizability checker, in the form that `results.json` stores. */
+export function toLinearizability(
+  model: string,
+  { verdict, violations, reason, counts }: CheckerResult,
+  milliseconds: number,
+): Results['linearizability'] {
+  return {
+    verdict,
+    model,
+    operations: counts?.['operations'] ?? 0,
+    anomalies: violations.map(({ key = '', sentence, operations = [], minimal = false }) => ({
+      key,
+      sentence,
+      operations,
+      minimal,
+    })),
+    ...(reason === undefined ? {} : { reason }),
+    milliseconds,
+  };
 }

@@ -7,6 +7,8 @@ export interface CheckerViolation {
   /** The history indices of the invocations that show it. */
   readonly operations?: readonly number[];
   readonly key?: string;
+  /** Set if no smaller set of `operations` shows it. */
+  readonly minimal?: boolean;
 }
 
 export interface CheckerResult {
@@ -30,5 +32,8 @@ export interface Check {
 /** Judges histories. */
 export interface Checker {
   readonly name: string;
-  start(): Check;
+  /** The name of the model, if it checks linearizability. */
+  readonly model?: string;
+  /** `timeLimitMs`: how long `finish` may search before it answers `unknown`. */
+  start(options?: { readonly timeLimitMs?: number }): Check;
 }

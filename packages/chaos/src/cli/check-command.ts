@@ -16,7 +16,7 @@ import {
   type ReadOptions,
 } from '@seaworthy/porcupine';
 
-import { UNKNOWN_REASONS } from '../check/linearizability.ts';
+import { UNKNOWN_REASONS } from '../checkers/linearizable.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import { formatDuration } from '../util/temporal.ts';

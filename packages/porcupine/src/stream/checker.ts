@@ -23,6 +23,8 @@ export interface StreamOptions {
   readonly maxHeld?: number;
   /** Operations of each key, about, that are held for the sake of explanations. Default: 64. */
   readonly context?: number;
+  /** Only so many keys, those used last, hold operations for the sake of explanations. Default: all. */
+  readonly contextKeys?: number;
   /** Told of each key that is found invalid, as soon as it is. */
   readonly onInvalid?: (partition: StreamPartition) => void;
   /** Milliseconds for the searches at the end. Default: no limit. */
@@ -96,11 +98,19 @@ function settle(options: StreamOptions): Settings {
     maxStates: 4_096,
     maxHeld: 1_000_000,
     context: 64,
+    contextKeys: Infinity,
     timeLimit: Infinity,
     memoryLimit: 512 * 1024 * 1024,
     ...options,
   };
-  for (const name of ['maxStates', 'maxHeld', 'context', 'timeLimit', 'memoryLimit'] as const) {
+  for (const name of [
+    'maxStates',
+    'maxHeld',
+    'context',
+    'contextKeys',
+    'timeLimit',
+    'memoryLimit',
+  ] as const) {
     if (!(settings[name] >= 0))
       throw new ArgumentError(`expected ${name} to be 0 or more, found ${settings[name]}`);
   }
@@ -113,6 +123,8 @@ class Checker<S, I, O> implements StreamChecker {
   readonly #settings: Settings;
   readonly #pairing: Pairing<I, O>;
   readonly #keys = new Map<PartitionKey, KeyChecker<S, I, O>>();
+  /** The keys with a context, the least recently used first. */
+  readonly #recent = new Set<KeyChecker<S, I, O>>();
   readonly #invalid: StreamPartition[] = [];
   #isOver = false;
   #line = 0;
@@ -144,6 +156,7 @@ class Checker<S, I, O> implements StreamChecker {
     } else checker.resolve(operation, type);
     this.#held += checker.held - heldBefore;
     if (known === undefined) this.#tell(checker.finding);
+    if (type !== 'invoke' && this.#settings.contextKeys !== Infinity) this.#keepContextOf(checker);
     while (this.#held > this.#settings.maxHeld) this.#makeRoom();
   }
 
@@ -198,6 +211,17 @@ class Checker<S, I, O> implements StreamChecker {
     if (finding?.verdict !== 'invalid') return;
     this.#invalid.push(finding);
     this.#settings.onInvalid?.(finding);
+  }
+
+  #keepContextOf(checker: KeyChecker<S, I, O>): void {
+    this.#recent.delete(checker);
+    this.#recent.add(checker);
+    if (this.#recent.size <= this.#settings.contextKeys) return;
+    const [oldest] = this.#recent;
+    this.#recent.delete(oldest!);
+    this.#held -= oldest!.held;
+    oldest!.dropContext();
+    this.#held += oldest!.held;
   }
 
   #makeRoom(): void {

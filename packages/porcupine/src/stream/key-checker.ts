@@ -113,6 +113,14 @@ export class KeyChecker<S, I, O> {
     this.#settle();
   }
 
+  /** Drops the operations that are held only for explanations, if all is settled. */
+  dropContext(): void {
+    if (this.#tooMany || this.#events.length > 0 || this.#calls.size > 0) return;
+    this.#since = [];
+    this.#recent = 0;
+    this.#older = this.#newer = this.#anchor();
+  }
+
   /** Gives up, to make room. */
   abandon(): void {
     this.#conclude({ key: this.key, verdict: 'unknown', reason: 'memory', operations: this.#operations });
