@@ -36,7 +36,7 @@ function checkOptions(choice: EnvironmentChoice, options: EnvironmentOptions): v
     );
   warnOfUnknownOptions('chooseEnvironment', options, {
     ...{ system: true, nodes: true, runId: true },
-    ...{ directory: true, firstPort: true, keepData: true, facilities: true },
+    ...{ directory: true, firstPort: true, keepData: true, facilities: true, diskMegabytes: true },
   });
   const { system } = options;
   warnOfUnknownOptions('the system under test', system, {

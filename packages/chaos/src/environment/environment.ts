@@ -1,3 +1,4 @@
+import type { Disks } from './disk/disks.ts';
 import type { NodeActions, SystemUnderTest } from './system.ts';
 
 /** From → to; a link is cut when what `from` sends does not reach `to`. */
@@ -117,6 +118,8 @@ export interface EnvironmentOptions {
   readonly keepData?: boolean;
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
+  /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
+  readonly diskMegabytes?: number;
 }
 
 /**
@@ -132,6 +135,8 @@ export interface Environment {
   readonly nodes: readonly NodeAddress[];
   /** Missing where nodes cannot come and go. */
   readonly pool?: NodePool;
+  /** Missing where the nodes' data directories cannot be reached. */
+  readonly disks?: Disks;
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */
   start(): Promise<void>;
   capability(fault: FaultClass): Capability;

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 
 import { removeRunNow } from '../docker/labels.ts';
@@ -6,11 +7,16 @@ import { ProcessTree, type TreeRecord } from '../processes/process-tree.ts';
 /** Something that must not outlive the runner, as plain data, so that the watchdog can remove it too. */
 export type Resource =
   | { readonly kind: 'processes'; readonly tree: TreeRecord }
+  /** `argv` removes it, and prints something if it was there. */
+  | { readonly kind: 'disk'; readonly argv: readonly string[] }
   | { readonly kind: 'containers'; readonly runId: string }
   | { readonly kind: 'folder'; readonly path: string };
 
-/** Folders are last, because processes and containers write to them. */
-const ORDER: readonly Resource['kind'][] = ['processes', 'containers', 'folder'];
+/**
+ * Disks precede containers, which cannot end while their disk is frozen. Folders are last, because processes and
+ * containers write to them.
+ */
+const ORDER: readonly Resource['kind'][] = ['processes', 'disk', 'containers', 'folder'];
 
 /** Removes synchronously, for a process that is about to exit. Returns whether anything was still there or could not be removed. */
 export function removeNow(resources: readonly Resource[]): boolean {
@@ -23,6 +29,11 @@ function remove(resource: Resource): boolean {
     switch (resource.kind) {
       case 'processes':
         return new ProcessTree(resource.tree).killNow();
+      case 'disk': {
+        const [program = '', ...args] = resource.argv;
+        const { status, stdout } = spawnSync(program, args, { timeout: 20_000 });
+        return status !== 0 || stdout.length > 0;
+      }
       case 'containers':
         return removeRunNow(resource.runId);
       case 'folder':

@@ -1,0 +1,66 @@
+/** What a node's files held before a power loss, and no longer hold. */
+export interface PowerLoss {
+  readonly files: number;
+  /** The files that lost data, or are gone. */
+  readonly lostFiles: number;
+  /** Exact for appends; of an overwrite, the whole block of 4 KiB counts. */
+  readonly lostBytes: number;
+}
+
+/** A file in a node's data directory. */
+export interface DataFile {
+  /** Relative to the data directory. */
+  readonly path: string;
+  /** Without preallocated zeros. */
+  readonly dataBytes: number;
+  readonly secondsSinceWrite: number;
+  /** Changes with the content. */
+  readonly fingerprint: number;
+}
+
+/** `at`, in [0, 1), selects one of the bytes that are not zero; for a truncation, of the last 64 KiB of them. */
+export type FileDamage =
+  | { readonly kind: 'flip'; readonly at: number; readonly bit: number }
+  | { readonly kind: 'truncate'; readonly at: number };
+
+export interface DamagedFile {
+  readonly offset: number;
+  /** How many bytes of data were changed or cut off. */
+  readonly bytes: number;
+  /** Undoes the damage while the node is down. Resolves with false, and does nothing, if the file has changed since. */
+  repair(): Promise<boolean>;
+}
+
+/** Freezes that repeat, in milliseconds. */
+export interface FreezeCycle {
+  readonly frozenMs: number;
+  readonly thawedMs: number;
+}
+
+/** The nodes' data directories, for disk faults. */
+export interface Disks {
+  /**
+   * Why that is not possible here; undefined if it is. `device`: each data directory is a filesystem of its own, which
+   * all methods but `files` and `damage` need. `files`: the files can be read and changed.
+   */
+  unavailable(need: 'device' | 'files'): Promise<string | undefined>;
+  /** Writes what is in the page cache to the disk of a node, or of all. Does nothing without devices. */
+  sync(node?: string): Promise<void>;
+  /** Drops what was not synced, and mounts the disk again. The node must be down. */
+  powerCycle(node: string): Promise<PowerLoss>;
+  /** Takes all free space, until {@link Disks.free}. */
+  fill(node: string): Promise<void>;
+  free(node: string): Promise<void>;
+  /** Blocks all writes until {@link Disks.thaw}, or again and again. A freeze begins with a sync. */
+  freeze(node: string, cycle?: FreezeCycle): Promise<void>;
+  /** In how many freezes since {@link Disks.freeze} a thread of the node waited for the disk. */
+  blocked(node: string): Promise<number>;
+  thaw(node: string): Promise<void>;
+  files(node: string): Promise<readonly DataFile[]>;
+  /** The node must be down. */
+  damage(node: string, path: string, damage: FileDamage): Promise<DamagedFile>;
+  /** The nodes whose files were damaged so far. */
+  readonly damaged: ReadonlySet<string>;
+  /** The end of what the node has printed. */
+  output(node: string): Promise<string>;
+}

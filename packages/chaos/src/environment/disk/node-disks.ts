@@ -1,0 +1,221 @@
+import { randomBytes } from 'node:crypto';
+import { resolve } from 'node:path';
+
+import { ChaosError, messageOf } from '../../errors.ts';
+import { removeAtExit } from '../cleanup/remove-at-exit.ts';
+import type { EnvironmentOptions } from '../environment.ts';
+import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
+import { diskTool, type DiskPlace } from './disk-tool.ts';
+import type { DamagedFile, DataFile, Disks, FileDamage, FreezeCycle, PowerLoss } from './disks.ts';
+import { Freezer } from './freezer.ts';
+
+const DEFAULT_MEGABYTES = 4096;
+const MIN_MEGABYTES = 16;
+/** Not the run's folder, which the system's user may not be able to reach, nor `/tmp`, which may be memory. */
+const PARENT = '/var/tmp';
+/** An engine unmounts a container's volumes a moment after its end. */
+const RELEASE_SECONDS = 5;
+const OUTPUT_LINES = 2000;
+
+/** What {@link NodeDisks} needs to know of a node. */
+export interface DiskHost extends Pick<NodeHost, 'machine' | 'pids'> {
+  /** The data directory of a node without a disk. Missing if that may hold files that the run did not make. */
+  readonly plain?: { readonly shell: Shell; readonly directory: string };
+  /** The command, on this computer, that prints the last lines of the node's output. */
+  tail(lines: number): readonly string[];
+}
+
+interface Disk {
+  readonly machine: Shell;
+  readonly folder: string;
+  readonly cancelRemoval: () => void;
+}
+
+/**
+ * Gives each node an ext4 on a loop device over a sparse file. An environment calls `create` before a node's first start,
+ * `thaw` before it kills a node, `sync` after a wipe, and `remove` at its end.
+ */
+export class NodeDisks implements Disks {
+  readonly damaged = new Set<string>();
+  readonly #options: EnvironmentOptions;
+  readonly #host: (node: string) => DiskHost;
+  readonly #disks = new Map<string, Disk>();
+  readonly #freezers = new Map<string, Freezer>();
+  #noDevice: string | undefined;
+
+  /** `obstacle`: why this environment cannot give its nodes disks. */
+  constructor(options: EnvironmentOptions, host: (node: string) => DiskHost, obstacle?: string) {
+    const { diskMegabytes = DEFAULT_MEGABYTES, facilities = [] } = options;
+    if (!Number.isSafeInteger(diskMegabytes) || diskMegabytes < MIN_MEGABYTES)
+      throw new ChaosError(
+        'bad_arguments',
+        `diskMegabytes: expected a whole number of at least ${MIN_MEGABYTES}, found ${diskMegabytes}`,
+      );
+    this.#options = options;
+    this.#host = host;
+    this.#noDevice = facilities.includes('disk') ? obstacle : 'the run did not ask for the facility `disk`';
+  }
+
+  /** Makes the node's disk, unless it has one. Does nothing if the run needs no disks, or the machine cannot make them. */
+  async create(node: string): Promise<void> {
+    if (this.#noDevice !== undefined || this.#disks.has(node)) return;
+    const { runId, diskMegabytes = DEFAULT_MEGABYTES } = this.#options;
+    const { machine } = this.#host(node);
+    const name = `seaworthy-disk-${runId}-${node}-${randomBytes(4).toString('hex')}`;
+    const folder = `${PARENT}/${name.replaceAll(/[^\w-]/g, '_')}`;
+    const argv = machine(diskTool('remove', `disk:${folder}`, 0));
+    this.#disks.set(node, { machine, folder, cancelRemoval: removeAtExit({ kind: 'disk', argv }) });
+    try {
+      await this.#onDisk(node, 'create', diskMegabytes * 2 ** 20);
+    } catch (cause) {
+      this.#noDevice = `${node} cannot have a disk of its own: ${explain(cause)}`;
+      // Without Perl nothing was made, and the removal fails too.
+      await this.#remove(node).catch(() => this.#forget(node));
+    }
+  }
+
+  /** The empty directory, owned by root, that {@link NodeDisks.create} made for the node's data; undefined if none. */
+  dataDir(node: string): string | undefined {
+    const disk = this.#disks.get(node);
+    return disk && `${disk.folder}/mnt/data`;
+  }
+
+  /** Removes all disks once the nodes are down. With `keepData`, disks of this computer are copied to the run's folder. */
+  async remove(): Promise<void> {
+    const { keepData = false, directory } = this.#options;
+    const removals = [...this.#disks].map(async ([node, { machine }]) => {
+      try {
+        await this.thaw(node);
+        if (keepData && machine === LOCAL_SHELL)
+          await this.#onDisk(node, 'copy', resolve(directory, 'data', node));
+      } finally {
+        await this.#remove(node);
+      }
+    });
+    await Promise.allSettled(removals);
+    await Promise.all(removals);
+  }
+
+  async unavailable(need: 'device' | 'files'): Promise<string | undefined> {
+    if (need === 'device' || this.#noDevice === undefined) return this.#noDevice;
+    const { plain } = this.#host(this.#options.nodes[0] ?? '');
+    if (plain === undefined) return this.#noDevice;
+    return await runIn(plain.shell, ['perl', '-e', '1']).then(() => undefined, explain);
+  }
+
+  async sync(node?: string): Promise<void> {
+    const nodes = [...this.#disks.keys()].filter((each) => node === undefined || each === node);
+    await Promise.all(nodes.map((each) => this.#onDisk(each, 'sync')));
+  }
+
+  async powerCycle(node: string): Promise<PowerLoss> {
+    await this.thaw(node);
+    const answer = await this.#onDisk(node, 'power-cycle');
+    const [files = 0, lostFiles = 0, lostBytes = 0] = answer.split(' ').map(Number);
+    return { files, lostFiles, lostBytes };
+  }
+
+  async fill(node: string): Promise<void> {
+    await this.#onDisk(node, 'fill');
+  }
+
+  async free(node: string): Promise<void> {
+    await this.#onDisk(node, 'free');
+  }
+
+  async freeze(
+    node: string,
+    { frozenMs, thawedMs }: FreezeCycle = { frozenMs: 0, thawedMs: 0 },
+  ): Promise<void> {
+    const { machine, folder } = this.#disk(node);
+    const pids = await this.#host(node).pids();
+    await this.thaw(node);
+    const freezer = new Freezer(
+      machine(diskTool('freeze', `disk:${folder}`, frozenMs / 1000, thawedMs / 1000, ...pids)),
+    );
+    this.#freezers.set(node, freezer);
+    await freezer.frozen;
+  }
+
+  blocked(node: string): Promise<number> {
+    return Promise.resolve(this.#freezers.get(node)?.blocked ?? 0);
+  }
+
+  /** Without `node`, thaws all. A process that waits for a frozen disk cannot be killed. */
+  async thaw(node?: string): Promise<void> {
+    const freezers = [...this.#freezers].filter(([each]) => node === undefined || each === node);
+    await Promise.all(freezers.map(([, freezer]) => freezer.thaw()));
+  }
+
+  async files(node: string): Promise<readonly DataFile[]> {
+    const lines = (await this.#onFiles(node, 'list', [])).split('\n').filter((line) => line !== '');
+    return lines.map((line) => {
+      const [name = '', ...numbers] = line.split(' ');
+      const [dataBytes = 0, secondsSinceWrite = 0, fingerprint = 0] = numbers.map(Number);
+      return { path: Buffer.from(name, 'hex').toString(), dataBytes, secondsSinceWrite, fingerprint };
+    });
+  }
+
+  async damage(node: string, path: string, damage: FileDamage): Promise<DamagedFile> {
+    const name = Buffer.from(path).toString('hex');
+    this.damaged.add(node);
+    const answer = await this.#onFiles(node, damage.kind, [
+      name,
+      damage.at,
+      'bit' in damage ? damage.bit : 0,
+    ]);
+    const [offset = '', size = '', fingerprint = '', former = ''] = answer.trim().split(' ');
+    return {
+      offset: Number(offset),
+      bytes: former.length / 2,
+      repair: async () =>
+        (await this.#onFiles(node, 'repair', [name, offset, size, fingerprint], former)) !== '',
+    };
+  }
+
+  async output(node: string): Promise<string> {
+    return await runIn(LOCAL_SHELL, ['sh', '-c', '"$@" 2>&1', 'sh', ...this.#host(node).tail(OUTPUT_LINES)]);
+  }
+
+  async #onDisk(node: string, command: string, ...args: readonly (string | number)[]): Promise<string> {
+    const { machine, folder } = this.#disk(node);
+    return await runIn(machine, diskTool(command, `disk:${folder}`, ...args));
+  }
+
+  async #onFiles(
+    node: string,
+    command: string,
+    args: readonly (string | number)[],
+    input = '',
+  ): Promise<string> {
+    const { plain } = this.#host(node);
+    const [shell, place]: [Shell, DiskPlace] =
+      plain === undefined || this.#disks.has(node)
+        ? [this.#disk(node).machine, `disk:${this.#disk(node).folder}`]
+        : [plain.shell, `plain:${plain.directory}`];
+    return await runIn(shell, diskTool(command, place, ...args), { input });
+  }
+
+  async #remove(node: string): Promise<void> {
+    await this.#onDisk(node, 'remove', RELEASE_SECONDS);
+    this.#forget(node);
+  }
+
+  #forget(node: string): void {
+    this.#disks.get(node)?.cancelRemoval();
+    this.#disks.delete(node);
+  }
+
+  #disk(node: string): Disk {
+    const disk = this.#disks.get(node);
+    if (disk !== undefined) return disk;
+    throw new ChaosError('fault_unsupported', this.#noDevice ?? `${node} has no disk`);
+  }
+}
+
+function explain(cause: unknown): string {
+  const message = messageOf(cause)
+    .replace(/^perl: /, '')
+    .replaceAll(/\s*\n\s*/g, '; ');
+  return /perl.*(ENOENT|not found)/.test(message) ? 'it needs perl: apt-get install perl-base' : message;
+}
