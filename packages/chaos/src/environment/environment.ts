@@ -1,4 +1,5 @@
 import type { Disks } from './disk/disks.ts';
+import type { TrafficControl } from './network/traffic.ts';
 import type { NodeActions, SystemUnderTest } from './system.ts';
 
 /** From → to; a link is cut when what `from` sends does not reach `to`. */
@@ -137,6 +138,8 @@ export interface Environment {
   readonly pool?: NodePool;
   /** Missing where the nodes' data directories cannot be reached. */
   readonly disks?: Disks;
+  /** Missing where the packets between nodes cannot be delayed, dropped or throttled. */
+  readonly traffic?: TrafficControl;
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */
   start(): Promise<void>;
   capability(fault: FaultClass): Capability;

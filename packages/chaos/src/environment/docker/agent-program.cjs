@@ -1,50 +1,12 @@
 'use strict';
 // Runs inside a container, as root, next to the node under test, for as long as its standard input is open.
-// Requests and responses are JSON lines. This saves a `docker exec` per fault and per probe.
-const { spawnSync } = require('node:child_process');
-const { createSocket } = require('node:dgram');
+// Requests and responses are JSON lines. This saves a `docker exec` per fault.
 const { readdirSync, readFileSync, renameSync, writeFileSync, existsSync } = require('node:fs');
 const { createInterface } = require('node:readline');
-const { clearTimeout, setTimeout } = require('node:timers');
+const { setTimeout } = require('node:timers');
 
 const PAUSE_MS = 3000;
 const SIGSTOP_BIT = 1 << 18;
-const heard = new Map();
-let restore;
-
-const run = (command, args, input) => {
-  const { status, error, stdout, stderr } = spawnSync(command, args, { input, encoding: 'utf8' });
-  if (error) throw error;
-  if (status !== 0) throw new Error(stderr.trim() || `${command} ended with ${status}`);
-  return stdout;
-};
-
-/** Replaces the rules, which `packet-filter.ts` writes, in one transaction. */
-function filter({ table }) {
-  if (restore !== undefined) return run(`${restore}-restore`, ['--noflush'], table);
-  const failures = [];
-  for (const variant of ['iptables', 'iptables-legacy']) {
-    try {
-      run(`${variant}-restore`, ['--noflush'], table);
-      for (const hook of ['INPUT', 'OUTPUT']) {
-        const jump = [hook, '-j', `SEAWORTHY_${hook}`];
-        try {
-          run(variant, ['-C', ...jump]);
-        } catch {
-          run(variant, ['-I', ...jump]);
-        }
-      }
-      restore = variant;
-      return undefined;
-    } catch (error) {
-      failures.push(error.message);
-    }
-  }
-  throw new Error(failures.join('; '));
-}
-
-/** The rules with their counters. */
-const count = () => (restore === undefined ? '' : run(`${restore}-save`, ['-c', '-t', 'filter']));
 
 /** Empty if the process has ended. */
 function readProc(path, read = (file) => readFileSync(file, 'latin1')) {
@@ -115,29 +77,8 @@ function write({ path, text }) {
   renameSync(`${path}.new`, path);
 }
 
-const socket = createSocket('udp4');
-socket.on('message', (message) => heard.get(message.toString())?.());
-
-/** Resolves with whether a datagram with this name arrives in time. */
-const hear = ({ name, timeoutMs }) =>
-  new Promise((resolve) => {
-    const done = (value) => {
-      clearTimeout(timer);
-      heard.delete(name);
-      resolve(value);
-    };
-    const timer = setTimeout(() => done(false), timeoutMs);
-    heard.set(name, () => done(true));
-  });
-
-/** Sends several datagrams, since UDP may lose one even without a fault. */
-function send({ name, host, port }) {
-  for (const delayMs of [0, 40, 120])
-    setTimeout(() => socket.send(name, port, host, () => undefined), delayMs);
-}
-
 const exists = ({ paths }) => paths.some((path) => existsSync(path));
-const operations = { filter, count, pause, resume, processes, write, hear, send, exists };
+const operations = { pause, resume, processes, write, exists };
 
 async function answer(line) {
   const { id, op, ...args } = JSON.parse(line);
@@ -148,13 +89,7 @@ async function answer(line) {
   }
 }
 
-socket.on('error', (error) => {
-  console.error(error.message);
-  process.exit(1);
-});
-socket.bind(Number(process.argv[1]), () => {
-  const input = createInterface({ input: process.stdin });
-  input.on('line', answer);
-  input.on('close', () => process.exit(0));
-  process.stdout.write('{"id":0}\n');
-});
+const input = createInterface({ input: process.stdin });
+input.on('line', answer);
+input.on('close', () => process.exit(0));
+process.stdout.write('{"id":0}\n');

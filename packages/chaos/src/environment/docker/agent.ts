@@ -6,7 +6,6 @@ import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
 import type { ProcessCount } from '../environment.ts';
-import { PROBE_PORT } from './packet-filter.ts';
 
 const PROGRAM = readFileSync(
   new URL('../../../src/environment/docker/agent-program.cjs', import.meta.url),
@@ -29,7 +28,7 @@ interface PendingCall {
 }
 
 /**
- * A helper process inside a container, which injects and probes faults there for as long as the container
+ * A helper process inside a container, which pauses its processes and sets its clocks for as long as the container
  * runs.
  */
 export class Agent {
@@ -43,7 +42,7 @@ export class Agent {
   private constructor(container: string) {
     this.#container = container;
     const clean = ['-e', 'LD_PRELOAD=', '-e', 'NODE_OPTIONS='];
-    const program = ['node', '-e', PROGRAM, String(PROBE_PORT)];
+    const program = ['node', '-e', PROGRAM];
     // In a group of its own, so that Ctrl-C in a terminal does not end it before the faults are undone.
     this.#child = spawn('docker', ['exec', '-i', '-u', '0:0', ...clean, container, ...program], {
       stdio: 'pipe',
@@ -72,16 +71,6 @@ export class Agent {
     return agent;
   }
 
-  /** Replaces the packet filter. `table`: the input of `iptables-restore`. */
-  async filter(table: string): Promise<void> {
-    await this.#call({ op: 'filter', table });
-  }
-
-  /** The packet filter with its counters, as `iptables-save -c` prints it. */
-  async count(): Promise<string> {
-    return z.string().parse(await this.#call({ op: 'count' }));
-  }
-
   /** Stops every process of the node under test. */
   async pause(): Promise<void> {
     await this.#call({ op: 'pause' });
@@ -101,15 +90,6 @@ export class Agent {
 
   async exists(paths: readonly string[]): Promise<boolean> {
     return (await this.#call({ op: 'exists', paths })) === true;
-  }
-
-  /** Whether a datagram that is named so arrives here within the time. */
-  async receive(name: string, timeoutMs: number): Promise<boolean> {
-    return (await this.#call({ op: 'hear', name, timeoutMs })) === true;
-  }
-
-  async send(name: string, host: string): Promise<void> {
-    await this.#call({ op: 'send', name, host, port: PROBE_PORT });
   }
 
   close(): void {

@@ -3,10 +3,12 @@ import { appendFile } from 'node:fs/promises';
 import { ChaosError, messageOf } from '../../errors.ts';
 import { emptiedLine } from '../emptied.ts';
 import type { WipeResult, ProcessStatus, ProcessCount } from '../environment.ts';
-import type { ContainerSpec, NodeCommand } from '../system.ts';
+import type { PacketNetwork } from '../network/packet-network.ts';
+import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
+import type { ContainerSpec, NodeActions, NodeCommand } from '../system.ts';
 import { Agent } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
-import { docker, saveLogs } from './docker-cli.ts';
+import { docker, dockerQuietly, lines, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
 
@@ -27,6 +29,7 @@ export interface ContainerPlan {
   readonly address: string;
   /** The addresses there of the other nodes, by name. The engine would resolve a name to the network of the clients. */
   readonly hosts: ReadonlyMap<string, string>;
+  readonly packets: PacketNetwork;
   readonly clock: ClockFiles;
   /** A folder of this computer with the first version of the clock's files. */
   readonly clockFolder: string;
@@ -41,12 +44,12 @@ export class ContainerNode {
   readonly hostPort: number;
   readonly logFile: string;
   readonly name: string;
+  /** Its `machine` and `pids` mean something only where the engine runs on this computer's kernel. */
+  readonly host: NodeHost;
   #plan: ContainerPlan;
   #agent: Agent | undefined;
   /** Output up to this time is already in the log file. */
   #savedUntil: string | undefined;
-  /** The current rules of the packet filter. */
-  #rules: string | undefined;
   readonly #unwritten = new Map<string, string>();
   #paused = false;
   /** From a start to a kill, though the container may have ended by itself meanwhile. */
@@ -60,6 +63,21 @@ export class ContainerNode {
     this.hostPort = plan.hostPort;
     this.logFile = plan.logFile;
     this.name = `seaworthy-${plan.runId}-${plan.id}`;
+    this.host = {
+      id: plan.id,
+      addresses: [plan.address],
+      network: this.#shell(['-u', '0:0']),
+      machine: LOCAL_SHELL,
+      pids: async () =>
+        lines(await dockerQuietly(['top', this.name, '-o', 'pid']))
+          .slice(1)
+          .map(Number),
+    };
+  }
+
+  get actions(): NodeActions {
+    const shell = this.#shell(['-w', this.#plan.spec.dataDir]);
+    return { run: (argv, options) => runIn(shell, argv, { input: options?.input }) };
   }
 
   /** Whether a process runs in it, and is not paused. */
@@ -97,18 +115,19 @@ export class ContainerNode {
 
   /**
    * Resolves when the process runs and the cuts are in force, or when it has exited at once; {@link
-   * ContainerNode.status} distinguishes the two.
+   * ContainerNode.status} distinguishes the two. `attaches`: false if the caller attaches it to the packet network.
    */
-  async start(): Promise<void> {
+  async start(attaches = true): Promise<void> {
     if (this.running) return;
     await docker(['start', this.name]);
     this.#isStarted = true;
     this.#paused = false;
     try {
-      this.#agent = await Agent.start(this.name);
-      // A restarted container has lost its packet filter rules.
-      if (this.#rules !== undefined) await this.filter(this.#rules);
-      for (const [path, text] of this.#unwritten) await this.#agent.write(path, text);
+      // A restarted container has a new network namespace, without the cuts.
+      const attached = attaches ? this.#plan.packets.attach([this.host]) : undefined;
+      const started = Agent.start(this.name).then((agent) => (this.#agent = agent));
+      const [agent] = await Promise.all([started, attached]);
+      for (const [path, text] of this.#unwritten) await agent.write(path, text);
       this.#unwritten.clear();
     } catch (cause) {
       // The helper ends with its container, a moment before the engine knows of it.
@@ -124,6 +143,7 @@ export class ContainerNode {
     this.#agent?.close();
     this.#agent = undefined;
     this.#paused = false;
+    await this.#plan.packets.detach(this.id);
     await docker(['kill', '--signal', 'KILL', this.name]).catch((cause: unknown) => {
       // The container may have exited by itself.
       if (!/is not running/.test(messageOf(cause))) throw cause;
@@ -173,6 +193,7 @@ export class ContainerNode {
     this.#agent?.close();
     this.#agent = undefined;
     this.#paused = false;
+    await this.#plan.packets.detach(this.id);
     await docker(['stop', '--time', String(END_SECONDS), this.name]);
     await docker(['rename', this.name, former]);
     await docker(['rename', next, this.name]);
@@ -193,27 +214,6 @@ export class ContainerNode {
     this.#paused = false;
   }
 
-  /** Sets its packet filter, also for after a restart. */
-  async filter(rules: string): Promise<void> {
-    const [agent, former] = [this.#live, this.#rules];
-    this.#rules = rules;
-    await agent?.filter(rules).catch((cause: unknown) => {
-      // A container that has ended meanwhile gets its rules when it starts.
-      if (agent.ended) return;
-      this.#rules = former;
-      throw cause;
-    });
-  }
-
-  /** The packet filter with its counters; empty while the container does not run. */
-  async count(): Promise<string> {
-    const agent = this.#live;
-    const saved = await agent?.count().catch((cause: unknown) => {
-      if (!agent.ended) throw cause;
-    });
-    return saved ?? '';
-  }
-
   /** While the container does not run, this waits for it to be started. */
   async write(path: string, text: string): Promise<void> {
     const agent = this.#live;
@@ -226,18 +226,16 @@ export class ContainerNode {
     return await this.#live?.exists(paths).catch(() => undefined);
   }
 
-  receive(name: string, timeoutMs: number): Promise<boolean | undefined> {
-    return this.#live?.receive(name, timeoutMs) ?? Promise.resolve(undefined);
-  }
-
-  async send(name: string, to: ContainerNode): Promise<void> {
-    await this.#live?.send(name, to.address);
-  }
-
   /** Adds to its log file what it has printed; nothing is lost or doubled if it does not run. */
   async saveLogs(): Promise<void> {
     const now = new Date().toISOString();
     await saveLogs(this.name, this.logFile, this.#savedUntil);
     this.#savedUntil = now;
+  }
+
+  /** Programs that run beside the node keep the real time. */
+  #shell(flags: readonly string[]): Shell {
+    const clean = ['-e', 'LD_PRELOAD=', '-e', 'NODE_OPTIONS='];
+    return (argv) => ['docker', 'exec', '-i', ...flags, ...clean, this.name, ...argv];
   }
 }

@@ -22,7 +22,8 @@ import type {
   ProcessCount,
 } from '../environment.ts';
 import { freePorts } from '../free-ports.ts';
-import type { ContainerSpec, NodeCommand, SystemUnderTest } from '../system.ts';
+import type { TrafficControl } from '../network/traffic.ts';
+import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest } from '../system.ts';
 import { clockFiles, stageClockFiles, type ClockFiles } from './clock-files.ts';
 import { ContainerNetwork } from './container-network.ts';
 import { ContainerNode } from './container-node.ts';
@@ -86,6 +87,7 @@ class DockerEnvironment implements Environment, NodePool {
   readonly description: string;
   readonly system: SystemUnderTest;
   readonly pool: NodePool = this;
+  readonly traffic: TrafficControl;
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
   readonly #network: ContainerNetwork;
@@ -108,6 +110,7 @@ class DockerEnvironment implements Environment, NodePool {
     this.#options = options;
     this.#slots = options.nodes.map((id, index) => slotAt(id, index, options.ports[index] as number));
     this.#network = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
+    this.traffic = this.#network.packets.traffic;
     this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
   }
 
@@ -126,7 +129,7 @@ class DockerEnvironment implements Environment, NodePool {
     this.#cancelCleanup = removeAtExit({ kind: 'containers', runId: this.#options.runId });
     try {
       await this.#create();
-      await Promise.all(this.#nodes.map((node) => node.start()));
+      await Promise.all(this.#nodes.map((node) => node.start(false)));
       await this.#detectCapabilities();
     } catch (cause) {
       await this.stop().catch(() => undefined);
@@ -138,7 +141,7 @@ class DockerEnvironment implements Environment, NodePool {
     switch (fault) {
       case 'partition':
       case 'one-way-partition':
-        return this.#network.capability;
+        return this.#network.packets.capability;
       case 'clock-wall':
         return this.#clocks;
       case 'clock-monotonic':
@@ -177,21 +180,33 @@ class DockerEnvironment implements Environment, NodePool {
     return await this.#serialized(node, (container) => container.processes());
   }
 
+  actions(node: string): NodeActions {
+    return this.#node(node).actions;
+  }
+
+  async listens(node: string): Promise<boolean> {
+    return await this.#network.packets.listens(node, {
+      port: this.#options.spec.clientPort,
+      protocol: 'tcp',
+    });
+  }
+
   async cut(links: readonly Link[]): Promise<void> {
-    await this.#network.cut(links.map(({ from, to }) => ({ from: this.#node(from), to: this.#node(to) })));
+    await this.#network.packets.cut(links);
   }
 
   async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return await this.#network.traffic();
+    return await this.#network.packets.witness();
   }
 
-  /** The packet filters leave no bypass; see `packet-filter.ts`. */
+  /** The packet filters leave no bypass; see `container-network.ts`. */
   bypasses(): Promise<readonly Bypass[]> {
     return Promise.resolve([]);
   }
 
   async probe({ from, to }: Link): Promise<boolean | undefined> {
-    return await this.#network.probe({ from: this.#node(from), to: this.#node(to) });
+    if (!this.#node(from).running || !this.#node(to).isResponsive) return undefined;
+    return await this.#network.packets.probe({ from, to });
   }
 
   async add(node: string, join: readonly string[]): Promise<void> {
@@ -204,7 +219,6 @@ class DockerEnvironment implements Environment, NodePool {
       this.#slots = [...this.#slots, slot];
       this.#nodes = [...this.#nodes, container];
       await container.create();
-      await this.#network.admit();
     } else await this.#node(node).renew(command);
     this.#released.delete(node);
     if (join.length === 0) this.#waiting.add(node);
@@ -260,6 +274,7 @@ class DockerEnvironment implements Environment, NodePool {
     this.#ended = true;
     // A paused container ends at once when it is killed; nothing has to be undone first.
     await Promise.all(this.#nodes.map((node) => node.kill().catch(() => undefined)));
+    await this.#network.packets.clear();
     await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
     await removeRun(this.#options.runId);
     await this.#clockFolder?.remove();
@@ -316,6 +331,7 @@ class DockerEnvironment implements Environment, NodePool {
       address: this.#addressOf(slot),
       hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
       networks: networkNames(runId),
+      packets: this.#network.packets,
       clock: this.#clock,
       logFile: join(directory, 'logs', `${id}.log`),
     });
@@ -323,7 +339,7 @@ class DockerEnvironment implements Environment, NodePool {
 
   /** Detects whether partitions and clock faults work here. */
   async #detectCapabilities(): Promise<void> {
-    await this.#network.detectCapability();
+    await this.#network.packets.attach(this.#nodes.map(({ host }) => host));
     const { needs } = this.#clock;
     if (this.#options.spec.keepsClocks === true)
       this.#clocks = { available: false, reason: `the clocks of ${this.system.name} are left alone` };

@@ -1,0 +1,83 @@
+import type { CombinedShape } from './link-shape.ts';
+import { PROBE_PORT } from './packet-filter.ts';
+
+/** The handle by which the runner knows its own root qdisc. */
+const ROOT = '5ea';
+/** The class of the n-th link is `5ea:(FIRST + n)`, and its netem has the handle `(FIRST + n):`. */
+const FIRST = 0x1000;
+const UNLIMITED_BITS_PER_SECOND = 100e9;
+const MAX_PACKETS = 4096;
+const PACKET_BITS = 1500 * 8;
+
+/** `tc qdisc add` fails on a device whose root qdisc somebody configured, so none is ever replaced. */
+export const NETEM_FUNCTIONS = `
+shaped_devices() { tc qdisc show | sed -n 's/^qdisc htb ${ROOT}: dev \\([^ ]*\\) root.*/\\1/p'; }
+unshape() { for device in $(shaped_devices); do tc qdisc del dev $device root; done; }
+shape_towards() {
+  device=$(ip -o route get $1 | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p'); shift
+  if tc qdisc show dev $device | grep -q '^qdisc htb ${ROOT}:'; then return; fi
+  tc qdisc add dev $device root handle ${ROOT}: htb direct_qlen 1000
+  for match in "$@"; do tc filter add dev $device parent ${ROOT}: protocol ip prio 1 u32 $match flowid ${ROOT}:; done
+}`;
+
+export const SHOW_NETEM =
+  'for device in $(shaped_devices); do tc -s qdisc show dev $device; tc -s class show dev $device; done';
+
+export interface NetemLink {
+  /** The addresses of the receiver. */
+  readonly addresses: readonly string[];
+  readonly shape: CombinedShape;
+}
+
+export interface NetemCount {
+  readonly sent: number;
+  readonly dropped: number;
+  readonly overlimits: number;
+}
+
+/**
+ * A script that replaces the shaping of what a node sends: an htb class per link for the rate, with a netem for the
+ * delay. Packets that no filter puts into a class pass htb unshaped.
+ */
+export function netemScript(links: readonly NetemLink[], sparedPorts: readonly number[]): string {
+  const spared = [
+    `match ip protocol 17 0xff match ip dport ${PROBE_PORT} 0xffff`,
+    ...sparedPorts.flatMap((port) =>
+      ['sport', 'dport'].map((end) => `match ip protocol 6 0xff match ip ${end} ${port} 0xffff`),
+    ),
+  ];
+  const commands = links.flatMap(({ addresses, shape }, index) => {
+    const { delayMs, jitterMs, bitsPerSecond } = shape;
+    const rate = bitsPerSecond || UNLIMITED_BITS_PER_SECOND;
+    // The queue holds what is in flight, and a second of backlog.
+    const packets = Math.ceil((rate / PACKET_BITS) * (1 + (delayMs + jitterMs) / 1000));
+    const limit = Math.min(MAX_PACKETS, Math.max(32, packets));
+    const delay = `delay ${microseconds(delayMs)} ${microseconds(jitterMs)}`;
+    const burst = Math.max(1600, Math.min(1e6, Math.round(rate / 800)));
+    const id = handleOf(index);
+    return [
+      `shape_towards ${addresses[0]} ${spared.map((match) => `'${match}'`).join(' ')}`,
+      `tc class add dev $device parent ${ROOT}: classid ${ROOT}:${id} htb rate ${rate}bit burst ${burst} cburst ${burst} quantum 1514`,
+      `tc qdisc add dev $device parent ${ROOT}:${id} handle ${id}: netem limit ${limit} ${delay}`,
+      ...addresses.map(
+        (address) =>
+          `tc filter add dev $device parent ${ROOT}: protocol ip prio 2 u32 match ip dst ${address}/32 flowid ${ROOT}:${id}`,
+      ),
+    ];
+  });
+  return ['unshape', ...commands].join('\n');
+}
+
+/** The packets of the n-th link of {@link netemScript}. `shown`: the output of {@link SHOW_NETEM}. */
+export function readNetem(shown: string, index: number): NetemCount {
+  const statistics = (head: string): number[] => {
+    const pattern = `^${head} .*\\n Sent \\d+ bytes (\\d+) pkt \\(dropped (\\d+), overlimits (\\d+)`;
+    return new RegExp(pattern, 'm').exec(shown)?.slice(1).map(Number) ?? [];
+  };
+  const [sent = 0, dropped = 0] = statistics(`qdisc \\w+ ${handleOf(index)}:`);
+  const [, , overlimits = 0] = statistics(`class htb ${ROOT}:${handleOf(index)}`);
+  return { sent, dropped, overlimits };
+}
+
+const handleOf = (index: number): string => (FIRST + index).toString(16);
+const microseconds = (ms: number): string => `${Math.round(ms * 1000)}us`;
