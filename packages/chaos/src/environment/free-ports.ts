@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 
 import { ChaosError } from '../errors.ts';
@@ -23,7 +24,7 @@ export async function freePorts(
   const begin = first === undefined ? (process.pid * 97) % size : 0;
   for (let step = 0; step < size && found.length < count; step += 1) {
     const port = from + ((begin + step) % size);
-    if (!taken.includes(port) && (await isFree(port))) found.push(port);
+    if (!taken.includes(port) && (await isFreeForTcp(port)) && (await isFreeForUdp(port))) found.push(port);
   }
   if (found.length < count) {
     const range = `${from} to ${last}`;
@@ -35,10 +36,18 @@ export async function freePorts(
   return found;
 }
 
-async function isFree(port: number): Promise<boolean> {
+async function isFreeForTcp(port: number): Promise<boolean> {
   const server = createServer();
   return await new Promise((resolve) => {
     server.once('error', () => resolve(false));
     server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+  });
+}
+
+async function isFreeForUdp(port: number): Promise<boolean> {
+  const socket = createSocket('udp4');
+  return await new Promise((resolve) => {
+    socket.once('error', () => socket.close(() => resolve(false)));
+    socket.bind(port, '127.0.0.1', () => socket.close(() => resolve(true)));
   });
 }

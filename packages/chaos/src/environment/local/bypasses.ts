@@ -1,15 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { readdir, readlink } from 'node:fs/promises';
 
 import type { Bypass } from '../environment.ts';
-
-/** A row of a socket table in `/proc/net`; see proc_net(5). */
-interface SocketRow {
-  readonly inode: string;
-  readonly localPort: number;
-  /** 0 if it is not connected. */
-  readonly remotePort: number;
-}
+import { readSocketTable, type SocketRow } from './socket-table.ts';
 
 interface NodeSocket extends SocketRow {
   readonly node: string;
@@ -22,7 +14,7 @@ interface NodeSocket extends SocketRow {
 export async function findBypasses(
   pidsByNode: ReadonlyMap<string, readonly number[]>,
 ): Promise<Bypass[] | undefined> {
-  const [tcp, udp] = [readTable('tcp'), readTable('udp')];
+  const [tcp, udp] = [readSocketTable('tcp'), readSocketTable('udp')];
   if (tcp === undefined || udp === undefined) return undefined;
   const owners = await findOwners(pidsByNode);
   const ofNodes = (rows: readonly SocketRow[]): NodeSocket[] =>
@@ -53,28 +45,6 @@ function pairs(sockets: readonly NodeSocket[]): (readonly [from: NodeSocket, to:
   return sockets.flatMap((from) =>
     sockets.filter((to) => to.node !== from.node).map((to) => [from, to] as const),
   );
-}
-
-/**
- * Synchronous, since the kernel returns one page per read: on a busy computer, an event loop tick for each
- * adds up to a minute.
- */
-function readTable(protocol: 'tcp' | 'udp'): SocketRow[] | undefined {
-  const read = (name: string): string | undefined => {
-    try {
-      return readFileSync(`/proc/net/${name}`, 'latin1');
-    } catch {
-      return undefined;
-    }
-  };
-  const [ipv4, ipv6 = ''] = [read(protocol), read(`${protocol}6`)];
-  if (ipv4 === undefined) return undefined;
-  const rows = `${ipv4}\n${ipv6}`.matchAll(/^ *\d+: \w+:(\w{4}) \w+:(\w{4})(?: +\S+){6} +(\d+)/gm);
-  return [...rows].map(([, local = '', remote = '', inode = '']) => ({
-    inode,
-    localPort: parseInt(local, 16),
-    remotePort: parseInt(remote, 16),
-  }));
 }
 
 /** The node of each socket, by inode. Processes and their files may vanish while they are read. */

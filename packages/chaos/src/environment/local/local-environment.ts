@@ -1,18 +1,17 @@
-import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
-import { removeFolderAtExit } from '../cleanup/remove-at-exit.ts';
+import { ChaosError } from '../../errors.ts';
+import { pauseFor } from '../../util/pause-for.ts';
+import { checkRequirements } from '../check-requirements.ts';
 import {
   awaitSetting,
   checkClockSetting,
   CLOCK_SHIM,
   HOST_CLOCK,
   readNodeClock,
-  shimEnvironment,
   shimSetting,
 } from '../clock/clock-control.ts';
-import { countFiles, emptiedLine } from '../emptied.ts';
 import type {
   Bypass,
   Capability,
@@ -30,42 +29,58 @@ import type {
   NodeAddress,
   ProcessCount,
 } from '../environment.ts';
-import { freePorts } from '../free-ports.ts';
-import { NodeProcess } from '../processes/node-process.ts';
-import { ProxyNetwork } from '../proxy/proxy-network.ts';
-import type { NodeCommand, SystemUnderTest } from '../system.ts';
-import { findBypasses } from './bypasses.ts';
+import { peerAddressOf } from '../node-context.ts';
+import { StrayProcesses } from '../processes/stray-processes.ts';
+import { LOCAL_SHELL } from '../shell.ts';
+import { lookUpUser } from '../system-user.ts';
+import type { NodeActions, SystemUnderTest } from '../system.ts';
+import { createNetwork, type NetworkChoice } from './create-network.ts';
+import type { LocalNetwork } from './local-network.ts';
+import { LocalNode, type LocalCluster } from './local-node.ts';
+import { NodeFolders } from './node-folders.ts';
+import type { NodeHook } from './node-hook.ts';
+import { replaceFile } from './replace-file.ts';
 
-const preloaded = (name: string): string =>
-  fileURLToPath(new URL(`../../../src/environment/local/${name}`, import.meta.url));
-const PRELOADED = [preloaded('peer-routes.cjs'), preloaded('disk-faults.cjs')];
+const DISK_SHIM = fileURLToPath(new URL('../../../src/environment/local/disk-faults.cjs', import.meta.url));
 const CLOCK_MS = 1000;
+/** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
+const LISTEN_MS = 10_000;
+const LISTEN_POLL_MS = 50;
 
-/** The ports and files of a node name; they stay when the node is replaced by another of that name. */
-interface NodeSlot extends NodeAddress {
-  /** The host ports at which the node listens. */
-  readonly clientPort: number;
-  readonly peerPort: number;
-  readonly clockFile: string;
-  readonly routesFile: string;
-  readonly diskFile: string;
-  readonly logFile: string;
-  readonly dataDir: string;
-}
-
-interface LocalNode extends NodeSlot {
-  readonly waits: boolean;
-  readonly process: NodeProcess;
-}
-
-/** Processes of this computer, with a proxy in every link between them. Call {@link Environment.start} next. */
+/** Processes of this computer, in network namespaces or behind proxies. Call {@link Environment.start} next. */
 export async function createLocalEnvironment(
   options: EnvironmentOptions,
   why = 'as asked',
+  choice: NetworkChoice = 'proxies',
 ): Promise<Environment> {
-  const environment = new LocalEnvironment(options, why);
-  await environment.prepare();
-  return environment;
+  const { system, firstPort } = options;
+  await checkRequirements(LOCAL_SHELL, system.requires);
+  const name = process.geteuid?.() === 0 ? system.user : undefined;
+  const user = name === undefined ? undefined : await lookUpUser(LOCAL_SHELL, name);
+  const folders = await NodeFolders.create(options, user);
+  const nodes = new Map<string, LocalNode>();
+  const pidsOf = (id: string): readonly number[] => nodes.get(id)?.process.pids() ?? [];
+  let network: LocalNetwork | undefined;
+  try {
+    const networkOptions = { system, firstPort, scratch: folders.scratch, pidsOf };
+    const { kind, obstacle, ...chosen } = await createNetwork(choice, networkOptions, options.nodes);
+    network = chosen.network;
+    const modules = [CLOCK_SHIM, ...network.preloads, DISK_SHIM];
+    const preloads = user === undefined ? modules : await Promise.all(modules.map((file) => folders.share(file)));
+    const reasons = obstacle === undefined ? why : `${why}; ${obstacle}`;
+    const description = `local: ${options.nodes.length} processes of this computer ${kind}, ${reasons}`;
+    return new LocalEnvironment(options, { description, network, folders, user, preloads, nodes });
+  } catch (error) {
+    await network?.stop();
+    await folders.remove();
+    throw error;
+  }
+}
+
+interface LocalParts extends Pick<LocalCluster, 'network' | 'folders' | 'user' | 'preloads'> {
+  readonly description: string;
+  /** Empty; the environment fills it. */
+  readonly nodes: Map<string, LocalNode>;
 }
 
 class LocalEnvironment implements Environment, NodePool {
@@ -73,45 +88,54 @@ class LocalEnvironment implements Environment, NodePool {
   readonly description: string;
   readonly system: SystemUnderTest;
   readonly pool: NodePool = this;
-  readonly #options: EnvironmentOptions;
-  readonly #network = new ProxyNetwork();
-  readonly #nodes = new Map<string, LocalNode>();
+  readonly #cluster: LocalCluster;
+  readonly #network: LocalNetwork;
+  readonly #nodes: Map<string, LocalNode>;
   readonly #released = new Set<string>();
-  #cancelRemovals: readonly (() => void)[] = [];
+  readonly #strays = new StrayProcesses();
+  readonly #stopped = new AbortController();
   #clockSequence = 0;
-  #stopped = false;
 
-  constructor(options: EnvironmentOptions, why: string) {
-    this.description = `local: ${options.nodes.length} processes of this computer, ${why}`;
-    this.system = options.system;
-    this.#options = options;
+  constructor(options: EnvironmentOptions, { description, nodes, ...parts }: LocalParts) {
+    const { system, runId, nodes: peers } = options;
+    this.description = description;
+    this.system = system;
+    this.#network = parts.network;
+    this.#nodes = nodes;
+    const hooks: NodeHook[] = [];
+    this.#cluster = {
+      ...{ ...parts, system, runId, hooks },
+      markAction: (argv) => {
+        this.#stopped.signal.throwIfAborted();
+        return this.#strays.mark(argv);
+      },
+      stopped: this.#stopped.signal,
+    };
+    for (const id of peers) nodes.set(id, new LocalNode(id, { peers }, this.#cluster));
   }
 
   get nodes(): readonly NodeAddress[] {
-    return [...this.#nodes.values()]
-      .filter(({ id }) => !this.#released.has(id))
-      .map(({ id, clientUrl }) => ({ id, clientUrl }));
+    return this.names.filter((id) => !this.#released.has(id)).map((id) => this.#network.address(id));
   }
 
   get names(): readonly string[] {
     return [...this.#nodes.keys()];
   }
 
-  /** Makes everything but the processes. */
-  async prepare(): Promise<void> {
-    const { directory, nodes } = this.#options;
-    const folders = ['logs', 'data', 'clocks', 'routes', 'disks'].map((name) => join(directory, name));
-    await Promise.all(folders.map((folder) => mkdir(folder, { recursive: true })));
-    const slots = await this.#makeSlots(nodes);
-    for (const slot of slots) this.#nodes.set(slot.id, this.#createNode(slot, slots));
-  }
-
   async start(): Promise<void> {
-    this.#cancelRemovals = [...this.#cancelRemovals, ...this.#scratchFolders().map(removeFolderAtExit)];
-    await Promise.all(this.names.map((node) => this.restart(node)));
+    this.#cluster.folders.removeAtExit();
+    if (this.system.setUp === undefined) {
+      await Promise.all(this.names.map((node) => this.restart(node)));
+      return;
+    }
+    for (const node of this.names) {
+      await this.restart(node);
+      if (node !== this.names.at(-1)) await this.#awaitListening(node);
+    }
   }
 
   capability(fault: FaultClass): Capability {
+    if (fault === 'partition' || fault === 'one-way-partition') return this.#network.capability;
     if (fault === 'pause' && process.platform === 'win32') {
       return { available: false, reason: 'Windows has no SIGSTOP' };
     }
@@ -125,17 +149,15 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async kill(node: string): Promise<void> {
-    await this.#node(node).process.kill();
+    await this.#node(node).kill();
   }
 
   async restart(node: string): Promise<void> {
-    const { dataDir, process } = this.#node(node);
-    await mkdir(dataDir, { recursive: true });
-    await process.start();
+    await this.#node(node).start();
   }
 
   async replace(node: string): Promise<void> {
-    await this.#node(node).process.end();
+    await this.#node(node).end();
     await this.restart(node);
   }
 
@@ -151,47 +173,52 @@ class LocalEnvironment implements Environment, NodePool {
     return this.#node(node).process.count();
   }
 
-  async cut(links: readonly Link[]): Promise<void> {
-    this.#network.cut(links);
+  async listens(node: string): Promise<boolean> {
+    return this.#node(node).process.running && (await this.#network.listens(node, 'first port'));
   }
 
-  witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return Promise.resolve(this.#network.traffic());
+  actions(node: string): NodeActions {
+    return this.#node(node).actions;
+  }
+
+  async cut(links: readonly Link[]): Promise<void> {
+    await this.#network.cut(links);
+  }
+
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    return await this.#network.witness();
   }
 
   async bypasses(): Promise<readonly Bypass[] | undefined> {
-    return await findBypasses(new Map([...this.#nodes].map(([id, { process }]) => [id, process.pids()])));
+    return await this.#network.bypasses();
   }
 
   async probe(link: Link): Promise<boolean | undefined> {
     const target = this.#node(link.to).process;
     if (!target.running || target.paused) return undefined;
-    return this.#network.passes(link);
+    return await this.#network.probe(link);
   }
 
   async add(node: string, through: readonly string[]): Promise<void> {
-    const known = this.#nodes.get(node);
-    if (known !== undefined) await this.empty(node);
-    const [slot = known] = known === undefined ? await this.#makeSlots([node]) : [known];
-    if (slot === undefined) throw new Error(`no ports were allocated for ${node}`);
-    const members = through.map((id) => this.#node(id));
-    const added = this.#createNode(slot, [...members, slot], members);
-    this.#nodes.set(node, added);
+    const join = through.map((id) => this.#node(id).id);
+    const membership = { peers: [...join, node], join };
+    if (this.#nodes.has(node)) {
+      await this.empty(node);
+      this.#node(node).membership = membership;
+    } else {
+      await this.#network.add([node]);
+      this.#nodes.set(node, new LocalNode(node, membership, this.#cluster));
+    }
     this.#released.delete(node);
     await this.restart(node);
   }
 
   async empty(node: string): Promise<WipeResult> {
-    const { process, dataDir, logFile } = this.#node(node);
-    await process.kill();
-    const before = await countFiles(dataDir);
-    await rm(dataDir, { recursive: true, force: true });
-    await appendFile(logFile, emptiedLine(node));
-    return { before, after: await countFiles(dataDir) };
+    return await this.#node(node).empty();
   }
 
   waits(node: string): boolean {
-    return this.#node(node).waits;
+    return this.#node(node).membership.join?.length === 0;
   }
 
   release(node: string): void {
@@ -204,7 +231,7 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   peerAddress(node: string): string {
-    return this.#addressOf(this.#node(node));
+    return peerAddressOf(this.#network.locate({ from: node, to: node }));
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
@@ -222,7 +249,9 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    return await readNodeClock(this.system, this.#node(node).clientUrl);
+    const address = this.#network.address(node);
+    const status: SystemUnderTest['status'] = (url, signal) => this.system.status(url, signal, address);
+    return await readNodeClock({ ...this.system, status }, address.clientUrl);
   }
 
   async setDisk(node: string, fault: DiskFault | null): Promise<void> {
@@ -236,97 +265,25 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async stop(): Promise<void> {
-    if (this.#stopped) return;
-    this.#stopped = true;
+    if (this.#stopped.signal.aborted) return;
+    this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
     try {
-      await Promise.all([...this.#nodes.values()].map((node) => node.process.kill()));
+      await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
+      for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
     } finally {
       await this.#network.stop();
     }
-    for (const folder of this.#scratchFolders()) await rm(folder, { recursive: true, force: true });
-    for (const cancel of this.#cancelRemovals) cancel();
+    await this.#cluster.folders.remove();
   }
 
-  /** The folders that are of no use after the run. */
-  #scratchFolders(): readonly string[] {
-    const { directory, keepData } = this.#options;
-    const names = ['clocks', 'routes', 'disks', ...(keepData === true ? [] : ['data'])];
-    return names.map((name) => join(directory, name));
-  }
-
-  /** Allocates ports, files and proxies for new nodes, and updates the routes of all nodes. */
-  async #makeSlots(ids: readonly string[]): Promise<NodeSlot[]> {
-    const { directory } = this.#options;
-    const known = [...this.#nodes.values()];
-    const taken = known.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]);
-    const ports = await freePorts(ids.length * 2, taken, this.#options.firstPort);
-    const slots = ids.map((id, index): NodeSlot => {
-      const clientPort = ports[2 * index] as number;
-      return {
-        id,
-        clientPort,
-        clientUrl: `http://127.0.0.1:${clientPort}`,
-        peerPort: ports[2 * index + 1] as number,
-        clockFile: join(directory, 'clocks', `${id}.json`),
-        routesFile: join(directory, 'routes', `${id}.json`),
-        diskFile: join(directory, 'disks', `${id}.json`),
-        logFile: join(directory, 'logs', `${id}.log`),
-        dataDir: join(directory, 'data', id),
-      };
-    });
-    for (const { id, peerPort } of slots) await this.#network.add(id, { host: '127.0.0.1', port: peerPort });
-    const all = [...known, ...slots];
-    await Promise.all(
-      all.map((slot) => replaceFile(slot.routesFile, JSON.stringify(this.#routes(slot, all)))),
-    );
-    return slots;
-  }
-
-  /** The port that `from` is redirected to for each peer address; see `peer-routes.cjs`. */
-  #routes(from: NodeSlot, slots: readonly NodeSlot[]): Record<string, number> {
-    const ways = slots.map((to) => {
-      const port = to.id === from.id ? to.peerPort : this.#network.port({ from: from.id, to: to.id });
-      return [addressOf(to), port] as const;
-    });
-    return Object.fromEntries(ways);
-  }
-
-  /**
-   * Creates a node without starting it. `join`: the members through which it joins, unless it is a founding
-   * member.
-   */
-  #createNode(slot: NodeSlot, peers: readonly NodeSlot[], join?: readonly NodeSlot[]): LocalNode {
-    const { id, clientPort, peerPort, clientUrl, logFile, dataDir } = slot;
-    const find = (peer: NodeSlot): string =>
-      // Only Node.js programs can be redirected transparently; others are given the proxy's address.
-      this.system.runtime === 'node' || peer.id === id
-        ? this.#addressOf(peer)
-        : this.#network.address({ from: id, to: peer.id });
-    const context = {
-      id,
-      clusterId: this.#options.runId,
-      listenClients: `127.0.0.1:${clientPort}`,
-      listenPeers: `127.0.0.1:${peerPort}`,
-      clientUrl,
-      peers: new Map(peers.map((peer) => [peer.id, find(peer)])),
-      ...(join === undefined ? {} : { join: join.map(find) }),
-      dataDir,
-    };
-    const command = (): NodeCommand => {
-      const { argv, env } = this.system.command(context);
-      return { argv, env: { ...this.#variables(slot), ...env } };
-    };
-    return { ...slot, waits: join?.length === 0, process: new NodeProcess(id, command, logFile) };
-  }
-
-  #variables({ clockFile, routesFile, diskFile }: NodeSlot): NodeCommand['env'] {
-    if (this.system.runtime !== 'node') return {};
-    const files = { CHAOS_PEER_ROUTES: routesFile, CHAOS_DISK_FILE: diskFile };
-    return { ...shimEnvironment(clockFile, CLOCK_SHIM, PRELOADED), ...files };
-  }
-
-  #addressOf(slot: NodeSlot): string {
-    return this.system.runtime === 'node' ? addressOf(slot) : `127.0.0.1:${slot.peerPort}`;
+  async #awaitListening(node: string): Promise<void> {
+    const { signal } = this.#stopped;
+    const { process } = this.#node(node);
+    const deadline = performance.now() + LISTEN_MS;
+    while (process.running && performance.now() < deadline && !signal.aborted) {
+      if (await this.#network.listens(node, 'any port').catch(() => false)) return;
+      await pauseFor(LISTEN_POLL_MS, signal);
+    }
   }
 
   #node(id: string): LocalNode {
@@ -334,15 +291,4 @@ class LocalEnvironment implements Environment, NodePool {
     if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
     return node;
   }
-}
-
-/** A name that resolves only inside the nodes, so that no connection bypasses the proxies by mistake. */
-function addressOf({ id, peerPort }: NodeSlot): string {
-  return `${id}:${peerPort}`;
-}
-
-/** Atomic replace: a reader never sees a partial file. */
-async function replaceFile(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.new`, text);
-  await rename(`${path}.new`, path);
 }

@@ -5,9 +5,10 @@
 // - the name of a deleted file that is open as descriptor 3, which many daemons close.
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { accessSync, constants, openSync, readlinkSync, statSync, unlinkSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { openSync, readlinkSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
 
+import { findProgram } from '../find-program.ts';
 import { HAS_PROC, readProcFile } from './process-table.ts';
 
 const VARIABLE = 'CHAOS_NODE_MARKER';
@@ -25,13 +26,18 @@ export function newMarker(): number {
   return randomInt(2 ** 40, 2 ** 48);
 }
 
+/** The marker as an entry of the environment. */
+export function markerAssignment(marker: number): string {
+  return `${VARIABLE}=${marker}`;
+}
+
 /** The same command with the marker. `prlimit` replaces itself by the program, so there is no further process. */
 export function withMarker({ program, args, env }: Launch, marker: number): Launch {
   const marked = { ...env, [VARIABLE]: String(marker) };
   const limit = `--locks=${marker}:`;
   hasPrlimit ??= HAS_PROC && spawnSync(PRLIMIT, [limit, 'true'], { stdio: 'ignore' }).status === 0;
   // A missing program is spawned directly, because only then `spawn` reports it.
-  if (!hasPrlimit || !isExecutable(program, env['PATH'] ?? '')) return { program, args, env: marked };
+  if (!hasPrlimit || findProgram(program, env['PATH'] ?? '') === undefined) return { program, args, env: marked };
   return { program: PRLIMIT, args: [limit, '--', program, ...args], env: marked };
 }
 
@@ -47,22 +53,10 @@ export function openMarkerFile(folder: string, marker: number): number | undefin
 export function hasMarker(pid: number, marker: number): boolean {
   if (!HAS_PROC) return false;
   if (/^Max file locks +(\d+)/m.exec(readProcFile(pid, 'limits'))?.[1] === String(marker)) return true;
-  if (readProcFile(pid, 'environ').split('\0').includes(`${VARIABLE}=${marker}`)) return true;
+  if (readProcFile(pid, 'environ').split('\0').includes(markerAssignment(marker))) return true;
   try {
     return readlinkSync(`/proc/${pid}/fd/3`).endsWith(`/${VARIABLE}-${marker} (deleted)`);
   } catch {
     return false;
   }
-}
-
-function isExecutable(program: string, path: string): boolean {
-  const files = program.includes('/') ? [program] : path.split(delimiter).map((each) => join(each, program));
-  return files.some((file) => {
-    try {
-      accessSync(file, constants.X_OK);
-      return statSync(file).isFile();
-    } catch {
-      return false;
-    }
-  });
 }

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { ChaosError, messageOf } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import type { ProcessCount } from '../environment.ts';
+import { LOCAL_SHELL, type Shell } from '../shell.ts';
 import type { NodeCommand } from '../system.ts';
 import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts';
 import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
@@ -16,6 +17,13 @@ const END_MS = 10_000;
 /** A process that waits for a disk takes a signal only afterwards. */
 const KILL_MS = 60_000;
 const PAUSE_MS = 5000;
+
+/** A command, with how to run it. */
+export interface NodeLaunch extends NodeCommand {
+  readonly cwd?: string | undefined;
+  /** Turns `argv` into what is spawned. */
+  readonly wrap?: Shell;
+}
 
 /** One start of a node. */
 interface Started {
@@ -31,7 +39,7 @@ interface Started {
  */
 export class NodeProcess {
   readonly #id: string;
-  readonly #command: () => NodeCommand;
+  readonly #command: () => NodeLaunch;
   readonly #logFile: string;
   /** Undefined once all of its processes are known to be gone. */
   #started: Started | undefined;
@@ -40,7 +48,7 @@ export class NodeProcess {
   #paused = false;
 
   /** If `command` is a function, it is called at each start. */
-  constructor(id: string, command: NodeCommand | (() => NodeCommand), logFile: string) {
+  constructor(id: string, command: NodeLaunch | (() => NodeLaunch), logFile: string) {
     this.#id = id;
     this.#command = typeof command === 'function' ? command : () => command;
     this.#logFile = logFile;
@@ -83,16 +91,15 @@ export class NodeProcess {
   /** Resolves when the process exists. */
   async start(): Promise<void> {
     if (this.running) return;
-    const { argv, env } = this.#readCommand();
-    const [program, ...args] = argv;
-    if (program === undefined) throw new RangeError(`expected a command for ${this.#id}, found an empty one`);
+    const { argv, env, cwd, wrap = LOCAL_SHELL } = this.#readCommand();
     const marker = newMarker();
     this.#exitCode = undefined;
     this.#paused = false;
     // Before the spawn, since the runner may be killed right after it.
     this.#removeAtExit({ marker, since: 0, members: [] });
     try {
-      const child = this.#spawn({ program, args, env: { ...inherited(), ...env } }, marker);
+      const [program = '', ...args] = wrap(argv);
+      const child = this.#spawn({ program, args, env: { ...inherited(), ...env } }, marker, cwd);
       if (child.pid !== undefined) this.#follow(child, child.pid, marker);
       await once(child, 'spawn');
     } catch (cause) {
@@ -127,10 +134,11 @@ export class NodeProcess {
   }
 
   /** The command comes from a test, which may be JavaScript. */
-  #readCommand(): NodeCommand {
+  #readCommand(): NodeLaunch {
     try {
       const command = this.#command();
       if (!Array.isArray(command.argv)) throw new TypeError('it must return { argv }, and not as a promise');
+      if (command.argv.length === 0) throw new RangeError('it returned an empty command');
       return command;
     } catch (cause) {
       const text = `system.command() failed for ${this.#id}: ${messageOf(cause)}`;
@@ -138,7 +146,7 @@ export class NodeProcess {
     }
   }
 
-  #spawn(launch: Launch, marker: number): ChildProcess {
+  #spawn(launch: Launch, marker: number, cwd: string | undefined): ChildProcess {
     const { program, args, env } = withMarker(launch, marker);
     const log = openSync(this.#logFile, 'a');
     let markerFile: number | undefined;
@@ -147,6 +155,7 @@ export class NodeProcess {
       return spawn(program, args, {
         stdio: ['ignore', log, log, markerFile],
         env,
+        cwd,
         // In a session of its own, so that Ctrl-C in a terminal reaches the run and not the nodes.
         detached: process.platform !== 'win32',
         windowsHide: true,

@@ -4,24 +4,24 @@ import type { Channel } from './connection.ts';
 import { LinkProxy, type Destination, type HostPort } from './link-proxy.ts';
 
 /**
- * A network of one proxy per directed link, in this process. A cut of a → b loses all that a sends to b: on the
+ * A network of one proxy per directed link and port, in this process. A cut of a → b loses all that a sends to b: on the
  * connections that a dialled, and on those that b dialled. It does not model what TCP does underneath: b's own
  * messages to a still arrive though a's acknowledgements do not reach b.
  */
 export class ProxyNetwork {
-  readonly #destinations = new Map<string, Destination>();
+  readonly #destinations = new Map<string, readonly Destination[]>();
   readonly #channels = new Map<string, Channel>();
-  readonly #proxies = new Map<string, LinkProxy>();
+  readonly #proxies = new Map<string, LinkProxy[]>();
   #cut: ReadonlySet<string> = new Set();
 
   /** Listens for every pair of a new node and one that is there. */
-  async add(node: string, target: HostPort): Promise<void> {
-    const destination = { ...target, hasListened: false };
+  async add(node: string, ...targets: readonly HostPort[]): Promise<void> {
+    const destinations = targets.map((target) => ({ ...target, hasListened: false }));
     for (const [other, where] of this.#destinations) {
       await this.#listen({ from: node, to: other }, where);
-      await this.#listen({ from: other, to: node }, destination);
+      await this.#listen({ from: other, to: node }, destinations);
     }
-    this.#destinations.set(node, destination);
+    this.#destinations.set(node, destinations);
   }
 
   /** Where `from` finds `to`. */
@@ -29,17 +29,17 @@ export class ProxyNetwork {
     return `127.0.0.1:${this.port(link)}`;
   }
 
-  /** The port of the loopback at which `from` finds `to`. */
-  port(link: Link): number {
-    return this.#proxy(link).port;
+  /** The port of the loopback at which `from` finds the target of `to` with this index. */
+  port(link: Link, index = 0): number {
+    return (this.#proxiesOf(link)[index] as LinkProxy).port;
   }
 
   /** Cuts exactly these links. */
   cut(links: readonly Link[]): void {
-    for (const link of links) this.#proxy(link);
+    for (const link of links) this.#proxiesOf(link);
     this.#cut = new Set(links.map(keyOf));
     for (const { carried } of this.#channels.values()) carried.arrived = carried.lost = 0;
-    for (const proxy of this.#proxies.values()) proxy.changed();
+    for (const proxy of [...this.#proxies.values()].flat()) proxy.changed();
   }
 
   /** The nodes' own traffic since the last cut, by direction, regardless of which side dialled. */
@@ -49,22 +49,20 @@ export class ProxyNetwork {
 
   /** Whether the proxies forward traffic from `from` to `to`. */
   passes(link: Link): boolean {
-    this.#proxy(link);
+    this.#proxiesOf(link);
     return this.#channel(link).isOpen();
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#proxies.values()].map((proxy) => proxy.close()));
+    await Promise.all([...this.#proxies.values()].flat().map((proxy) => proxy.close()));
     this.#proxies.clear();
   }
 
-  async #listen({ from, to }: Link, destination: Destination): Promise<void> {
-    const proxy = new LinkProxy(destination, {
-      forward: this.#channel({ from, to }),
-      backward: this.#channel({ from: to, to: from }),
-    });
-    await proxy.listen();
-    this.#proxies.set(keyOf({ from, to }), proxy);
+  async #listen({ from, to }: Link, destinations: readonly Destination[]): Promise<void> {
+    const channels = { forward: this.#channel({ from, to }), backward: this.#channel({ from: to, to: from }) };
+    const proxies = destinations.map((destination) => new LinkProxy(destination, channels));
+    this.#proxies.set(keyOf({ from, to }), proxies);
+    for (const proxy of proxies) await proxy.listen();
   }
 
   #channel(link: Link): Channel {
@@ -77,9 +75,9 @@ export class ProxyNetwork {
     return channel;
   }
 
-  #proxy(link: Link): LinkProxy {
-    const proxy = this.#proxies.get(keyOf(link));
-    if (proxy === undefined) throw new RangeError(`expected a link between two nodes, found ${keyOf(link)}`);
-    return proxy;
+  #proxiesOf(link: Link): readonly LinkProxy[] {
+    const proxies = this.#proxies.get(keyOf(link));
+    if (proxies === undefined) throw new RangeError(`expected a link between two nodes, found ${keyOf(link)}`);
+    return proxies;
   }
 }

@@ -1,0 +1,71 @@
+// The process that holds the namespace of a run's bridge, and leads clients to the nodes. A socket stays in the network
+// in which it was made: the runner sends sockets that listen on this computer's loopback, and this process connects from
+// the bridge. It ends with the runner, in whatever way that ends, as the kernel then closes the channel between them.
+import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
+import { connect, Server } from 'node:net';
+
+import { Connection, type Channel } from '../proxy/connection.ts';
+import type { HostPort } from '../proxy/link-proxy.ts';
+
+/** `open` comes with a listening socket; `close` closes all of a node's. */
+export type RelayRequest =
+  | { readonly type: 'open'; readonly node: string; readonly target: HostPort }
+  | { readonly type: 'close'; readonly node: string };
+
+/** `done` answers the start of the process, and then each request in order. */
+export type RelayReport = { readonly type: 'done' } | { readonly type: 'refused'; readonly node: string };
+
+/** UDP has no end of a conversation, so the client that was silent longest is forgotten. */
+const MAX_UDP_CLIENTS = 1024;
+const OPEN: Channel = { isOpen: () => true, carried: { arrived: 0, lost: 0 } };
+
+const listeners = new Map<string, (Server | DatagramSocket)[]>();
+const ignore = (): void => undefined;
+const report = (message: RelayReport): void => void process.send?.(message, undefined, undefined, ignore);
+
+function relayStreams(server: Server, node: string, target: HostPort): void {
+  server.on('connection', (client) => {
+    client.allowHalfOpen = true;
+    client.setNoDelay().on('error', ignore);
+    const upstream = connect({ ...target, allowHalfOpen: true, noDelay: true });
+    upstream.on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'ECONNREFUSED') report({ type: 'refused', node });
+    });
+    new Connection(client, upstream, { forward: OPEN, backward: OPEN }, ignore);
+  });
+}
+
+function relayDatagrams(socket: DatagramSocket, target: HostPort): void {
+  const upstreams = new Map<string, DatagramSocket>();
+  socket.on('message', (datagram, { address, port }) => {
+    const client = `${address}:${port}`;
+    const upstream =
+      upstreams.get(client) ??
+      createSocket('udp4', (reply) => socket.send(reply, port, address, ignore)).on('error', ignore);
+    upstreams.delete(client);
+    upstreams.set(client, upstream);
+    upstream.send(datagram, target.port, target.host, ignore);
+    for (const [oldest, unused] of upstreams) {
+      if (upstreams.size <= MAX_UDP_CLIENTS) break;
+      upstreams.delete(oldest);
+      unused.close();
+    }
+  });
+  socket.once('close', () => upstreams.forEach((upstream) => upstream.close()));
+}
+
+process.on('message', (request: RelayRequest, handle: unknown) => {
+  const open = listeners.get(request.node) ?? [];
+  if (request.type === 'close') {
+    for (const listener of open) listener.close();
+    listeners.delete(request.node);
+  } else {
+    const listener = (handle as Server | DatagramSocket).on('error', ignore);
+    if (listener instanceof Server) relayStreams(listener, request.node, request.target);
+    else relayDatagrams(listener, request.target);
+    listeners.set(request.node, [...open, listener]);
+  }
+  report({ type: 'done' });
+});
+process.once('disconnect', () => process.exit());
+report({ type: 'done' });
