@@ -3,23 +3,36 @@ import { describeUnknown, warnOfUnknownOptions } from '../util/unknown-names.ts'
 import { engineVersion } from './docker/docker-cli.ts';
 import { createDockerEnvironment } from './docker/docker-environment.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
+import type { NetworkChoice } from './local/create-network.ts';
 import { createLocalEnvironment } from './local/local-environment.ts';
 
-export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local'] as const;
+export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local', 'namespaces', 'proxies'] as const;
 export type EnvironmentChoice = (typeof ENVIRONMENT_CHOICES)[number];
+
+export interface ChooseEnvironmentOptions extends EnvironmentOptions {
+  /**
+   * Whether `local` and `auto` put processes into network namespaces where these work. Default: only if the system
+   * declares `ports`, since other programs may depend on loopback addresses.
+   */
+  readonly prefersNamespaces?: boolean;
+}
 
 /**
  * Creates an environment; its `description` says which and why. `auto` takes containers if an engine responds
- * and the image can be built, else processes; `docker` throws `environment_unavailable` instead.
+ * and the image can be built, else `local`: processes, in `namespaces` or behind `proxies`. `docker` and `namespaces`
+ * throw `environment_unavailable` where they do not work.
  */
 export async function chooseEnvironment(
   choice: EnvironmentChoice,
-  options: EnvironmentOptions,
+  options: ChooseEnvironmentOptions,
 ): Promise<Environment> {
   checkOptions(choice, options);
   switch (choice) {
     case 'local':
-      return await createLocalEnvironment(options);
+      return await createLocalEnvironment(options, 'as asked', networkFor(options));
+    case 'namespaces':
+    case 'proxies':
+      return await createLocalEnvironment(options, 'as asked', choice);
     case 'docker':
       return await createDockerEnvironment(options);
     case 'auto':
@@ -27,15 +40,19 @@ export async function chooseEnvironment(
   }
 }
 
+function networkFor({ system, prefersNamespaces = system.ports !== undefined }: ChooseEnvironmentOptions): NetworkChoice {
+  return prefersNamespaces ? 'best' : 'proxies';
+}
+
 /** Tests also come from JavaScript. */
-function checkOptions(choice: EnvironmentChoice, options: EnvironmentOptions): void {
+function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptions): void {
   if (!ENVIRONMENT_CHOICES.includes(choice))
     throw new ChaosError(
       'bad_arguments',
       describeUnknown('environment', String(choice), ENVIRONMENT_CHOICES),
     );
   warnOfUnknownOptions('chooseEnvironment', options, {
-    ...{ system: true, nodes: true, runId: true },
+    ...{ system: true, nodes: true, runId: true, prefersNamespaces: true },
     ...{ directory: true, firstPort: true, keepData: true, facilities: true, diskMegabytes: true },
   });
   const { system } = options;
@@ -51,15 +68,15 @@ function checkOptions(choice: EnvironmentChoice, options: EnvironmentOptions): v
   });
 }
 
-async function bestEnvironment(options: EnvironmentOptions): Promise<Environment> {
+async function bestEnvironment(options: ChooseEnvironmentOptions): Promise<Environment> {
   if (options.system.container === undefined) {
-    return await createLocalEnvironment(options, `because ${options.system.name} does not run in containers`);
+    return await createLocalEnvironment(options, `because ${options.system.name} does not run in containers`, networkFor(options));
   }
   try {
     await engineVersion();
     return await createDockerEnvironment(options, 'because a Docker engine is running');
   } catch (error) {
     if (!(error instanceof ChaosError) || error.code !== 'environment_unavailable') throw error;
-    return await createLocalEnvironment(options, `as ${messageOf(error)}`);
+    return await createLocalEnvironment(options, `as ${messageOf(error)}`, networkFor(options));
   }
 }

@@ -24,11 +24,6 @@ export class ProxyNetwork {
     this.#destinations.set(node, destinations);
   }
 
-  /** Where `from` finds `to`. */
-  address(link: Link): string {
-    return `127.0.0.1:${this.port(link)}`;
-  }
-
   /** The port of the loopback at which `from` finds the target of `to` with this index. */
   port(link: Link, index = 0): number {
     return (this.#proxiesOf(link)[index] as LinkProxy).port;
