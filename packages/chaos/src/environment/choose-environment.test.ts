@@ -2,10 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { seaworthyServer } from '../systems/seaworthy/server.ts';
 import { chooseEnvironment } from './choose-environment.ts';
+import { defineSystem } from './define-system.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
 import { standIn } from './testing/stand-in.test.support.ts';
 
@@ -45,6 +46,43 @@ describe('without an engine', () => {
     await expect(chooseEnvironment('docker', options())).rejects.toMatchObject({
       code: 'environment_unavailable',
       retryable: false,
+    });
+  });
+
+  it('keeps a system without `ports` behind proxies', async () => {
+    made = await chooseEnvironment('local', options());
+    expect(made.description).toBe('local: 1 processes of this computer behind proxies, as asked');
+  });
+
+  it('falls back from namespaces to proxies, and says why', async () => {
+    const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
+    onTestFinished(() => platform.mockRestore());
+    const described = { ...options(), system: defineSystem({ name: 'db', ports: { client: 5432 } }) };
+    await expect(chooseEnvironment('namespaces', described)).rejects.toMatchObject({
+      code: 'environment_unavailable',
+    });
+    made = await chooseEnvironment('local', described);
+    expect(made.description).toMatch(/behind proxies, as asked; network namespaces .* only on Linux$/);
+  });
+
+  it.each([
+    [
+      { requires: { sh: 'none', 'no such $(db)': 'get db' } },
+      'no such $(db) is not installed on this computer; install it with: get db',
+    ],
+    ...(process.getuid?.() === 0
+      ? [
+          [
+            { user: 'no-such-user' },
+            "the system's user no-such-user does not exist on this computer",
+          ] as const,
+        ]
+      : []),
+  ])('names what a system lacks', async (needs, message) => {
+    const system = defineSystem({ name: 'db', ports: { client: 5432 }, ...needs });
+    await expect(chooseEnvironment('local', { ...options(), system })).rejects.toMatchObject({
+      code: 'environment_unavailable',
+      message,
     });
   });
 

@@ -40,7 +40,10 @@ export async function chooseEnvironment(
   }
 }
 
-function networkFor({ system, prefersNamespaces = system.ports !== undefined }: ChooseEnvironmentOptions): NetworkChoice {
+function networkFor({
+  system,
+  prefersNamespaces = system.ports !== undefined,
+}: ChooseEnvironmentOptions): NetworkChoice {
   return prefersNamespaces ? 'best' : 'proxies';
 }
 
@@ -70,7 +73,11 @@ function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptio
 
 async function bestEnvironment(options: ChooseEnvironmentOptions): Promise<Environment> {
   if (options.system.container === undefined) {
-    return await createLocalEnvironment(options, `because ${options.system.name} does not run in containers`, networkFor(options));
+    return await createLocalEnvironment(
+      options,
+      `because ${options.system.name} does not run in containers`,
+      networkFor(options),
+    );
   }
   try {
     await engineVersion();

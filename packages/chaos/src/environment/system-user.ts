@@ -11,7 +11,11 @@ export interface SystemUser {
 }
 
 /** Throws `environment_unavailable` if there is no such user, or no way to become one. `where`: such as `on db1`. */
-export async function lookUpUser(shell: Shell, name: string, where = 'on this computer'): Promise<SystemUser> {
+export async function lookUpUser(
+  shell: Shell,
+  name: string,
+  where = 'on this computer',
+): Promise<SystemUser> {
   await checkRequirements(shell, [{ program: 'setpriv', install: 'apt-get install util-linux' }], where);
   const entry = await runIn(shell, ['sh', '-c', 'getent passwd -- "$1" || true', 'sh', name]);
   const [found = '', , uid, gid, , home = '/'] = entry.split(':');

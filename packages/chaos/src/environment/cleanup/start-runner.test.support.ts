@@ -21,7 +21,7 @@ export interface Runner {
 }
 
 /** Starts `runner.test.support.ts`, and resolves when one of its two nodes is paused. */
-export async function startRunner(environment: 'local' | 'docker'): Promise<Runner> {
+export async function startRunner(environment: 'local' | 'namespaces' | 'docker'): Promise<Runner> {
   const runId = `test-${randomUUID()}`;
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-watchdog-'));
   const runner = new TestProcess(process.execPath, [...RUNNER, environment, runId, directory], {
@@ -38,7 +38,7 @@ export async function startRunner(environment: 'local' | 'docker'): Promise<Runn
   const pids = (readProcessTable() ?? [])
     .filter(({ pid, parent }) => parent === child.pid || readProcFile(pid, 'cmdline').includes(runId))
     .map(({ pid }) => pid);
-  if (environment === 'local') expect(pids.filter((pid) => stateOf(pid) === 'T')).toHaveLength(4);
+  if (environment !== 'docker') expect(pids.filter((pid) => stateOf(pid) === 'T')).toHaveLength(4);
   return {
     pid: child.pid as number,
     runId,

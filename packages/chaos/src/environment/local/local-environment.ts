@@ -29,6 +29,7 @@ import type {
   NodeAddress,
   ProcessCount,
 } from '../environment.ts';
+import type { TrafficControl } from '../network/traffic.ts';
 import { peerAddressOf } from '../node-context.ts';
 import { StrayProcesses } from '../processes/stray-processes.ts';
 import { LOCAL_SHELL } from '../shell.ts';
@@ -66,7 +67,8 @@ export async function createLocalEnvironment(
     const { kind, obstacle, ...chosen } = await createNetwork(choice, networkOptions, options.nodes);
     network = chosen.network;
     const modules = [CLOCK_SHIM, ...network.preloads, DISK_SHIM];
-    const preloads = user === undefined ? modules : await Promise.all(modules.map((file) => folders.share(file)));
+    const preloads =
+      user === undefined ? modules : await Promise.all(modules.map((file) => folders.share(file)));
     const reasons = obstacle === undefined ? why : `${why}; ${obstacle}`;
     const description = `local: ${options.nodes.length} processes of this computer ${kind}, ${reasons}`;
     return new LocalEnvironment(options, { description, network, folders, user, preloads, nodes });
@@ -88,6 +90,7 @@ class LocalEnvironment implements Environment, NodePool {
   readonly description: string;
   readonly system: SystemUnderTest;
   readonly pool: NodePool = this;
+  readonly traffic?: TrafficControl;
   readonly #cluster: LocalCluster;
   readonly #network: LocalNetwork;
   readonly #nodes: Map<string, LocalNode>;
@@ -101,6 +104,7 @@ class LocalEnvironment implements Environment, NodePool {
     this.description = description;
     this.system = system;
     this.#network = parts.network;
+    if (parts.network.traffic !== undefined) this.traffic = parts.network.traffic;
     this.#nodes = nodes;
     const hooks: NodeHook[] = [];
     this.#cluster = {

@@ -1,4 +1,5 @@
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
+import type { TrafficControl } from '../network/traffic.ts';
 import type { NodeHost, Shell } from '../shell.ts';
 import type { NodeLocation, SystemUnderTest } from '../system.ts';
 
@@ -16,6 +17,8 @@ export interface LocalNetworkOptions {
 export interface LocalNetwork {
   /** Whether links can be cut. */
   readonly capability: Capability;
+  /** Missing where links cannot be shaped. */
+  readonly traffic?: TrafficControl;
   /** The modules that a Node.js program must load first. */
   readonly preloads: readonly string[];
   add(nodes: readonly string[]): Promise<void>;

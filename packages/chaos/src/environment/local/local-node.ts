@@ -158,7 +158,10 @@ export class LocalNode implements HookedNode {
         const path = variables.PATH ?? process.env['PATH'] ?? '';
         // Behind a wrapper, a missing program would only show as an exit code.
         if (process.platform !== 'win32' && findProgram(program, path) === undefined)
-          throw new ChaosError('environment_failed', `the program ${program} was not found, or is not executable`);
+          throw new ChaosError(
+            'environment_failed',
+            `the program ${program} was not found, or is not executable`,
+          );
         return this.#wrap([isDescribed && program.includes('/') ? resolve(program) : program, ...args]);
       },
     };

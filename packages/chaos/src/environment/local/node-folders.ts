@@ -26,7 +26,7 @@ export class NodeFolders {
     this.#elsewhere = elsewhere;
     this.logs = join(this.#directory, 'logs');
     this.data = join(elsewhere?.path ?? this.#directory, 'data');
-    this.scratch = join(elsewhere?.path ?? this.#directory, 'scratch');
+    this.scratch = join(elsewhere?.path ?? this.#directory, 'controls');
   }
 
   static async create(options: EnvironmentOptions, user: SystemUser | undefined): Promise<NodeFolders> {
@@ -36,7 +36,8 @@ export class NodeFolders {
     const { logs, data, scratch } = folders;
     await Promise.all([logs, data, scratch].map((folder) => mkdir(folder, { recursive: true })));
     if (user !== undefined)
-      for (const folder of [data, scratch, ...(elsewhere ? [elsewhere.path] : [])]) await chmod(folder, 0o711);
+      for (const folder of [data, scratch, ...(elsewhere ? [elsewhere.path] : [])])
+        await chmod(folder, 0o711);
     return folders;
   }
 

@@ -51,7 +51,10 @@ export class ProxiedNetwork implements LocalNetwork {
     for (const id of ids) {
       const ports = Object.fromEntries(specs.map(({ name }) => [name, free.shift() as number]));
       this.#nodes.set(id, { id, host: HOST, ports });
-      await this.#proxies.add(id, ...this.#proxied.map((name) => ({ host: HOST, port: ports[name] as number })));
+      await this.#proxies.add(
+        id,
+        ...this.#proxied.map((name) => ({ host: HOST, port: ports[name] as number })),
+      );
     }
     if (this.#usesNames) await Promise.all([...this.#nodes.keys()].map((id) => this.#writeRoutes(id)));
   }

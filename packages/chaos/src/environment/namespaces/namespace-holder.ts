@@ -25,12 +25,16 @@ export class NamespaceHolder {
       env: { ...process.env, PATH: pathWithSbin(), NODE_OPTIONS: '' },
     });
     let stderr = '';
-    this.child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-500)));
+    this.child.stderr
+      ?.setEncoding('utf8')
+      .on('data', (text: string) => (stderr = (stderr + text).slice(-500)));
     this.child.stdin?.on('error', () => undefined);
     this.ended = new Promise<string>((resolve) => {
       this.child.on('error', ({ message }) => resolve(message));
       this.child.once('close', (code, signal) =>
-        resolve(stderr.trim() || `the process that holds a namespace ended with ${signal ?? `exit code ${code}`}`),
+        resolve(
+          stderr.trim() || `the process that holds a namespace ended with ${signal ?? `exit code ${code}`}`,
+        ),
       );
     }).then((why) => new ChaosError('environment_failed', why));
   }

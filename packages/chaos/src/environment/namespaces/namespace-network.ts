@@ -7,6 +7,7 @@ import { freePorts } from '../free-ports.ts';
 import type { LocalNetwork, LocalNetworkOptions } from '../local/local-network.ts';
 import { findListeners } from '../local/socket-table.ts';
 import { PacketNetwork } from '../network/packet-network.ts';
+import type { TrafficControl } from '../network/traffic.ts';
 import { locationAt, portsOf } from '../node-context.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
 import type { NodeLocation, Requirement } from '../system.ts';
@@ -49,7 +50,8 @@ interface NamespaceNode {
 export class NamespaceNetwork implements LocalNetwork {
   readonly preloads: readonly string[] = [];
   readonly #options: LocalNetworkOptions;
-  readonly #packets = new PacketNetwork({});
+  readonly #packets = new PacketNetwork();
+  readonly traffic: TrafficControl = this.#packets.traffic;
   readonly #nodes = new Map<string, NamespaceNode>();
   readonly #relay = new Relay(inNewNetwork, (id) => this.#nodes.get(id)?.published.updateSoon());
 
@@ -137,7 +139,6 @@ export class NamespaceNetwork implements LocalNetwork {
   }
 
   async cut(links: readonly Link[]): Promise<void> {
-    for (const { from, to } of links) for (const id of [from, to]) this.#node(id);
     await this.#packets.cut(links);
   }
 
@@ -186,7 +187,9 @@ export class NamespaceNetwork implements LocalNetwork {
     const host = addressOf(number);
     const specs = portsOf(system);
     const bridge = this.#relay.holder;
-    const holder = new NamespaceHolder(asAdministrator(bridge)(['unshare', '--net', '--ipc', 'sh', '-c', HOLD]));
+    const holder = new NamespaceHolder(
+      asAdministrator(bridge)(['unshare', '--net', '--ipc', 'sh', '-c', HOLD]),
+    );
     const forwardings = specs.map(({ name, protocol, port }, index) => ({
       ...{ name, protocol, port: free[index] as number },
       target: { host, port },

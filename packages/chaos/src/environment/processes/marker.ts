@@ -37,7 +37,8 @@ export function withMarker({ program, args, env }: Launch, marker: number): Laun
   const limit = `--locks=${marker}:`;
   hasPrlimit ??= HAS_PROC && spawnSync(PRLIMIT, [limit, 'true'], { stdio: 'ignore' }).status === 0;
   // A missing program is spawned directly, because only then `spawn` reports it.
-  if (!hasPrlimit || findProgram(program, env['PATH'] ?? '') === undefined) return { program, args, env: marked };
+  if (!hasPrlimit || findProgram(program, env['PATH'] ?? '') === undefined)
+    return { program, args, env: marked };
   return { program: PRLIMIT, args: [limit, '--', program, ...args], env: marked };
 }
 

@@ -66,7 +66,9 @@ describe('a network of proxies', () => {
   const AB = { from: 'a', to: 'b' };
   const BA = { from: 'b', to: 'a' };
   const dial = (link = AB): WebSocket & { heard: string[] } => {
-    const socket = Object.assign(new WebSocket(`ws://127.0.0.1:${network.port(link)}/`), { heard: [] as string[] });
+    const socket = Object.assign(new WebSocket(`ws://127.0.0.1:${network.port(link)}/`), {
+      heard: [] as string[],
+    });
     socket.on('message', (data: Buffer) => socket.heard.push(data.toString()));
     socket.on('error', () => undefined);
     sockets.push(socket);

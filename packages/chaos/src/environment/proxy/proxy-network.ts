@@ -54,7 +54,10 @@ export class ProxyNetwork {
   }
 
   async #listen({ from, to }: Link, destinations: readonly Destination[]): Promise<void> {
-    const channels = { forward: this.#channel({ from, to }), backward: this.#channel({ from: to, to: from }) };
+    const channels = {
+      forward: this.#channel({ from, to }),
+      backward: this.#channel({ from: to, to: from }),
+    };
     const proxies = destinations.map((destination) => new LinkProxy(destination, channels));
     this.#proxies.set(keyOf({ from, to }), proxies);
     for (const proxy of proxies) await proxy.listen();
@@ -72,7 +75,8 @@ export class ProxyNetwork {
 
   #proxiesOf(link: Link): readonly LinkProxy[] {
     const proxies = this.#proxies.get(keyOf(link));
-    if (proxies === undefined) throw new RangeError(`expected a link between two nodes, found ${keyOf(link)}`);
+    if (proxies === undefined)
+      throw new RangeError(`expected a link between two nodes, found ${keyOf(link)}`);
     return proxies;
   }
 }

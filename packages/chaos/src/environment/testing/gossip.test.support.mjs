@@ -35,6 +35,10 @@ const sender = udp.includes(gossip) ? createSocket('udp4') : undefined;
 setInterval(() => {
   for (const peer of nodes.filter((node) => node.id !== id)) {
     if (sender !== undefined) sender.send(`beat ${id}`, peer.ports[gossip], peer.host, () => undefined);
-    else connect(peer.ports[gossip], peer.host).on('error', () => undefined).end(`beat ${id}`).resume();
+    else
+      connect(peer.ports[gossip], peer.host)
+        .on('error', () => undefined)
+        .end(`beat ${id}`)
+        .resume();
   }
 }, 100);

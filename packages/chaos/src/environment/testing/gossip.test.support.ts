@@ -21,7 +21,9 @@ export interface GossipStatus {
 }
 
 /** The set-up copies the program into the data directory, where any user can read it. */
-export function gossip(definition: Pick<SystemDefinition, 'ports'> & Partial<SystemDefinition>): SystemUnderTest {
+export function gossip(
+  definition: Pick<SystemDefinition, 'ports'> & Partial<SystemDefinition>,
+): SystemUnderTest {
   const { ports } = definition;
   const udp = Object.keys(ports).filter((name) => String(ports[name]).endsWith('/udp'));
   return defineSystem({
