@@ -65,7 +65,7 @@ describe('without an engine', () => {
     expect(made.description).toMatch(/behind proxies, as asked; network namespaces .* only on Linux$/);
   });
 
-  it.each([
+  it.each<readonly [object, string]>([
     [
       { requires: { sh: 'none', 'no such $(db)': 'get db' } },
       'no such $(db) is not installed on this computer; install it with: get db',
