@@ -185,7 +185,7 @@ my %commands = (
   copy => sub { enter_data(); run('mkdir', '-p', $_[0]); run('cp', '-a', '.', $_[0]) },
   remove => sub {
     -d $folder && !-l $folder or return;
-    if (my $root = find_root()) { ioctl($root, FITHAW, 0) }
+    if (my $root = find_root()) { ioctl($root, FITHAW, 0); close $root }
     unmount_image();
     await_release($_[0]);
     run('rm', '-rf', '--one-file-system', $folder);

@@ -1,0 +1,19 @@
+// A runner to be killed: it freezes a disk and prints its data directory.
+import { LOCAL_SHELL } from '../shell.ts';
+import { standIn } from '../testing/stand-in.test.support.ts';
+import { NodeDisks } from './node-disks.ts';
+
+const disks = new NodeDisks(
+  {
+    system: standIn(),
+    nodes: ['n1'],
+    runId: 'test',
+    directory: '.',
+    facilities: ['disk'],
+    diskMegabytes: 32,
+  },
+  () => ({ machine: LOCAL_SHELL, pids: () => Promise.resolve([]), tail: () => [] }),
+);
+await disks.create('n1');
+await disks.freeze('n1');
+process.stdout.write(`${disks.dataDir('n1')}\n`);

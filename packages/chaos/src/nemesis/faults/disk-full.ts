@@ -1,0 +1,76 @@
+import { pauseFor } from '../../util/pause-for.ts';
+import { diskFault, disksOf } from '../disk/disks-of.ts';
+import { isRunning, restartIfExited } from '../disk/node-state.ts';
+import type { Fault, FaultContext, FaultState } from '../fault.ts';
+import type { Evidence } from '../injection.ts';
+import type { Target } from '../schedule.ts';
+
+const COMPLAINT = /no space|ENOSPC|(disk|storage)[ _-]?(is )?(full|space)|out of (disk )?space/i;
+/** A node that has written within this time before the fault counts as one that writes. */
+const RECENT_SECONDS = 2;
+const WATCH_MS = 1000;
+
+interface State extends FaultState {
+  readonly node: string;
+  before?: { readonly ran: boolean; readonly wrote: boolean; readonly complaints: readonly string[] };
+}
+
+/** A node's disk has no free block, for root neither. Space that the node has allocated before stays usable. */
+export const diskFull: Fault<{ readonly target: Target }, State> = {
+  ...diskFault('device'),
+  name: 'disk-full',
+  colour: '#9a6a2f',
+  plan: (context) => ({ target: context.target(0.5) }),
+  prepare: async ({ target }, context) => {
+    const { node, note } = await context.choose(target);
+    return { node, nodes: [node], description: `the disk of ${node}${note} is full` };
+  },
+  start: async (state, context) => {
+    const { node } = state;
+    const files = await disksOf(context).files(node);
+    state.before = {
+      ran: await isRunning(context, node),
+      wrote: files.some(({ secondsSinceWrite }) => secondsSinceWrite <= RECENT_SECONDS),
+      complaints: await readComplaints(context, node),
+    };
+    await disksOf(context).fill(node);
+  },
+  evidence,
+  stop: async ({ node }, context) => {
+    await disksOf(context).free(node);
+    await restartIfExited(context, node);
+  },
+};
+
+async function evidence({ node, before }: State, context: FaultContext): Promise<Evidence> {
+  const felt = (effect: string, sentence: string): Evidence => ({
+    status: 'installed',
+    evidence: `with no block free, ${node} ${sentence}`,
+    measured: { effect },
+  });
+  const unfelt = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured: {} });
+  if (before?.ran !== true) return unfelt(`${node} did not run`);
+  if (!(await isRunning(context, node))) return felt('exited', 'exited');
+  const complaints = await readComplaints(context, node);
+  const last = complaints.at(-1);
+  if (
+    last !== undefined &&
+    (complaints.length > before.complaints.length || last !== before.complaints.at(-1))
+  )
+    return felt('logged', `logged: ${last.slice(0, 200)}`);
+  if (!before.wrote) return unfelt(`${node} did not write to its data directory`);
+  const content = await readContent(context, node);
+  await pauseFor(WATCH_MS, context.signal);
+  if (context.signal.aborted) return unfelt('the run ended');
+  if (content === (await readContent(context, node))) return felt('stalled', 'stopped changing its files');
+  return unfelt(`${node} kept writing into space that it had allocated before; make it preallocate less`);
+}
+
+async function readComplaints(context: FaultContext, node: string): Promise<string[]> {
+  return (await disksOf(context).output(node)).split('\n').filter((line) => COMPLAINT.test(line));
+}
+
+async function readContent(context: FaultContext, node: string): Promise<string> {
+  const files = await disksOf(context).files(node);
+  return JSON.stringify(files.map(({ path, fingerprint }) => [path, fingerprint]));
+}

@@ -1,0 +1,15 @@
+import { POWER_CUT, type PowerCutState } from '../disk/power-cut.ts';
+import type { Fault } from '../fault.ts';
+import type { Target } from '../schedule.ts';
+
+/** One node is killed and loses what it has not synced. It starts again at the end. */
+export const powerLoss: Fault<{ readonly target: Target }, PowerCutState> = {
+  ...POWER_CUT,
+  name: 'power-loss',
+  colour: '#7a3e9d',
+  plan: (context) => ({ target: context.target(0.5) }),
+  prepare: async ({ target }, context) => {
+    const { node, note } = await context.choose(target);
+    return { nodes: [node], description: `${node} loses power${note}` };
+  },
+};

@@ -1,0 +1,20 @@
+import { damageFault, type DamageOptions } from '../disk/damage-fault.ts';
+import type { Fault } from '../fault.ts';
+
+/** While a node is down, one of its files loses up to 64 KiB of data at its end. Throws `bad_arguments` for invalid options. */
+export function truncate(options: DamageOptions = {}): Fault {
+  return damageFault(
+    {
+      name: 'truncate',
+      colour: '#8a2f63',
+      result: 'a truncated file',
+      plan: (context) => ({
+        target: context.target(0.5),
+        file: context.random.fraction(),
+        damage: { kind: 'truncate', at: context.random.fraction() },
+      }),
+      describe: (path, { offset, bytes }) => `${path} was cut at byte ${offset}, and lost ${bytes} bytes`,
+    },
+    options,
+  );
+}
