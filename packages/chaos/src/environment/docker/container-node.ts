@@ -1,6 +1,7 @@
 import { appendFile } from 'node:fs/promises';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import type { DiskHost, NodeDisks } from '../disk/node-disks.ts';
 import { emptiedLine } from '../emptied.ts';
 import type { WipeResult, ProcessStatus, ProcessCount } from '../environment.ts';
 import type { PacketNetwork } from '../network/packet-network.ts';
@@ -8,6 +9,7 @@ import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../system.ts';
 import { Agent } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
+import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
 import { docker, dockerQuietly, lines, saveLogs } from './docker-cli.ts';
 import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
@@ -30,6 +32,7 @@ export interface ContainerPlan {
   /** The addresses there of the other nodes, by name. The engine would resolve a name to the network of the clients. */
   readonly hosts: ReadonlyMap<string, string>;
   readonly packets: PacketNetwork;
+  readonly disks: NodeDisks;
   readonly clock: ClockFiles;
   /** A folder of this computer with the first version of the clock's files. */
   readonly clockFolder: string;
@@ -80,6 +83,12 @@ export class ContainerNode {
     return { run: (argv, options) => runIn(shell, argv, { input: options?.input }) };
   }
 
+  get diskHost(): DiskHost {
+    const { image, runId, spec } = this.#plan;
+    const plain = { shell: besideContainer(this.name, image, runId), directory: spec.dataDir };
+    return { ...this.host, plain, tail: containerTail(this.name) };
+  }
+
   /** Whether a process runs in it, and is not paused. */
   get isResponsive(): boolean {
     return this.running && !this.#paused;
@@ -93,8 +102,21 @@ export class ContainerNode {
     return this.#agent?.ended === false ? this.#agent : undefined;
   }
 
+  async create(): Promise<void> {
+    const { disks, spec } = this.#plan;
+    await disks.create(this.id);
+    const directory = disks.dataDir(this.id);
+    if (directory === undefined) return await this.#create(this.name, []);
+    const options = Object.entries(volumeOptions(directory)).map(
+      ([key, value]) => `volume-opt=${key}=${value}`,
+    );
+    const target = `"target=${spec.dataDir.replaceAll('"', '""')}"`;
+    await this.#create(this.name, ['--mount', ['type=volume', target, ...options].join(',')]);
+    await disks.sync(this.id);
+  }
+
   /** `more`: further flags. */
-  async create(name = this.name, more: readonly string[] = []): Promise<void> {
+  async #create(name: string, more: readonly string[]): Promise<void> {
     const { id, runId, image, spec, command, hostPort, networks, address, clock, clockFolder } = this.#plan;
     const [program = 'node', ...args] = command.argv;
     const variables = Object.entries({ ...clock.variables, ...command.env });
@@ -140,6 +162,7 @@ export class ContainerNode {
   async kill(): Promise<void> {
     if (!this.#isStarted) return;
     this.#isStarted = false;
+    await this.#plan.disks.thaw(this.id);
     this.#agent?.close();
     this.#agent = undefined;
     this.#paused = false;
@@ -172,6 +195,7 @@ export class ContainerNode {
     await this.saveLogs();
     const { runId, image, spec } = this.#plan;
     const emptied = await emptyVolumes({ runId, image, container: this.name, folder: spec.dataDir });
+    await this.#plan.disks.sync(this.id);
     await appendFile(this.logFile, emptiedLine(this.id));
     return emptied;
   }
@@ -188,7 +212,7 @@ export class ContainerNode {
   async replace(command: NodeCommand): Promise<void> {
     const [former, next] = [`${this.name}-former`, `${this.name}-next`];
     this.#plan = { ...this.#plan, command };
-    await this.create(next, ['--volumes-from', this.name]);
+    await this.#create(next, ['--volumes-from', this.name]);
     this.#isStarted = false;
     this.#agent?.close();
     this.#agent = undefined;

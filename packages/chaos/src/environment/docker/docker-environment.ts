@@ -5,6 +5,7 @@ import { ChaosError } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import type { TemporaryFolder } from '../cleanup/temporary-folder.ts';
 import { awaitSetting, checkClockSetting, HOST_CLOCK, readNodeClock } from '../clock/clock-control.ts';
+import { NodeDisks } from '../disk/node-disks.ts';
 import type {
   Bypass,
   Capability,
@@ -25,6 +26,7 @@ import { freePorts } from '../free-ports.ts';
 import type { TrafficControl } from '../network/traffic.ts';
 import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest } from '../system.ts';
 import { clockFiles, stageClockFiles, type ClockFiles } from './clock-files.ts';
+import { remoteEngine } from './container-disks.ts';
 import { ContainerNetwork } from './container-network.ts';
 import { ContainerNode } from './container-node.ts';
 import { engineVersion } from './docker-cli.ts';
@@ -88,6 +90,7 @@ class DockerEnvironment implements Environment, NodePool {
   readonly system: SystemUnderTest;
   readonly pool: NodePool = this;
   readonly traffic: TrafficControl;
+  readonly disks: NodeDisks;
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
   readonly #network: ContainerNetwork;
@@ -111,6 +114,7 @@ class DockerEnvironment implements Environment, NodePool {
     this.#slots = options.nodes.map((id, index) => slotAt(id, index, options.ports[index] as number));
     this.#network = new ContainerNetwork(options.spec.clientPort, () => this.#nodes);
     this.traffic = this.#network.packets.traffic;
+    this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost, remoteEngine());
     this.#clock = clockFiles(options.system.runtime, options.spec.keepsClocks);
   }
 
@@ -276,7 +280,7 @@ class DockerEnvironment implements Environment, NodePool {
     await Promise.all(this.#nodes.map((node) => node.kill().catch(() => undefined)));
     await this.#network.packets.clear();
     await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
-    await removeRun(this.#options.runId);
+    await removeRun(this.#options.runId).finally(() => this.disks.remove());
     await this.#clockFolder?.remove();
     this.#cancelCleanup();
   }
@@ -332,6 +336,7 @@ class DockerEnvironment implements Environment, NodePool {
       hosts: new Map(others.map((other) => [other.id, this.#addressOf(other)])),
       networks: networkNames(runId),
       packets: this.#network.packets,
+      disks: this.disks,
       clock: this.#clock,
       logFile: join(directory, 'logs', `${id}.log`),
     });

@@ -1,0 +1,29 @@
+import type { DiskHost } from '../disk/node-disks.ts';
+import type { Shell } from '../shell.ts';
+import { labelFlags } from './labels.ts';
+
+/** Why containers cannot have disks of this computer; undefined if they can. */
+export function remoteEngine(): string | undefined {
+  const host = process.env['DOCKER_HOST'] ?? '';
+  return host === '' || host.startsWith('unix:') ? undefined : 'the Docker engine is on another machine';
+}
+
+/**
+ * The options of a local volume that is kept in `directory`. Unlike a bind mount, a volume gets its owner and its first
+ * files from the image. The engine mounts it at each start of the container, which so sees a disk that was mounted anew.
+ */
+export function volumeOptions(directory: string): Readonly<Record<string, string>> {
+  return { type: 'none', o: 'bind', device: directory };
+}
+
+/** Runs programs as root in a container of their own, with the volumes of `container`, which may be down. */
+export function besideContainer(container: string, image: string, runId: string): Shell {
+  return ([program = '', ...args]) => [
+    ...['docker', 'run', '--rm', '-i', ...labelFlags(runId), '--network', 'none', '--user', '0:0'],
+    ...['--volumes-from', container, '--entrypoint', program, image, ...args],
+  ];
+}
+
+export function containerTail(container: string): DiskHost['tail'] {
+  return (lines) => ['docker', 'logs', '--tail', String(lines), container];
+}
