@@ -41,6 +41,8 @@ export class NodeDisks implements Disks {
   readonly #host: (node: string) => DiskHost;
   readonly #disks = new Map<string, Disk>();
   readonly #freezers = new Map<string, Freezer>();
+  /** The commands that are under way; one of them may be about to mount a disk. */
+  readonly #running = new Set<Promise<unknown>>();
   #noDevice: string | undefined;
 
   /** `obstacle`: why this environment cannot give its nodes disks. */
@@ -83,6 +85,8 @@ export class NodeDisks implements Disks {
   /** Removes all disks once the nodes are down. With `keepData`, disks of this computer are copied to the run's folder. */
   async remove(): Promise<void> {
     const { keepData = false, directory } = this.#options;
+    this.#noDevice ??= 'the disks were removed';
+    await Promise.allSettled(this.#running);
     const removals = [...this.#disks].map(async ([node, { machine }]) => {
       try {
         await this.thaw(node);
@@ -179,7 +183,9 @@ export class NodeDisks implements Disks {
 
   async #onDisk(node: string, command: string, ...args: readonly (string | number)[]): Promise<string> {
     const { machine, folder } = this.#disk(node);
-    return await runIn(machine, diskTool(command, `disk:${folder}`, ...args));
+    const answer = runIn(machine, diskTool(command, `disk:${folder}`, ...args));
+    this.#running.add(answer);
+    return await answer.finally(() => this.#running.delete(answer));
   }
 
   async #onFiles(

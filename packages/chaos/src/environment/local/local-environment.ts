@@ -12,6 +12,7 @@ import {
   readNodeClock,
   shimSetting,
 } from '../clock/clock-control.ts';
+import { NodeDisks } from '../disk/node-disks.ts';
 import type {
   Bypass,
   Capability,
@@ -91,6 +92,7 @@ class LocalEnvironment implements Environment, NodePool {
   readonly system: SystemUnderTest;
   readonly pool: NodePool = this;
   readonly traffic?: TrafficControl;
+  readonly disks: NodeDisks;
   readonly #cluster: LocalCluster;
   readonly #network: LocalNetwork;
   readonly #nodes: Map<string, LocalNode>;
@@ -106,9 +108,11 @@ class LocalEnvironment implements Environment, NodePool {
     this.#network = parts.network;
     if (parts.network.traffic !== undefined) this.traffic = parts.network.traffic;
     this.#nodes = nodes;
+    this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost);
     const hooks: NodeHook[] = [];
     this.#cluster = {
       ...{ ...parts, system, runId, hooks },
+      disks: this.disks,
       markAction: (argv) => {
         this.#stopped.signal.throwIfAborted();
         return this.#strays.mark(argv);
@@ -275,7 +279,7 @@ class LocalEnvironment implements Environment, NodePool {
       await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
       for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
     } finally {
-      await this.#network.stop();
+      await this.#network.stop().finally(() => this.disks.remove());
     }
     await this.#cluster.folders.remove();
   }

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 
 import { ChaosError } from '../../errors.ts';
 import { shimEnvironment } from '../clock/clock-control.ts';
+import type { DiskHost, NodeDisks } from '../disk/node-disks.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
 import type { WipeResult } from '../environment.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
@@ -23,6 +24,7 @@ export interface LocalCluster {
   readonly network: LocalNetwork;
   readonly folders: NodeFolders;
   readonly user: SystemUser | undefined;
+  readonly disks: NodeDisks;
   readonly hooks: readonly NodeHook[];
   /** The modules that a Node.js program loads first. */
   readonly preloads: readonly string[];
@@ -46,7 +48,6 @@ export class LocalNode implements HookedNode {
   readonly host: NodeHost;
   readonly user: SystemUser | undefined;
   readonly scratch: string;
-  readonly dataDir: string;
   readonly logFile: string;
   readonly clockFile: string;
   readonly diskFile: string;
@@ -64,11 +65,24 @@ export class LocalNode implements HookedNode {
     this.host = network.host(id);
     this.user = user;
     this.scratch = folders.scratch;
-    this.dataDir = join(folders.data, id);
     this.logFile = join(folders.logs, `${id}.log`);
     this.clockFile = join(folders.scratch, `${id}.clock.json`);
     this.diskFile = join(folders.scratch, `${id}.disk.json`);
     this.process = new NodeProcess(id, () => this.#launch(), this.logFile);
+  }
+
+  get dataDir(): string {
+    const { disks, folders } = this.#cluster;
+    return disks.dataDir(this.id) ?? join(folders.data, this.id);
+  }
+
+  get diskHost(): DiskHost {
+    return {
+      machine: LOCAL_SHELL,
+      pids: () => Promise.resolve(this.process.pids()),
+      plain: { shell: LOCAL_SHELL, directory: this.dataDir },
+      tail: (lines) => ['tail', '-n', String(lines), this.logFile],
+    };
   }
 
   get actions(): NodeActions {
@@ -82,6 +96,7 @@ export class LocalNode implements HookedNode {
 
   /** SIGKILL. */
   async kill(): Promise<void> {
+    await this.#cluster.disks.thaw(this.id);
     await this.process.kill();
     await this.#cluster.network.setRunning(this.id, false);
   }
@@ -99,6 +114,7 @@ export class LocalNode implements HookedNode {
     // The folder itself may be a mount point.
     for (const name of await readdir(this.dataDir))
       await rm(join(this.dataDir, name), { recursive: true, force: true });
+    await this.#cluster.disks.sync(this.id);
     this.#isSetUp = false;
     await appendFile(this.logFile, emptiedLine(this.id));
     return { before, after: await countFiles(this.dataDir) };
@@ -109,7 +125,10 @@ export class LocalNode implements HookedNode {
     if (this.process.running) return;
     stopped.throwIfAborted();
     await this.#readyDataDir();
-    if (!this.#isSetUp) await setUpNode(system, this.#context(), this.actions);
+    if (!this.#isSetUp) {
+      await setUpNode(system, this.#context(), this.actions);
+      await this.#cluster.disks.sync(this.id);
+    }
     this.#isSetUp = true;
     stopped.throwIfAborted();
     await this.process.start();
@@ -117,6 +136,7 @@ export class LocalNode implements HookedNode {
   }
 
   async #readyDataDir(): Promise<void> {
+    await this.#cluster.disks.create(this.id);
     await mkdir(this.dataDir, { recursive: true });
     await (this.#prepared ??= this.#prepare());
     for (const hook of this.#cluster.hooks) await hook.beforeStart?.(this);
