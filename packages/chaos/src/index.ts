@@ -170,3 +170,5 @@ export type {
 export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts';
 
 export * from './deprecated.ts';
+export { programClient } from './clients/program-client.ts';
+export { createComposeEnvironment, type ComposeOptions } from './environment/compose/compose-environment.ts';

@@ -140,6 +140,8 @@ export interface Environment {
   readonly disks?: Disks;
   /** Missing where the packets between nodes cannot be delayed, dropped or throttled. */
   readonly traffic?: TrafficControl;
+  /** The deadline of `start`, if it needs longer than other calls. */
+  readonly startTimeoutMs?: number;
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */
   start(): Promise<void>;
   capability(fault: FaultClass): Capability;

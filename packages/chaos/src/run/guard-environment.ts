@@ -34,9 +34,14 @@ export function guardEnvironment(environment: Environment, guard: CallGuard, tim
   const guardMethod = (owner: object, path: string, key: string, method: Method): Method => {
     const name = `${path}.${key}()`;
     if (SYNCHRONOUS.has(key)) return method.bind(owner);
+    const ownMs = name === 'environment.start()' ? (environment.startTimeoutMs ?? 0) : 0;
     return (...args) => {
       const signal = args.find((arg) => arg instanceof AbortSignal);
-      const limits = { timeoutMs, signal, isQuery: path.startsWith('system') || !CHANGES.has(key) };
+      const limits = {
+        timeoutMs: Math.max(timeoutMs, ownMs),
+        signal,
+        isQuery: path.startsWith('system') || !CHANGES.has(key),
+      };
       if (CHANGES.has(key) || QUERIES.has(key)) {
         const answer = guard.call(name, limits, () => method.apply(owner, args));
         return name === 'system.status()' ? answer.then((found) => readStatus(found, guard)) : answer;

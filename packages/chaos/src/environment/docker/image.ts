@@ -44,7 +44,7 @@ async function baseImage(): Promise<string | undefined> {
 }
 
 /** Without buildx, the classic builder has to be asked for, or the command complains. */
-async function builderSettings(): Promise<Record<string, string>> {
+export async function builderSettings(): Promise<Record<string, string>> {
   return await docker(['buildx', 'version']).then(
     () => ({}),
     () => ({ DOCKER_BUILDKIT: '0' }),

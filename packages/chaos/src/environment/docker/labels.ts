@@ -6,9 +6,13 @@ import { docker, dockerQuietly, lines } from './docker-cli.ts';
 const RUN = 'seaworthy.chaos';
 const OWNER = 'seaworthy.chaos.owner';
 
-/** The labels of every container and network of a run. */
+/** The labels of every container, network and named volume of a run. */
+export function labelsOf(runId: string): Record<string, string> {
+  return { [RUN]: runId, [OWNER]: `${hostname()}/${process.pid}` };
+}
+
 export function labelFlags(runId: string): string[] {
-  return ['--label', `${RUN}=${runId}`, '--label', `${OWNER}=${hostname()}/${process.pid}`];
+  return Object.entries(labelsOf(runId)).flatMap(([name, value]) => ['--label', `${name}=${value}`]);
 }
 
 /** Removes the containers of a run with their volumes, and its networks. */
@@ -18,6 +22,8 @@ export async function removeRun(runId: string): Promise<void> {
   if (containers.length > 0) await docker(['rm', '-f', '-v', ...containers]);
   const networks = lines(await docker(['network', 'ls', '-q', ...filter]));
   if (networks.length > 0) await docker(['network', 'rm', ...networks]);
+  const volumes = lines(await docker(['volume', 'ls', '-q', ...filter]));
+  if (volumes.length > 0) await docker(['volume', 'rm', ...volumes]);
 }
 
 /** Like {@link removeRun}, for a process that is about to exit. Returns whether there was anything to remove. */
@@ -32,7 +38,9 @@ export function removeRunNow(runId: string): boolean {
   if (containers.length > 0) run('rm', '-f', '-v', ...containers);
   const networks = run('network', 'ls', '-q', ...filter);
   if (networks.length > 0) run('network', 'rm', ...networks);
-  return containers.length + networks.length > 0;
+  const volumes = run('volume', 'ls', '-q', ...filter);
+  if (volumes.length > 0) run('volume', 'rm', ...volumes);
+  return containers.length + networks.length + volumes.length > 0;
 }
 
 /**
@@ -44,6 +52,7 @@ export async function removeLeftovers(): Promise<string[]> {
   const found = await Promise.all([
     dockerQuietly(['ps', '-a', ...format]),
     dockerQuietly(['network', 'ls', ...format]),
+    dockerQuietly(['volume', 'ls', ...format]),
   ]);
   const dead = found
     .flatMap(lines)

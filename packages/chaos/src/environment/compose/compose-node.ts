@@ -1,0 +1,192 @@
+import { messageOf } from '../../errors.ts';
+import { pauseFor } from '../../util/pause-for.ts';
+import { warn } from '../../util/unknown-names.ts';
+import { docker, lines } from '../docker/docker-cli.ts';
+import type { ProcessCount } from '../environment.ts';
+import type { PacketNetwork } from '../network/packet-network.ts';
+import { LOCAL_SHELL, type NodeHost } from '../shell.ts';
+import type { PortSpec } from '../system.ts';
+import { containerState, type ContainerState } from './container-state.ts';
+import type { NamespaceShell, NetworkAccess } from './network-access.ts';
+
+/** A restart that falls between two waits is noticed after this long. */
+const WAIT_MS = 5000;
+const POLL_MS = 200;
+
+export interface ComposeNodeOptions {
+  readonly id: string;
+  readonly container: string;
+  readonly addresses: readonly string[];
+  readonly clientPort: PortSpec;
+  readonly network: PacketNetwork;
+  readonly access: NetworkAccess;
+}
+
+/** The container of a node. Each start has a new network namespace, which gets the cuts that are in force. */
+export class ComposeNode {
+  readonly id: string;
+  readonly container: string;
+  readonly host: NodeHost;
+  readonly #options: ComposeNodeOptions;
+  readonly #closed = new AbortController();
+  /** The start of the container whose namespace is entered. */
+  #entered: (NamespaceShell & { readonly startedAt: string }) | undefined;
+  #hasListened = false;
+  #isKilled = false;
+  #isPaused = false;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(options: ComposeNodeOptions) {
+    this.id = options.id;
+    this.container = options.container;
+    this.#options = options;
+    this.host = {
+      id: options.id,
+      addresses: options.addresses,
+      network: (argv) => this.#entered?.shell(argv) ?? ['false'],
+      machine: LOCAL_SHELL,
+      pids: async () => (await this.#list()).pids,
+    };
+  }
+
+  get runs(): boolean {
+    return this.#entered !== undefined;
+  }
+
+  get isResponsive(): boolean {
+    return this.runs && !this.#isPaused;
+  }
+
+  /** Enters the namespace of the running container, for the first `attach` of all nodes. */
+  async enter(): Promise<void> {
+    await this.#serialized(async () => await this.#enter(await containerState(this.container)));
+  }
+
+  /** Follows the container to its present start, if it has exited or restarted by itself. */
+  async refresh(): Promise<ContainerState> {
+    return await this.#serialized(() => this.#refresh());
+  }
+
+  /** Keeps following it, since its restart policy may start it again without the cuts. */
+  watch(): void {
+    const { signal } = this.#closed;
+    const follow = async (): Promise<void> => {
+      while (!signal.aborted) {
+        if (!this.#isKilled) {
+          const { runs, isRestarting } = await this.refresh();
+          // Both the timeout and Ctrl-C end the command early.
+          if (runs) await docker(['wait', this.container], { timeoutMs: WAIT_MS }).catch(() => undefined);
+          else if (!isRestarting) await pauseFor(WAIT_MS, signal);
+        }
+        await pauseFor(POLL_MS, signal);
+      }
+    };
+    follow().catch((error: unknown) => {
+      if (!signal.aborted) warn(`restarts of ${this.id} are no longer followed: ${messageOf(error)}`);
+    });
+  }
+
+  /** The engine takes a kill as a stop by hand, so a restart policy does not undo it. */
+  async kill(): Promise<void> {
+    await this.#serialized(async () => {
+      this.#isKilled = true;
+      await this.#options.network.detach(this.id);
+      await this.#act(['kill', '--signal', 'KILL'], ({ runs, isRestarting }) => !runs && !isRestarting);
+      await this.#leave();
+    });
+  }
+
+  async restart(): Promise<void> {
+    await this.#serialized(async () => {
+      await this.#act(['start'], ({ runs }) => runs);
+      this.#isKilled = false;
+      await this.#refresh();
+    });
+  }
+
+  async pause(): Promise<void> {
+    await this.#serialized(() => this.#act(['pause'], ({ runs, isPaused }) => isPaused || !runs));
+    this.#isPaused = this.runs;
+  }
+
+  async resume(): Promise<void> {
+    await this.#serialized(() => this.#act(['unpause'], ({ isPaused }) => !isPaused));
+    this.#isPaused = false;
+  }
+
+  /** The engine pauses by the freezer of the cgroup, which no process's state shows, and reports it once all are frozen. */
+  async processes(): Promise<ProcessCount> {
+    const { pids, isPaused } = await this.#serialized(() => this.#list());
+    return isPaused ? { running: 0, stopped: pids.length } : { running: pids.length, stopped: 0 };
+  }
+
+  /** True for a running container whose sockets cannot be listed. */
+  async listens(): Promise<boolean> {
+    const { network, clientPort } = this.#options;
+    if (this.#entered === undefined) return false;
+    if (!network.capability.available) return true;
+    const entered = this.#entered;
+    const listens = this.#hasListened || (await network.listens(this.id, clientPort));
+    if (this.#entered === entered) this.#hasListened = listens;
+    return listens;
+  }
+
+  /** Ends the watch, and waits for what is under way. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.#queue;
+  }
+
+  async #refresh(): Promise<ContainerState> {
+    const { network } = this.#options;
+    const state = await containerState(this.container);
+    if (this.#closed.signal.aborted || (state.runs && state.startedAt === this.#entered?.startedAt))
+      return state;
+    if (this.#entered !== undefined) await network.detach(this.id);
+    await this.#leave();
+    if (!state.runs) return state;
+    await this.#enter(state);
+    await network.attach([this.host]);
+    return state;
+  }
+
+  async #enter({ runs, startedAt, namespaceFile }: ContainerState): Promise<void> {
+    if (!runs) return;
+    const opened = await this.#options.access.open(this.container, namespaceFile).catch((error: unknown) => ({
+      // The packet network reports the reason when it finds that its shell does not run.
+      shell: () => ['sh', '-c', 'echo "$0" >&2; exit 1', messageOf(error)],
+      close: () => Promise.resolve(),
+    }));
+    this.#entered = { ...opened, startedAt };
+  }
+
+  async #leave(): Promise<void> {
+    const entered = this.#entered;
+    this.#entered = undefined;
+    this.#hasListened = this.#isPaused = false;
+    await entered?.close();
+  }
+
+  /** The engine refuses a command whose aim is reached already, as when the container has exited by itself. */
+  async #act(args: readonly string[], isDone: (state: ContainerState) => boolean): Promise<void> {
+    await docker([...args, this.container]).catch(async (error: unknown) => {
+      if (!isDone(await containerState(this.container))) throw error;
+    });
+  }
+
+  async #list(): Promise<{ readonly pids: readonly number[]; readonly isPaused: boolean }> {
+    const { runs, isPaused } = await containerState(this.container);
+    if (!runs) return { pids: [], isPaused };
+    const table = await docker(['top', this.container, '-o', 'pid']).catch(async (error: unknown) => {
+      if ((await containerState(this.container)).runs) throw error;
+      return '';
+    });
+    return { pids: lines(table).slice(1).map(Number), isPaused };
+  }
+
+  #serialized<Result>(act: () => Promise<Result>): Promise<Result> {
+    const done = this.#queue.then(act);
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+}

@@ -1,0 +1,100 @@
+import { chmodSync, chownSync, copyFileSync, readdirSync, statSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
+
+import { ChaosError, messageOf } from '../../errors.ts';
+import {
+  escapeDollars,
+  unescapeDollars,
+  type ComposeModel,
+  type Mount,
+  type Volume,
+} from './compose-model.ts';
+
+/** A word in a path that marks a folder as a store's data. */
+const DATA = /data|(^|\/)var\/(lib|log)\/|(^|[/_.-])(db|logs?|store|storage|state|volumes?|wal)\d*$/i;
+
+/** Begins the name of a volume that stands in for a folder. */
+export const BIND_PREFIX = 'seaworthy-bind-';
+
+export interface MountOptions {
+  readonly labels: Readonly<Record<string, string>>;
+  /** The folder of the compose file. */
+  readonly projectFolder: string;
+  /** Where copies of files are put. */
+  readonly scratch: string;
+  /** The paths that the image of a service declares as volumes. */
+  imageVolumes(service: string): readonly string[];
+}
+
+/**
+ * Changes the mounts so that the run starts without data, and can write to nothing that was there before. Old data would look
+ * like a violation. Returns a sentence for each change that the user may notice.
+ */
+export function isolateMounts(model: ComposeModel, options: MountOptions): string[] {
+  const { labels, projectFolder, scratch } = options;
+  const notes = { 'start empty': new Set<string>(), 'are read-only': new Set(), 'are copies': new Set() };
+  const volumes: Record<string, Volume> = {};
+  for (const [key, volume] of Object.entries(model.volumes ?? {})) {
+    const { external, driver_opts: given } = volume ?? {};
+    // Other options lead to a folder or a server that holds data.
+    volumes[key] = { labels, ...(given?.['type'] === 'tmpfs' ? { driver_opts: given } : {}) };
+    if (external || given) notes['start empty'].add(`volume ${key}`);
+  }
+  const sources: string[] = [];
+  const isolate = (service: string, mount: Mount): Mount => {
+    const { source = '', target } = mount;
+    const path = unescapeDollars(source);
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats !== undefined && (mount.read_only || !(stats.isFile() || stats.isDirectory()))) return mount;
+    if (!sources.includes(source)) sources.push(source);
+    const key = `${BIND_PREFIX}${sources.indexOf(source)}`;
+    const inProject = relative(projectFolder, path);
+    const shown = inProject.startsWith('..') ? path : `./${inProject}`;
+    if (stats?.isFile()) {
+      notes['are copies'].add(shown);
+      const copy = join(scratch, key);
+      copyFileSync(path, copy);
+      if (process.getuid?.() === 0) chownSync(copy, stats.uid, stats.gid);
+      // Otherwise the copy has another owner. Only the runner's user can enter its folder.
+      else if (stats.uid !== process.getuid?.()) chmodSync(copy, stats.mode | 0o666);
+      return { ...mount, source: escapeDollars(copy) };
+    }
+    const isData =
+      stats === undefined ||
+      [target, inProject.startsWith('..') ? basename(path) : inProject].some((each) => DATA.test(each)) ||
+      options.imageVolumes(service).some((volume) => `${target}/`.startsWith(join(volume, '/'))) ||
+      readdirSync(path).every((name) => /^\.(git)?(keep|ignore)$/.test(name));
+    notes[isData ? 'start empty' : 'are read-only'].add(shown);
+    // A store cannot start on a read-only folder, so data that is mistaken for scripts fails the start and not the check.
+    if (!isData) return { ...mount, read_only: true };
+    volumes[key] = { labels };
+    return { type: 'volume', source: key, target, ...(mount.read_only ? { read_only: true } : {}) };
+  };
+  for (const [name, service] of Object.entries(model.services)) {
+    service.volumes = (service.volumes ?? []).map(longForm).map((mount) => {
+      try {
+        return mount.type === 'bind' ? isolate(name, mount) : mount;
+      } catch (cause) {
+        const text = `the mount ${mount.target} of the service ${name} cannot be isolated: ${messageOf(cause)}`;
+        throw new ChaosError('unreadable_file', text, { cause });
+      }
+    });
+  }
+  model.volumes = volumes;
+  return Object.entries(notes).flatMap(([what, names]) =>
+    names.size === 0 ? [] : [`these mounts ${what}: ${[...names].join(', ')}`],
+  );
+}
+
+/** Version 1 prints `source:target:mode`, or a target alone. */
+function longForm(mount: string | Mount): Mount {
+  if (typeof mount !== 'string') return mount;
+  const [, source, target = mount, mode = ''] = /^(.+?):(\/[^:]*)(?::(.*))?$/.exec(mount) ?? [];
+  if (source === undefined) return { type: 'volume', target };
+  const flags = mode.split(',');
+  return {
+    ...{ type: /[/\\]/.test(source) ? 'bind' : 'volume', source, target },
+    ...(flags.includes('ro') ? { read_only: true } : {}),
+    ...(flags.includes('nocopy') ? { volume: { nocopy: true } } : {}),
+  };
+}
