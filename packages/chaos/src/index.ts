@@ -16,7 +16,23 @@ export {
 export type { Endpoint } from './environment/endpoint.ts';
 export type { Client, Connection, ConnectionContext } from './clients/connection.ts';
 export type { Json, Operation, Outcome } from './history/operation.ts';
-export type { Nemesis, NemesisContext } from './nemesis/nemesis.ts';
+export type { Nemesis, NemesisContext, RunParameters } from './nemesis/nemesis.ts';
+export { nemesis, type NemesisOptions } from './nemesis/make-nemesis.ts';
+export {
+  defineFault,
+  type FaultDefinition,
+  type NodeFaultState,
+  type ShortEvidence,
+} from './nemesis/define-fault.ts';
+export type {
+  Fault as NemesisFault,
+  FaultContext,
+  FaultState,
+  PlanContext,
+  TargetPlan,
+} from './nemesis/fault.ts';
+export type { FaultPlan, LeftOutFault, ScheduledFault } from './nemesis/fault-plan.ts';
+export type { Evidence, Measured } from './nemesis/injection.ts';
 export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';
 export { EXIT, exitCodeOf } from './run/exit-codes.ts';

@@ -1,5 +1,6 @@
 import type { HistoryEvent } from '../history/event.ts';
-import { expandGroup, FAULT_NAMES } from '../nemesis/schedule.ts';
+import { FAULTS } from '../nemesis/faults/index.ts';
+import { FAULT_GROUPS, FAULT_KINDS } from '../nemesis/schedule.ts';
 import { nearestName } from '../util/unknown-names.ts';
 import type { Results } from './results.ts';
 
@@ -11,8 +12,7 @@ export interface RunRequirements {
   readonly minOperations: number;
 }
 
-/** Faults that take the leader away for so long that another one must be elected. */
-const LEADER_FAULTS = /leader/;
+type Windows = Results['faults']['windows'];
 
 /** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
 const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
@@ -38,29 +38,49 @@ export function findInconclusiveReasons(
   }
   if (nemeses.length > 0 && faults.installed === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
-  for (const name of new Set(nemeses.flatMap(expandGroup))) {
-    const why = whyNoEffect(name, faults.windows);
+  const required = new Set(
+    nemeses.flatMap((name): readonly string[] => (name === 'membership' ? FAULT_GROUPS.membership : [name])),
+  );
+  for (const name of required) {
+    const why = whyNoEffect(name, faults.windows, required);
     if (why !== undefined) reasons.push(`the requested fault ${name} never took effect: ${why}`);
   }
   const partitions = faults.windows.filter(
     ({ kind, status }) => /partition/.test(kind) && status !== 'skipped',
   );
   if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['goesPast'] === true))
-    reasons.push('the nodes communicated around the blocked links, so there was no partition');
-  const leaderHit = faults.windows.some(
-    // A system without failover keeps its primary, however well that is cut off.
-    ({ kind, status, measured }) =>
-      LEADER_FAULTS.test(kind) && status === 'installed' && measured?.['keepsRole'] !== true,
-  );
+    reasons.push(
+      partitions.every(({ measured }) => measured?.['noTraffic'] === true)
+        ? 'the nodes communicated around the blocked links or not at all, so there was no partition; if they never talk to each other, leave out the partitions'
+        : 'the nodes communicated around the blocked links, so there was no partition',
+    );
   for (const { nodes, measured } of faults.windows)
     if (measured?.['leadsAsBefore'] === true)
       reasons.push(
         `the partitioned leader ${nodes.join(', ')} kept leading, so the partitions had no effect`,
       );
   const changes = Math.max(elections, reigns.length);
-  if (leaderHit && changes < 2)
+  if (changes < 2 && faults.windows.some((fault) => needsElection(fault, faults.windows)))
     reasons.push('the leader was partitioned away, but no other leader was elected');
   return reasons;
+}
+
+/** Whether a fault took the leader away for so long that another one must have been elected. */
+function needsElection(fault: Windows[number], windows: Windows): boolean {
+  const { kind, status, measured = {}, from, to } = fault;
+  // A fault that is a value, and so has `undoMs`, brings its own evidence; for a custom nemesis only the name tells.
+  const hitsLeader = 'undoMs' in measured ? kind === 'partition-leader' : kind.includes('leader');
+  // A system without failover keeps its primary, however well that is cut off.
+  if (!hitsLeader || status !== 'installed' || measured['keepsRole'] === true || 'successor' in measured)
+    return false;
+  // Another fault may have left the other nodes without a majority.
+  return !windows.some(
+    (other) =>
+      other !== fault &&
+      other.status !== 'skipped' &&
+      other.from < (to ?? Infinity) &&
+      from < (other.to ?? Infinity),
+  );
 }
 
 /** The most frequent error of a function, as the end of a sentence; empty if none was recorded. */
@@ -75,20 +95,21 @@ function mostCommonError(history: readonly HistoryEvent[], f: string): string {
 }
 
 /** Undefined if a fault of that name took effect. */
-function whyNoEffect(name: string, windows: Results['faults']['windows']): string | undefined {
-  const attempts = windows.filter(({ kind }) => isOfName(kind, name));
+function whyNoEffect(name: string, windows: Windows, required: ReadonlySet<string>): string | undefined {
+  const attempts = windows.filter(({ kind }) => isOfName(kind, name, required));
   if (attempts.some(({ status }) => status === 'installed')) return undefined;
   if (attempts.length > 0)
     return [...new Set(attempts.map(({ reason, status }) => reason ?? status))].join('; ');
   const recorded = windows.map(({ kind }) => kind);
-  if (FAULT_NAMES.includes(name)) return 'it was never injected';
-  const nearest = nearestName(name, [...recorded, ...FAULT_NAMES]);
+  const builtIn = FAULTS.map(({ fault }) => fault.name);
+  if (builtIn.includes(name)) return 'it was never injected';
+  const nearest = nearestName(name, [...recorded, ...builtIn]);
   return `no fault of this kind was recorded (the nearest known one is ${JSON.stringify(nearest)})`;
 }
 
-function isOfName(kind: string, name: string): boolean {
+function isOfName(kind: string, name: string, required: ReadonlySet<string>): boolean {
   if (kind === name || (name === 'operators' && OPERATOR_TASKS.includes(kind))) return true;
-  // `partition-one-way` is a kind of its own, not a case of `partition-one`.
-  const areBuiltIn = FAULT_NAMES.includes(kind) && FAULT_NAMES.includes(name);
-  return !areBuiltIn && kind.startsWith(`${name}-`);
+  // `partition-one-way` is a kind of its own, not a case of `partition-one`; so is any kind that is required itself.
+  const areBuiltIn = [kind, name].every((each) => FAULT_KINDS.some((known) => known === each));
+  return !areBuiltIn && !required.has(kind) && kind.startsWith(`${name}-`);
 }

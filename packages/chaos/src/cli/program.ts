@@ -8,6 +8,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { analyzeRun } from '../run/analyze.ts';
+import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
 import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import type { Output } from '../run/progress.ts';
@@ -22,7 +23,7 @@ import { startFolder } from './files.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
 import { liveCommand, type LiveOptions } from './live-command.ts';
 import { API_NAMES, flagOf, SYSTEM_NAMES } from './options.ts';
-import { NEMESIS_NAMES, runCommand } from './run-command.ts';
+import { runCommand } from './run-command.ts';
 import { createStoreServer } from './serve-command.ts';
 import { simCommand } from './sim-command.ts';
 import { SIM_FLAGS } from './sim-options.ts';

@@ -6,17 +6,9 @@ import { EtcdClient } from '../clients/etcd-client.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
 import { ChaosError } from '../errors.ts';
+import { faultsNamed, NEMESIS_NAMES } from '../nemesis/faults/index.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
-import { plannedNemesis } from '../nemesis/planned-nemesis.ts';
-import {
-  FAULT_GROUPS,
-  FAULT_KINDS,
-  FAULT_NAMES,
-  planAmong,
-  planFaults,
-  readKinds,
-  type FaultKind,
-} from '../nemesis/schedule.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import type { Experiment } from '../run/experiment.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
@@ -29,6 +21,7 @@ import { naiveSystem } from '../systems/naive/naive-system.ts';
 import { HttpClient } from '../systems/seaworthy/http-client.ts';
 import { runExperiment } from '../systems/seaworthy/run-experiment.ts';
 import { SeaworthyClient } from '../systems/seaworthy/seaworthy-client.ts';
+import { seaworthyNemesis } from '../systems/seaworthy/seaworthy-nemesis.ts';
 import { seaworthyServer } from '../systems/seaworthy/server.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { nearestName } from '../util/unknown-names.ts';
@@ -100,14 +93,14 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
   const connector = new TlsUpgradeConnector();
   const system = systemName === 'naive' ? naiveSystem() : seaworthyOf(settings, connector);
   const operators = operatorsOf(settings, system, connector);
-  const { electionTimeoutMs } = system;
   const kinds = requestedKinds(settings.nemesis);
-  const possible = operators === null ? FAULT_KINDS : KINDS_BESIDE_OPERATORS;
-  if (kinds?.some((kind) => !possible.includes(kind)) === true)
+  // The operators have certificates only for the initial nodes.
+  const except = operators === null ? [] : ['membership'];
+  if (faultsNamed(kinds ?? []).some((fault) => faultsNamed(except).includes(fault)))
     throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
-  const options = { seed, nodes, durationMs: timeLimit * 1000, electionTimeoutMs };
-  const plan = kinds === undefined ? planAmong(possible, options) : planFaults({ ...options, kinds });
-  output.write(`Seed ${seed}, ${plan.length} planned faults.\n`);
+  const makeNemesis = systemName === 'seaworthy' && operators === null ? seaworthyNemesis : nemesis;
+  const faults = makeNemesis({ faults: kinds, except, seed, timeLimitSeconds: timeLimit });
+  output.write(`Seed ${seed}.\n`);
   return {
     name: settings.name ?? `${systemName}-${workload ?? 'kv'}`,
     nodes,
@@ -123,7 +116,7 @@ function toExperiment(settings: RunSettings, output: Output): Experiment {
     hasRaftLogs: systemName !== 'naive',
     workload: workload ?? 'kv',
     ...besides,
-    nemesis: operators === null ? plannedNemesis(plan) : withOperators(plannedNemesis(plan), operators),
+    nemesis: operators === null ? faults : withOperators(faults, operators),
     ...(operators === null
       ? {}
       : { operationTimeoutMs: OPERATION_TIMEOUT_MS, windUp: () => operators.tearDown() }),
@@ -163,9 +156,6 @@ function operatorsOf(
     throw new ChaosError('bad_arguments', `--from: file not found: ${resolve(from)}`);
   return new Operators({ system, connector, older: from, timeLimitMs: 1000 * timeLimit });
 }
-
-/** No membership faults: the operators have certificates only for the initial nodes. */
-const KINDS_BESIDE_OPERATORS = FAULT_KINDS.filter((kind) => !FAULT_GROUPS.membership.includes(kind));
 
 /**
  * The operators run until their signal is aborted, so it fires at the time limit, without the nemesis'
@@ -207,15 +197,12 @@ function seaworthyOf(
   return { ...system, container: { ...system.container, image: { name: image } } };
 }
 
-/** What `--nemesis` takes besides `none`. */
-export const NEMESIS_NAMES: readonly string[] = FAULT_NAMES;
-
 /** Undefined if `--nemesis` was not given; `none` means a run without faults. */
-function requestedKinds(names: readonly string[] | undefined): readonly FaultKind[] | undefined {
+function requestedKinds(names: readonly string[] | undefined): readonly string[] | undefined {
   if (names === undefined) return undefined;
   if (names.length === 1 && names[0] === 'none') return [];
   const unknown = names.filter((name) => !NEMESIS_NAMES.includes(name));
-  if (names.length > 0 && unknown.length === 0) return readKinds(names);
+  if (names.length > 0 && unknown.length === 0) return names;
   const found = unknown.map((name) => `${name} (the nearest is ${nearestName(name, NEMESIS_NAMES)})`);
   throw new ChaosError(
     'bad_arguments',

@@ -75,6 +75,8 @@ export interface FaultRecord {
   readonly reason?: string;
   /** What was seen at the system under test, in one sentence: "all 3 processes of n2 were stopped". */
   readonly evidence?: string;
+  /** Its colour in the report, as `#rrggbb`. Default: that of its kind. */
+  readonly colour?: string;
   /** What was measured: offsets in milliseconds, blocked links, … */
   readonly measured?: Readonly<Record<string, number | string | boolean>>;
 }

@@ -3,8 +3,9 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { readNodeClock } from '../environment/clock/clock-control.ts';
 import type { ClockSetting } from '../environment/environment.ts';
 import type { NodeStatus } from '../environment/system.ts';
-import { clockFault } from './clock-fault.ts';
+import { CLOCK_FAULT } from './clock-fault.ts';
 import type { Evidence } from './injection.ts';
+import { contextOf, LEADER } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
 const JUMP: ClockSetting = { offsetMs: 5000, rate: 1, clocks: 'wall' };
@@ -24,16 +25,16 @@ async function skew(setting: ClockSetting, report: Report, lengthMs = 3000): Pro
     return { node: 'n1', role: 'leader', term: 1, ...(clock === undefined ? {} : { clock }) };
   };
   environment.readClock = () => readNodeClock({ ...environment.system, status }, '');
-  const fault = clockFault({ environment, node: 'n1', setting, note: '' });
+  const context = contextOf(environment, 'n1');
+  const state = await CLOCK_FAULT.prepare({ target: LEADER, setting }, context);
   // Not `runAllTimers`: the worker is shared, and a periodic timer of another file would never let it end.
   let isInjected = false;
-  const injection = fault.inject(() => undefined).finally(() => (isInjected = true));
+  const injection = CLOCK_FAULT.start(state, context).finally(() => (isInjected = true));
   await vi.advanceTimersByTimeAsync(0);
   while (!isInjected) await vi.advanceTimersToNextTimerAsync();
   await injection;
-  const early = await fault.verify();
   vi.advanceTimersByTime(lengthMs);
-  return (await fault.verifyLate?.()) ?? early;
+  return await CLOCK_FAULT.evidence(state, context);
 }
 
 const indeterminate = (reason: RegExp): object => ({

@@ -1,12 +1,21 @@
 import type { ClockReading, ClockSetting, Environment } from '../environment/environment.ts';
-import { messageOf } from '../errors.ts';
-import type { Evidence, Injection, Measured } from './injection.ts';
+import { ChaosError, messageOf } from '../errors.ts';
+import type { Fault, FaultState, TargetPlan } from './fault.ts';
+import { indeterminate, type Evidence, type Measured } from './injection.ts';
+import { lacking } from './lacking.ts';
 
-export interface ClockFaultOptions {
-  readonly environment: Environment;
+export interface ClockPlan extends TargetPlan {
+  readonly setting: ClockSetting;
+}
+
+export interface ClockState extends FaultState {
   readonly node: string;
   readonly setting: ClockSetting;
-  readonly note: string;
+  before?: ClockReading | undefined;
+  /** Why the last reading failed. */
+  failure?: unknown;
+  sinceMs?: number;
+  atStart?: Evidence;
 }
 
 /** A reading may be slow or fail on a busy computer. */
@@ -16,45 +25,70 @@ const TOLERANCE_MS = 100;
 /** A node takes up a new rate within this time. */
 const RATE_DELAY_MS = 200;
 
-/** Sets a node's clocks, and measures by the node's own readings how far they moved against the host's. */
-export function clockFault({ environment, node, setting, note }: ClockFaultOptions): Injection {
-  const { clocks, rate } = setting;
-  let before: ClockReading | undefined;
-  let failure: unknown;
-  let since = 0;
-  let isInstalled = false;
-  const read = (): Promise<ClockReading | undefined> =>
-    environment.readClock(node).catch((cause: unknown) => void (failure = cause));
-  const verify = async (): Promise<Evidence> => {
-    let seen: Evidence | undefined;
-    isInstalled = false;
-    for (let attempt = 0; before !== undefined && attempt < ATTEMPTS && !isInstalled; attempt += 1) {
-      const now = await read();
-      if (now !== undefined) seen = judge(node, setting, performance.now() - since, difference(before, now));
-      isInstalled = seen?.status === 'installed';
-    }
-    const reason = `the clock of ${node} could not be read: ${messageOf(failure)}`;
-    return seen ?? { status: 'indeterminate', reason, measured: {} };
-  };
-  return {
-    needs: clocks === 'wall' ? ['clock-wall'] : ['clock-wall', 'clock-monotonic'],
-    nodes: [node],
-    description: `${describe(node, setting)}${note}`,
-    inject: async () => {
-      before = (await read()) ?? (await read());
-      since = performance.now();
-      await environment.setClock(node, setting);
-    },
-    verify,
-    // A rate shows only with time, and a node that was too busy to answer may do so now.
-    verifyLate: async () => (isInstalled && rate === 1 ? undefined : await verify()),
-    undo: () => environment.resetClock(node),
-    leftOver: async () => {
-      const after = await environment.readClock(node).catch(() => undefined);
-      if (after === undefined || Math.abs(after.wallOffsetMs) <= 50 + after.uncertaintyMs) return undefined;
-      return `the wall clock of ${node} is still ${after.wallOffsetMs} ms from the host's`;
-    },
-  };
+/** What clock faults share: they set a node's clocks, and measure by its own readings how far they moved against the host's. */
+export const CLOCK_FAULT = {
+  occupies: ['clock'],
+  facilities: ['clock'],
+  unsupported: async (environment) =>
+    lacking(environment, 'clock-wall') ?? (await whyUnreadable(environment)),
+  adapt: (plan, environment): ClockPlan =>
+    lacking(environment, 'clock-monotonic') === undefined
+      ? plan
+      : { ...plan, setting: { ...plan.setting, clocks: 'wall' } },
+  prepare: async ({ target, setting }, context): Promise<ClockState> => {
+    const reason = setting.clocks === 'wall' ? undefined : lacking(context.environment, 'clock-monotonic');
+    if (reason !== undefined) throw new ChaosError('fault_unsupported', reason);
+    const { node, note } = await context.choose(target);
+    return { node, nodes: [node], description: `${describe(node, setting)}${note}`, setting };
+  },
+  start: async (state, context) => {
+    const { environment } = context;
+    state.before = (await read(state, environment)) ?? (await read(state, environment));
+    state.sinceMs = performance.now();
+    await environment.setClock(state.node, state.setting);
+    context.begins();
+    state.atStart = await verify(state, environment);
+  },
+  // A rate shows only with time, and a node that was too busy to answer may do so now.
+  evidence: async (state, { environment }): Promise<Evidence> =>
+    state.atStart?.status === 'installed' && state.setting.rate === 1
+      ? state.atStart
+      : await verify(state, environment),
+  stop: ({ node }, { environment }) => environment.resetClock(node),
+  leftOver: async ({ node }, { environment }) => {
+    const after = await environment.readClock(node).catch(() => undefined);
+    if (after === undefined || Math.abs(after.wallOffsetMs) <= 50 + after.uncertaintyMs) return undefined;
+    return `the wall clock of ${node} is still ${after.wallOffsetMs} ms from the host's`;
+  },
+} satisfies Omit<Fault<ClockPlan, ClockState>, 'name' | 'plan'>;
+
+/** Without a node's own reading, a clock fault has no evidence. */
+async function whyUnreadable(environment: Environment): Promise<string | undefined> {
+  for (const reading of await Promise.allSettled(
+    environment.nodes.map(({ id }) => environment.readClock(id)),
+  )) {
+    const cause: unknown = reading.status === 'rejected' ? reading.reason : undefined;
+    if (cause instanceof ChaosError && cause.code === 'fault_unsupported') return cause.message;
+  }
+  return undefined;
+}
+
+function read(state: ClockState, environment: Environment): Promise<ClockReading | undefined> {
+  return environment.readClock(state.node).catch((cause: unknown) => void (state.failure = cause));
+}
+
+async function verify(state: ClockState, environment: Environment): Promise<Evidence> {
+  const { node, setting, before, sinceMs = 0 } = state;
+  let seen: Evidence | undefined;
+  for (
+    let attempt = 0;
+    before !== undefined && attempt < ATTEMPTS && seen?.status !== 'installed';
+    attempt++
+  ) {
+    const now = await read(state, environment);
+    if (now !== undefined) seen = judge(node, setting, performance.now() - sinceMs, difference(before, now));
+  }
+  return seen ?? indeterminate(`the clock of ${node} could not be read: ${messageOf(state.failure)}`);
 }
 
 interface Shift {
@@ -84,25 +118,24 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   const isNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= toleranceMs;
   const format = ({ wallMs, monotonicMs }: typeof expected): string =>
     `${Math.round(wallMs)} ms${clocks === 'wall' ? '' : ` (wall) and ${Math.round(monotonicMs)} ms (monotonic)`}`;
-  const indeterminate = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured });
+  const doubt = (reason: string): Evidence => indeterminate(reason, measured);
   const isAsRequested =
     isNear(reached.wallMs, expected.wallMs) &&
     (clocks === 'wall' || isNear(reached.monotonicMs, expected.monotonicMs));
   const standsStill = isNear(reached.wallMs, 0);
   if (isNear(expected.wallMs, 0) || (standsStill && isAsRequested)) {
-    return indeterminate(
+    return doubt(
       `a skew of ${measured.expectedMs} ms is too small to be seen with a tolerance of ${toleranceMs} ms: use a larger skew or a longer fault`,
     );
   }
   if (standsStill) {
-    return indeterminate(
+    return doubt(
       `the clock of ${node} did not move by ${measured.expectedMs} ms: \`status\` must return the time that the node itself reads, ` +
         'and the node must read it from Node.js or, in a container, from the C library (Go and static programs do not); ' +
         'otherwise leave out the clock faults',
     );
   }
-  if (!isAsRequested)
-    return indeterminate(`expected a skew of ${format(expected)}, found ${format(reached)}`);
+  if (!isAsRequested) return doubt(`expected a skew of ${format(expected)}, found ${format(reached)}`);
   const evidence = `the time that ${node} itself reports moved by ${format(reached)} against the host's`;
   return { status: 'installed', evidence, measured };
 }

@@ -12,6 +12,12 @@ const NEVER = new AbortController().signal;
 /** Error codes of a legitimate rejection, which indicate no fault of the cluster or the caller. */
 const REJECTION_CODES: readonly unknown[] = ['quorum_at_risk', 'change_in_progress'];
 
+/** Why the members cannot be changed; undefined if they can. */
+export function whyFixedMembers({ pool, system, name }: Environment): string | undefined {
+  if (pool === undefined) return `the environment ${name} cannot add or remove nodes`;
+  return system.members === undefined ? `${system.name} cannot change its members` : undefined;
+}
+
 /** Changes the members of a cluster and their nodes, as an operator would. */
 export class MemberAdmin {
   readonly environment: Environment;
@@ -21,11 +27,9 @@ export class MemberAdmin {
 
   /** Fails with `fault_unsupported` if nodes cannot be added or removed. Aborting `signal` ends all waits. */
   constructor(environment: Environment, signal: AbortSignal) {
-    const { pool, system, name } = environment;
-    if (pool === undefined)
-      throw new ChaosError('fault_unsupported', `the environment ${name} cannot add or remove nodes`);
-    if (system.members === undefined)
-      throw new ChaosError('fault_unsupported', `${system.name} cannot change its members`);
+    const { pool, system } = environment;
+    if (pool === undefined || system.members === undefined)
+      throw new ChaosError('fault_unsupported', whyFixedMembers(environment) ?? '');
     this.environment = environment;
     this.pool = pool;
     this.#members = system.members;

@@ -1,5 +1,6 @@
 import type { Environment, Facility } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { FaultPlan } from './fault-plan.ts';
 
 /** The resources and limits of a nemesis. */
 export interface NemesisContext {
@@ -15,12 +16,22 @@ export interface NemesisContext {
   readonly timeLimitMs?: number;
 }
 
+/** What a nemesis needs to know about a run in order to plan it. */
+export interface RunParameters {
+  readonly seed: number;
+  readonly timeLimitSeconds: number;
+  /** The deadline of each call of a fault. Default 60,000. */
+  readonly callTimeoutMs?: number;
+}
+
 /** Injects faults while the clients run. */
 export interface Nemesis {
   /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
   readonly names: readonly string[];
   /** What the environment must set up for these faults before the nodes start. */
   readonly facilities?: readonly Facility[];
+  /** The plan that it will follow, which is stored with the run. Called once the nodes are up, before `namesIn`. */
+  planIn?(environment: Environment, run: RunParameters): Promise<FaultPlan>;
   /** Replaces `names` where the kinds depend on what the environment and its system support. Called once the nodes are up. */
   namesIn?(environment: Environment): Promise<readonly string[]>;
   /**

@@ -98,7 +98,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
     return { reason };
   }
   const reason = `the nodes sent nothing over any link, so they communicate another way or not at all; ${USE_PEERS}`;
-  return { reason, flags: { goesPast: true } };
+  return { reason, flags: { goesPast: true, noTraffic: true } };
 }
 
 /**

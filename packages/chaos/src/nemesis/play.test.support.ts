@@ -1,7 +1,11 @@
 import { vi } from 'vitest';
 
+import type { Environment } from '../environment/environment.ts';
 import type { FaultRecord, NoteRecord } from '../history/event.ts';
-import { runNemesis, type FaultSink, type NemesisOptions } from './run-nemesis.ts';
+import type { ScheduledFault } from './fault-plan.ts';
+import type { FaultContext } from './fault.ts';
+import { FAULTS } from './faults/index.ts';
+import { runNemesis, type FaultSink, type RunnerOptions } from './run-nemesis.ts';
 import type { FaultAction, PlannedFault } from './schedule.ts';
 import type { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
@@ -14,12 +18,12 @@ export interface Line {
 /** Runs a plan in virtual time. */
 export async function play(
   environment: ScriptedEnvironment,
-  plan: readonly PlannedFault[],
+  plan: readonly (PlannedFault | ScheduledFault)[],
   during: (nowMs: number) => void = () => undefined,
   controller = new AbortController(),
   /** How long something takes that is recorded. */
   takesMs: (f: Line['f'], fault: FaultRecord) => number = () => 0,
-  more: Pick<NemesisOptions, 'repeats' | 'untilMs'> = {},
+  more: Partial<RunnerOptions> = {},
 ): Promise<{ lines: Line[]; outcome: unknown }> {
   let nowMs = 0;
   const lines: Line[] = [];
@@ -34,7 +38,14 @@ export async function play(
   const realNow = performance.now.bind(performance);
   const now = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + nowMs);
   const outcome = await runNemesis({
-    ...{ environment, plan, sink, signal: controller.signal, ...more },
+    ...{
+      environment,
+      plan,
+      faults: FAULTS.map(({ fault }) => fault),
+      sink,
+      signal: controller.signal,
+      ...more,
+    },
     elapsedMs: () => nowMs,
     wait: (milliseconds) => {
       during(nowMs);
@@ -51,3 +62,14 @@ export const one = (action: FaultAction): PlannedFault[] => [
   { id: 'f1', startMs: 1000, stopMs: 4000, action },
 ];
 export const LEADER = { prefer: 'leader', draw: 0.5 } as const;
+
+/** The context of a fault that a test calls step by step, and that hits `node`. */
+export function contextOf(environment: Environment, node: string): FaultContext {
+  return {
+    ...{ id: 'f1', environment, signal: new AbortController().signal },
+    choose: () => Promise.resolve({ node, note: '' }),
+    begins: () => undefined,
+    overlapped: () => false,
+    wait: () => Promise.resolve(),
+  };
+}

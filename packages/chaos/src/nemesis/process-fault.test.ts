@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import type { Environment, ProcessCount } from '../environment/environment.ts';
 import type { NodeStatus } from '../environment/system.ts';
 import type { FaultRecord } from '../history/event.ts';
-import { LEADER, one, play } from './play.test.support.ts';
-import { pause } from './process-fault.ts';
+import { pause } from './faults/pause.ts';
+import { contextOf, LEADER, one, play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
 const count = (running: number, stopped = 0): ProcessCount => ({ running, stopped });
@@ -78,13 +78,14 @@ describe('a pause', () => {
     Object.assign(environment, {
       processes: async () => (environment.paused.size > 0 ? count(0, 1) : count(1)),
     });
-    const fault = pause({ environment, node: 'n3', note: '' });
-    await fault.inject(() => undefined);
+    const context = contextOf(environment, 'n3');
+    const state = await pause.prepare({ target: LEADER }, context);
     environment.system = { ...environment.system, status };
-    expect(await fault.verify()).toMatchObject({ status: 'installed' });
+    await pause.start(state, context);
+    expect(await pause.evidence(state, context)).toMatchObject({ status: 'installed' });
     answer();
     await setImmediate();
-    expect(await fault.verifyLate?.()).toMatchObject({
+    expect(await pause.evidence(state, context)).toMatchObject({
       status: 'indeterminate',
       reason: 'n3 still responds',
     });

@@ -1,16 +1,15 @@
 import type { Environment, ProcessCount } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
-import type { Evidence, Injection, Measured } from './injection.ts';
-import type { Cuts } from './partition.ts';
+import type { FaultState } from './fault.ts';
+import { indeterminate, type Evidence, type Measured } from './injection.ts';
 
 /** A healthy node on a busy computer answers within this time. */
 const RESPONSE_TIMEOUT_MS = 2000;
 
-export interface ProcessFaultOptions {
+interface Victim {
   readonly environment: Environment;
   readonly node: string;
-  readonly note: string;
 }
 
 /** What was seen of a node before a fault: its processes or, where the environment cannot list them, whether it answered. */
@@ -23,88 +22,72 @@ type Finding = { readonly measured: Measured } & ({ readonly reason: string } | 
 
 type Phase = 'start' | 'end';
 
-/** SIGKILL for every process of the node, and a start on the old data at the end. */
-export function kill(options: ProcessFaultOptions, cuts: Cuts): Injection {
-  const { environment, node, note } = options;
-  let finding: Finding | undefined;
-  return processFault(options, {
-    needs: ['kill'],
-    description: `${node} killed${note}`,
-    inject: () => environment.kill(node),
-    // Killed processes stay dead, so one count is enough.
-    examine: async (before) => (finding ??= examineKill(node, before, await countProcesses(options))),
-    undo: async () => {
-      await environment.restart(node);
-      if (cuts.any) await cuts.apply();
-    },
-  });
-}
-
-/** SIGSTOP for every process of the node, and SIGCONT at the end: the node neither runs nor notices that it did not. */
-export function pause(options: ProcessFaultOptions): Injection {
-  const { environment, node, note } = options;
-  return processFault(options, {
-    needs: ['pause'],
-    description: `${node} paused${note}`,
-    inject: () => environment.pause(node),
-    examine: async (before, moment) => examinePause(node, before, await countProcesses(options), moment),
-    undo: () => environment.resume(node),
-  });
-}
-
-interface ProcessFault extends Pick<Injection, 'needs' | 'description' | 'undo'> {
-  inject(): Promise<void>;
-  examine(before: ProcessCount, moment: Phase): Promise<Finding>;
-}
-
 /**
- * Installed if the processes show the fault, and a `status` request that stays open for the whole fault gets no answer. An answer
- * comes from a process that the fault did not reach, however slow that process is.
+ * Watches a node through a kill or a pause. The fault is installed if the processes show it, and a `status` request that
+ * stays open for the whole fault gets no answer. An answer comes from a process that the fault did not reach, however
+ * slow that process is.
  */
-function processFault(options: ProcessFaultOptions, fault: ProcessFault): Injection {
-  const { environment, node } = options;
-  const end = new AbortController();
-  let before: Before = { answered: false };
-  let responds = false;
-  let atStart: Evidence | undefined;
-  const judge = async (moment: Phase): Promise<Evidence> => {
-    const finding =
-      'answered' in before ? examineStatus(node, before.answered) : await fault.examine(before, moment);
-    const { measured } = finding;
-    if ('reason' in finding) return { status: 'indeterminate', reason: finding.reason, measured };
-    if (responds) return { status: 'indeterminate', reason: `${node} still responds`, measured };
-    return {
-      status: 'installed',
-      evidence:
-        environment.system.hasStatus === false
-          ? finding.seen
-          : `${finding.seen}, and it did not answer during the fault`,
-      measured,
+export class ProcessWatch {
+  readonly #victim: Victim;
+  readonly #fault: 'kill' | 'pause';
+  readonly #end = new AbortController();
+  #before: Before = { answered: false };
+  #afterKill: ProcessCount | undefined;
+  #responds = false;
+  #atStart: Evidence = indeterminate('no effect was observed');
+
+  constructor(environment: Environment, node: string, fault: 'kill' | 'pause') {
+    this.#victim = { environment, node };
+    this.#fault = fault;
+  }
+
+  async lookBefore(): Promise<void> {
+    const { environment, node } = this.#victim;
+    this.#before = (await environment.processes?.(node)) ?? {
+      answered: await withDeadline(RESPONSE_TIMEOUT_MS, this.#end.signal, (signal) =>
+        answers(this.#victim, signal),
+      ).catch(() => false),
     };
-  };
-  return {
-    needs: fault.needs,
-    nodes: [node],
-    description: fault.description,
-    inject: async () => {
-      before = (await environment.processes?.(node)) ?? {
-        answered: await withDeadline(RESPONSE_TIMEOUT_MS, end.signal, (signal) =>
-          answers(options, signal),
-        ).catch(() => false),
-      };
-      await fault.inject();
-    },
-    verify: async () => {
-      void answers(options, end.signal).then((answered) => (responds = answered));
-      return (atStart = await judge('start'));
-    },
-    // The end cannot make up for a start without evidence.
-    verifyLate: async () => (atStart?.status === 'installed' ? await judge('end') : undefined),
-    undo: async () => {
-      end.abort();
-      await fault.undo();
-    },
-  };
+  }
+
+  async lookAtStart(): Promise<void> {
+    void answers(this.#victim, this.#end.signal).then((answered) => (this.#responds = answered));
+    this.#atStart = await this.#judge('start');
+  }
+
+  /** The end cannot make up for a start without evidence. */
+  async evidence(): Promise<Evidence> {
+    return this.#atStart.status === 'installed' ? await this.#judge('end') : this.#atStart;
+  }
+
+  close(): void {
+    this.#end.abort();
+  }
+
+  async #judge(moment: Phase): Promise<Evidence> {
+    const { environment, node } = this.#victim;
+    const finding = await this.#examine(moment);
+    const { measured } = finding;
+    if ('reason' in finding) return indeterminate(finding.reason, measured);
+    if (this.#responds) return indeterminate(`${node} still responds`, measured);
+    const silence = environment.system.hasStatus === false ? '' : ', and it did not answer during the fault';
+    return { status: 'installed', evidence: `${finding.seen}${silence}`, measured };
+  }
+
+  async #examine(moment: Phase): Promise<Finding> {
+    const { node } = this.#victim;
+    const before = this.#before;
+    if ('answered' in before) return examineStatus(node, before.answered);
+    if (this.#fault === 'pause')
+      return examinePause(node, before, await countProcesses(this.#victim), moment);
+    // Killed processes stay dead, so one count is enough.
+    return examineKill(node, before, (this.#afterKill ??= await countProcesses(this.#victim)));
+  }
+}
+
+export interface ProcessState extends FaultState {
+  readonly node: string;
+  readonly watch: ProcessWatch;
 }
 
 function examineKill(node: string, before: ProcessCount, after: ProcessCount): Finding {
@@ -132,7 +115,7 @@ function examineStatus(node: string, answeredBefore: boolean): Finding {
   return { seen: `the processes of ${node} cannot be listed here; it answered before`, measured: {} };
 }
 
-async function countProcesses({ environment, node }: ProcessFaultOptions): Promise<ProcessCount> {
+async function countProcesses({ environment, node }: Victim): Promise<ProcessCount> {
   const count = await environment.processes?.(node);
   if (count === undefined)
     throw new ChaosError('environment_failed', `the processes of ${node} can no longer be listed`);
@@ -140,7 +123,7 @@ async function countProcesses({ environment, node }: ProcessFaultOptions): Promi
 }
 
 /** Never settles if `status` does not. */
-async function answers({ environment, node }: ProcessFaultOptions, signal: AbortSignal): Promise<boolean> {
+async function answers({ environment, node }: Victim, signal: AbortSignal): Promise<boolean> {
   const address = environment.nodes.find(({ id }) => id === node);
   // Without `status`, an open port is no answer: the kernel keeps it open for a paused process.
   if (address === undefined || environment.system.hasStatus === false) return false;

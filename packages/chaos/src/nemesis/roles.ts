@@ -1,8 +1,11 @@
 import { askStatus } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
-import type { Target } from './schedule.ts';
+import { ChaosError } from '../errors.ts';
+import type { FaultContext, Target } from './fault.ts';
 
 const RESPONSE_TIMEOUT_MS = 400;
+const LEADER_POLLS = 20;
+const LEADER_POLL_MS = 250;
 
 /**
  * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
@@ -36,24 +39,55 @@ export async function findRoles(environment: Pick<Environment, 'nodes' | 'system
   };
 }
 
-export interface Chosen {
-  readonly node: string;
-  /** Why the node is not the preferred one, if so. */
-  readonly instead?: string;
+/** What descriptions call the node that leads. */
+export function leaderTitle({ system }: Environment): string {
+  return system.leadership === 'fixed' ? 'the primary' : 'the leader';
 }
 
-/** The node that a target means now. */
-export function chooseNode(
+/** The node that a target means now. It is one of `busy` only if there is no other. */
+export async function chooseNode(
+  environment: Environment,
   target: Target,
-  nodes: readonly string[],
-  roles: { readonly leader: string | undefined; readonly answering: readonly string[] },
-): Chosen {
-  const { leader, answering } = roles;
-  if (target.prefer === 'leader' && leader !== undefined) return { node: leader };
-  const alive = nodes.filter((node) => answering.includes(node));
-  const others = target.prefer === 'follower' ? alive.filter((node) => node !== leader) : alive;
-  const candidates = [others, alive, nodes].find((some) => some.length > 0) ?? nodes;
+  busy: readonly string[] = [],
+): Promise<{ node: string; note: string }> {
+  const roles = await findRoles(environment);
+  const leader = environment.system.leadership === 'none' ? undefined : roles.leader;
+  const nodes = idsOf(environment);
+  const alive = nodes.filter((node) => roles.answering.includes(node));
+  const free = alive.filter((node) => !busy.includes(node));
+  const preferred = free.filter(
+    (node) => target.prefer === 'anybody' || (node === leader) === (target.prefer === 'leader'),
+  );
+  const candidates = [preferred, free, alive].find((some) => some.length > 0) ?? nodes;
   const node = candidates[Math.floor(target.draw * candidates.length)];
   if (node === undefined) throw new RangeError('expected a cluster of at least one node, found none');
-  return target.prefer === 'leader' ? { node, instead: 'nobody led' } : { node };
+  if (!alive.includes(node)) await refuseIfEnded(environment, node);
+  return { node, note: node === leader ? ` (${leaderTitle(environment)})` : '' };
+}
+
+/** The end of a fault would start the node again, and so hide that it had crashed. */
+export async function refuseIfEnded({ pool }: Environment, node: string): Promise<void> {
+  if ((await pool?.fate(node))?.runs === false)
+    throw new ChaosError('fault_refused', `${node} is not running`);
+}
+
+/** An election may be under way. Isolating a follower instead would be a different kind of fault. */
+export async function awaitLeader(context: FaultContext): Promise<string> {
+  for (let attempt = 0; attempt < LEADER_POLLS && !context.signal.aborted; attempt++) {
+    const { leader } = await findRoles(context.environment);
+    if (leader !== undefined) return leader;
+    await context.wait(LEADER_POLL_MS);
+  }
+  throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
+}
+
+export function idsOf({ nodes }: Environment): string[] {
+  return nodes.map(({ id }) => id);
+}
+
+/** The nodes in the planned order, followed by those added since. */
+export function orderNodes(planned: readonly string[], environment: Environment): string[] {
+  const ids = idsOf(environment);
+  const known = planned.filter((id) => ids.includes(id));
+  return [...known, ...ids.filter((id) => !known.includes(id))];
 }

@@ -1,11 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { FAULT_KINDS, planFaults, withoutTime, type FaultKind, type PlannedFault } from './schedule.ts';
+import { faultsNamed } from './faults/index.ts';
+import { lackingTime, type PlannerOptions } from './planner.ts';
+import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });
 const kindsOf = (plan: readonly PlannedFault[]): FaultKind[] => plan.map(({ action }) => action.kind);
+const withoutTime = (kinds: readonly string[], options: PlannerOptions): ReturnType<typeof lackingTime> =>
+  lackingTime(
+    kinds.flatMap((kind) => faultsNamed([kind])),
+    options,
+  );
 
 describe('a plan', () => {
   it('is the same for the same seed, and another for another', () => {

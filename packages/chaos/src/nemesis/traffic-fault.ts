@@ -70,6 +70,7 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
     name: options.name ?? kind.name,
     colour: kind.colour,
     minNodes: 2,
+    occupies: ['traffic'],
     unsupported: ({ traffic }) =>
       traffic === undefined ? NO_TRAFFIC_CONTROL : traffic.unsupported(kind.sample),
     plan: (context) => {

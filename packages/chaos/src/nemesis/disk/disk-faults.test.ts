@@ -52,7 +52,13 @@ function makeCluster() {
   ): Promise<Evidence> => {
     const { signal } = new AbortController();
     const choose = () => Promise.resolve({ node, note: '' });
-    const context = { id: '1', environment, signal, choose, begins: () => undefined } as FaultContext;
+    const context = {
+      id: '1',
+      environment,
+      signal,
+      choose,
+      begins: () => undefined,
+    } as unknown as FaultContext;
     const random = { fraction: () => 0.5, below: () => 0 };
     const plan = fault.plan({ random, target: () => node } as unknown as Parameters<Fault['plan']>[0]);
     const state = await fault.prepare(plan, context);

@@ -10,7 +10,7 @@ export interface PowerCutState extends FaultState {
 }
 
 /** A power loss on the nodes of a fault: all of it but the choice of these nodes. */
-export const POWER_CUT: Omit<Fault<object, PowerCutState>, 'name' | 'plan' | 'prepare'> = {
+export const POWER_CUT: Omit<Fault<object, PowerCutState>, 'name' | 'plan' | 'adapt' | 'prepare'> = {
   ...diskFault('device'),
   start,
   evidence,

@@ -6,6 +6,8 @@ export const powerLossAll: Fault<object, PowerCutState> = {
   ...POWER_CUT,
   name: 'power-loss-all',
   colour: '#53247a',
+  occupies: ['*'],
+  isSlow: true,
   plan: () => ({}),
   prepare: (_, { environment }) => ({
     nodes: environment.nodes.map(({ id }) => id),

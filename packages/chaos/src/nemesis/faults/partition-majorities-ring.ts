@@ -1,0 +1,27 @@
+import type { Fault } from '../fault.ts';
+import { majoritiesRing } from '../grudge.ts';
+import { PARTITION, type PartitionState } from '../partition.ts';
+import { findRoles, orderNodes } from '../roles.ts';
+import { shuffle } from '../shuffle.ts';
+
+interface RingPlan {
+  readonly order: readonly string[];
+  /** Of three nodes, the one in the middle keeps its links. If it leads, the others may not notice the cut. */
+  readonly hitsLeader?: boolean;
+}
+
+/** Every node sees a majority, but no two see the same one. */
+export const partitionMajoritiesRing: Fault<RingPlan, PartitionState> = {
+  ...PARTITION,
+  name: 'partition-majorities-ring',
+  minNodes: 3,
+  plan: ({ nodes, random }) => ({ order: shuffle(nodes, random) }),
+  adapt: (plan) => ({ ...plan, hitsLeader: true }),
+  prepare: async (plan, { environment }) => {
+    const order = orderNodes(plan.order, environment);
+    if (plan.hitsLeader === true && order.length === 3 && (await findRoles(environment)).leader === order[1])
+      order.push(...order.splice(0, 1));
+    const description = `every node sees a different majority: ${order.join(' – ')}`;
+    return { nodes: order, description, links: majoritiesRing(order) };
+  },
+};

@@ -1,0 +1,16 @@
+import type { Fault, TargetPlan } from '../fault.ts';
+import { isolate } from '../grudge.ts';
+import { PARTITION, type PartitionState } from '../partition.ts';
+import { idsOf } from '../roles.ts';
+
+/** Separates a node that does not lead from all others. */
+export const partitionOne: Fault<TargetPlan, PartitionState> = {
+  ...PARTITION,
+  name: 'partition-one',
+  plan: (context) => ({ target: { ...context.target(0), prefer: 'follower' } }),
+  prepare: async ({ target }, context) => {
+    const { node } = await context.choose(target);
+    const links = isolate(idsOf(context.environment), [node]);
+    return { nodes: [node], description: `${node} separated from all others`, links };
+  },
+};
