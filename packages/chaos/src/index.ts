@@ -101,7 +101,29 @@ export { HttpClient } from './systems/seaworthy/http-client.ts';
 export { LibraryClient } from './systems/seaworthy/library-client.ts';
 export { SeaworthyClient } from './systems/seaworthy/seaworthy-client.ts';
 export { WORKLOAD_NAMES } from './workload/make-workload.ts';
-export type { WorkloadName } from './workload/workload.ts';
+export {
+  defineWorkload,
+  type BuiltInWorkloadName,
+  type FinalOperations,
+  type Workload,
+  type WorkloadName,
+} from './workload/workload.ts';
+export { workloads } from './workload/workloads.ts';
+export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './workload/options.ts';
+export type { BankOptions } from './workload/bank-workload.ts';
+export type { LockOptions } from './workload/lock-workload.ts';
+export { gen } from './generators/gen.ts';
+export type {
+  GeneratorContext,
+  GeneratorSetting,
+  OperationGenerator,
+  OperationSource,
+  StatefulGenerator,
+  Wait,
+} from './generators/generator.ts';
+export type { PerKeyOptions } from './generators/per-key.ts';
+export type { CheckerFunction, Checkers, ReportedViolation } from './checkers/checkers-of.ts';
+export type { CompletedOperation } from './history/completed-operation.ts';
 
 export type {
   EventType,

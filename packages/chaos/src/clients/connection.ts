@@ -8,6 +8,8 @@ export interface ConnectionContext<Port extends string = string> {
   readonly nodes: readonly Endpoint<Port>[];
   /** The timeout of an operation. */
   readonly timeoutMs: number;
+  /** The folder of the run, for logs. */
+  readonly directory?: string;
 }
 
 /** Serves one client process, one operation at a time. */

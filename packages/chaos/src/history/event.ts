@@ -1,4 +1,5 @@
 import type { KeysAnswer, KeysRequest } from './keys.ts';
+import type { Json } from './operation.ts';
 
 /** A value of a register or a key; null where the key is absent. */
 export type Value = string | number | null;
@@ -24,10 +25,16 @@ export interface OperationEvent {
   readonly time: number;
   readonly process: number;
   readonly type: EventType;
-  readonly f: KeyFunction | KeysFunction;
+  /** A {@link KeyFunction} or {@link KeysFunction}, unless `workload` is set. */
+  readonly f: string;
+  /** Empty if the operation has no key. */
   readonly key: string;
   /** `cas`: [expected, new] when invoked, whether it matched when `ok`. Reads: the value when `ok`. */
-  readonly value: Value | readonly [Value, Value] | boolean;
+  readonly value: Json;
+  /** The name of the workload that defines `f` and `value`; missing for `kv`, `register` and ordered keys. */
+  readonly workload?: string;
+  /** Set on the final operations, which follow the repair of all faults. */
+  readonly final?: boolean;
   /** The node that was asked, or that answered. */
   readonly node?: string;
   readonly revision?: number;
@@ -55,7 +62,8 @@ export type HistoryEvent = OperationEvent | NemesisEvent;
 
 /** Whether an event is about ordered keys, which have their own file and checker. */
 export function isOfKeys(event: HistoryEvent): boolean {
-  return event.process !== 'nemesis' && KEYS_FUNCTIONS.some((name) => name === event.f);
+  if (event.process === 'nemesis' || event.workload !== undefined) return false;
+  return KEYS_FUNCTIONS.some((name) => name === event.f);
 }
 
 /** What was done to the cluster, and whether it was seen to work. */

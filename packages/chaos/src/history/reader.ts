@@ -85,7 +85,7 @@ function complete(
   const key = raw.key ?? open.get(raw.process)?.key;
   if (key === undefined) throw new HistoryFormatError(line, '"key" as a string or a number', 'nothing');
   const event = { ...raw, index, time, key: String(key), value: raw.value ?? null } as OperationEvent;
-  checkValue(event, line);
+  if (typeof event.workload !== 'string') checkValue(event, line);
   return event;
 }
 

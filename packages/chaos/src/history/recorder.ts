@@ -28,6 +28,9 @@ export type KeysInvocation = Pick<OperationEvent, 'key' | 'value'> & {
   readonly request: KeysRequest;
 };
 
+/** An operation of any workload. */
+export type AnyInvocation = Pick<OperationEvent, 'f' | 'key' | 'value' | 'request' | 'workload' | 'final'>;
+
 /** How an operation ended. A missing value is that of the invocation. */
 export interface Completion {
   readonly type: 'ok' | 'fail' | 'info';
@@ -115,7 +118,8 @@ export class Recorder {
     return () => this.#listeners.delete(listener);
   }
 
-  invoke(process: number, { f, key, value, request }: Invocation | KeysInvocation, node?: string): void {
+  invoke(process: number, invocation: AnyInvocation, node?: string): OperationEvent {
+    const { f, key, value, request } = invocation;
     const before = this.#open.get(process);
     assert(
       before === undefined,
@@ -125,20 +129,25 @@ export class Recorder {
     const asked: OperationEvent = { index, time, process, type: 'invoke', f, key, value };
     const event = {
       ...asked,
+      ...marksOf(invocation),
       ...(node === undefined ? {} : { node }),
       ...(request === undefined ? {} : { request }),
     };
     this.#open.set(process, event);
     this.#record(event);
+    return event;
   }
 
-  complete(process: number, completion: Completion): void {
+  complete(process: number, completion: Completion): OperationEvent {
     const invoked = this.#open.get(process);
     assert(invoked !== undefined, `process ${process} completed an operation that it had not invoked`);
     this.#open.delete(process);
     const { index, time } = this.#stamp();
     const { f, key, value } = invoked;
-    this.#record(Object.assign({ index, time, process, type: completion.type, f, key, value }, completion));
+    const head = { index, time, process, type: completion.type, f, key, value };
+    const event = { ...head, ...completion, ...marksOf(invoked) };
+    this.#record(event);
+    return event;
   }
 
   /** Like {@link stopFault}, warns of a record that could not be read from the history file. */
@@ -185,6 +194,11 @@ export class Recorder {
     sink?.write(JSON.stringify(event));
     for (const listener of this.#listeners) listener(event);
   }
+}
+
+/** The fields that an invocation and its completion both carry. */
+function marksOf({ workload, final }: AnyInvocation): Pick<OperationEvent, 'workload' | 'final'> {
+  return { ...(workload === undefined ? {} : { workload }), ...(final === undefined ? {} : { final }) };
 }
 
 /** Only warns, because the run itself can be judged all the same. */

@@ -22,6 +22,14 @@ const operationEvent = z.looseObject({
   answer: z.looseObject({ did: z.string() }).optional(),
 });
 
+/** The event of a workload that defines its own operations. */
+const workloadEvent = operationEvent.extend({
+  workload: z.string(),
+  f: z.string(),
+  key: z.string().default(''),
+  value: z.unknown().optional(),
+});
+
 const faultRecord = z.looseObject({
   id: z.string(),
   kind: z.string(),
@@ -53,7 +61,7 @@ const nemesisEvent = z.discriminatedUnion('f', [
   z.looseObject({ ...nemesisHead, f: z.literal('note'), value: noteRecord }),
 ]);
 
-export type RawOperationEvent = z.infer<typeof operationEvent>;
+export type RawOperationEvent = z.infer<typeof operationEvent | typeof workloadEvent>;
 export type RawNemesisEvent = z.infer<typeof nemesisEvent>;
 
 /** The form of one line, or the first thing that is wrong with it. */
@@ -65,11 +73,12 @@ export function readShape(json: unknown): Shape {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     return { ok: false, expected: 'an event (a JSON object)', found: show(json) };
   }
-  const { process } = json as Record<string, unknown>;
+  const { process, workload } = json as Record<string, unknown>;
   if (process !== 'nemesis' && !(Number.isInteger(process) && (process as number) >= 0)) {
     return { ok: false, expected: '"process" to be a whole number or "nemesis"', found: show(process) };
   }
-  const parsed = (process === 'nemesis' ? nemesisEvent : operationEvent).safeParse(json);
+  const clientEvent = typeof workload === 'string' ? workloadEvent : operationEvent;
+  const parsed = (process === 'nemesis' ? nemesisEvent : clientEvent).safeParse(json);
   if (parsed.success) return { ok: true, event: parsed.data };
   const [issue] = parsed.error.issues;
   const path = issue?.path ?? [];

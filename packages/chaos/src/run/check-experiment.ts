@@ -4,13 +4,14 @@ import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import { warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { resolveWorkload } from '../workload/resolve-workload.ts';
 import type { Experiment } from './experiment.ts';
 
 const KNOWN: Record<keyof Experiment, true> = {
   ...{ name: true, nodes: true, makeEnvironment: true, makeClient: true, workload: true, besides: true },
   ...{ nemesis: true, seed: true, timeLimitSeconds: true, concurrency: true, ratePerSecond: true },
   ...{ operationTimeoutMs: true, minOperations: true, keys: true, hasRaftLogs: true, quietMs: true },
-  ...{ leaderTimeoutMs: true, callTimeoutMs: true, windUp: true },
+  ...{ leaderTimeoutMs: true, callTimeoutMs: true, windUp: true, client: true },
 };
 
 /** Fails with `bad_arguments` where an experiment cannot be carried out as it is, before anything is started. */
@@ -19,7 +20,10 @@ export function checkExperiment(experiment: Experiment): void {
   const { nemesis, name, nodes, workload, timeLimitSeconds, concurrency, ratePerSecond, keys } = experiment;
   // Experiments also come from JavaScript.
   const names: readonly string[] = WORKLOAD_NAMES;
-  if (!names.includes(workload)) throw wrong('workload', `one of ${names.join(', ')}`, workload);
+  if (typeof workload !== 'object' && !names.includes(workload))
+    throw wrong('workload', `one of ${names.join(', ')}, or a workload`, workload);
+  checkClient(experiment);
+  resolveWorkload(experiment);
   if (typeof name !== 'string' || !/^[\w.-]+$/.test(name))
     throw wrong('name', 'letters, digits, dots and dashes', name);
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
@@ -29,6 +33,15 @@ export function checkExperiment(experiment: Experiment): void {
   if (keys !== undefined && keys < 1) throw wrong('keys', 'at least 1', keys);
   if (nemesis && (typeof nemesis.run !== 'function' || !Array.isArray(nemesis.names ?? [])))
     throw wrong('nemesis', '{ names, run }, as plannedNemesis makes it', inspect(nemesis, { depth: 0 }));
+}
+
+function checkClient({ client, makeClient, besides = [] }: Experiment): void {
+  if ((client === undefined) === (makeClient === undefined))
+    throw wrong('client', 'exactly one of client and makeClient', client === undefined ? 'neither' : 'both');
+  if (client === undefined) return;
+  if (typeof client !== 'function')
+    throw wrong('client', 'a function that connects to a node', inspect(client, { depth: 0 }));
+  if (besides.length > 0) throw wrong('besides', 'makeClient for workloads of ordered keys', 'client');
 }
 
 /** Validates the options of a run; fails with `bad_arguments`. */

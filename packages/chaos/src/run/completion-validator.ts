@@ -1,17 +1,19 @@
-import { inspect } from 'node:util';
-
 import { toCompletion, type KeysCompletion, type StoreCompletion } from '../clients/client.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import type { Json, Operation } from '../history/operation.ts';
 import type { Completion, Invocation, KeysInvocation } from '../history/recorder.ts';
+import { toJson } from '../history/to-json.ts';
+import { showValue } from '../util/show-value.ts';
 import { ANSWER_SCHEMAS } from '../workload/keys/answer-schema.ts';
+import { yesOrNo } from '../workload/results.ts';
+import type { StoreGenerator } from '../workload/store-generator.ts';
 import type { Workload } from '../workload/workload.ts';
 
-type AnyInvocation = Invocation | KeysInvocation;
 type Fields = Readonly<Record<string, unknown>>;
 type Common = Pick<Completion, 'type' | 'node' | 'revision' | 'error'>;
 
 /** The fields that the recorder sets. A client that returns `{ ...operation, type }` must not overwrite them. */
-const RECORDED = new Set(['index', 'time', 'process', 'f', 'key', 'request']);
+const RECORDED = new Set(['index', 'time', 'process', 'f', 'key', 'request', 'workload', 'final']);
 const INTERPRETED = new Set(['type', 'value', 'current', 'answer', 'since', 'node', 'revision', 'error']);
 
 /**
@@ -19,11 +21,11 @@ const INTERPRETED = new Set(['type', 'value', 'current', 'answer', 'since', 'nod
  * would make a healthy system look broken; it fails with `bad_client` instead.
  */
 export class CompletionValidator {
-  readonly #workload: Pick<Workload, 'model' | 'decode'>;
+  readonly #workload: Pick<StoreGenerator, 'model' | 'decode'>;
   /** For reads and compare-and-set: whether any `ok` completion had a value. */
   readonly #hadValue = new Map<string, boolean>();
 
-  constructor(workload: Pick<Workload, 'model' | 'decode'>) {
+  constructor(workload: Pick<StoreGenerator, 'model' | 'decode'>) {
     this.#workload = workload;
   }
 
@@ -57,6 +59,32 @@ export class CompletionValidator {
     };
   }
 
+  /** As {@link ofKey}. A connection's outcome has the operation's value by default, which for `cas` says nothing. */
+  ofConnectionKey(invocation: Invocation, returned: unknown): Completion {
+    if (invocation.f !== 'cas' || commonFields(invocation, returned).type !== 'ok')
+      return this.ofKey(invocation, returned);
+    const { value } = returned as Fields;
+    return this.ofKey(invocation, { ...(returned as Fields), value: convert(invocation, value, yesOrNo) });
+  }
+
+  /** Converts the outcome of an operation of any other workload to the recorded completion. */
+  ofOperation(
+    operation: Operation,
+    returned: unknown,
+    { results = {} }: Pick<Workload, 'results'>,
+  ): Completion {
+    const common = commonFields(operation, returned);
+    if (common.type !== 'ok') return common;
+    const { value } = returned as Fields;
+    const conversion = Object.hasOwn(results, operation.f) ? results[operation.f] : undefined;
+    if (conversion !== undefined && operation.value === undefined)
+      this.#note(operation.f, value !== undefined);
+    if (conversion === undefined && value === undefined) return common;
+    // Only an operation that has no argument may leave out a result that needs conversion.
+    const given = value === undefined && operation.value === undefined ? null : value;
+    return { ...common, value: convert(operation, given, conversion ?? ((json) => json)) };
+  }
+
   /** Validates the result of `call`. */
   ofKeys(invocation: KeysInvocation, returned: unknown): KeysCompletion {
     const common = commonFields(invocation, returned);
@@ -87,7 +115,7 @@ export class CompletionValidator {
     this.#hadValue.set(f, hasValue || this.#hadValue.get(f) === true);
   }
 
-  /** As text, which {@link Workload.decode} takes. A number comes out of that as it went in. */
+  /** As text, which {@link StoreGenerator.decode} takes. A number comes out of that as it went in. */
   #storedValue(invocation: Invocation, field: string, value: unknown): string | null {
     if (value === null || typeof value === 'string') return value;
     const hasNumbers = this.#workload.model === 'register';
@@ -103,7 +131,7 @@ export class CompletionValidator {
 }
 
 /** The type, the optional details, and further fields of the client's own, all in a form that the history file can hold. */
-function commonFields(invocation: AnyInvocation, returned: unknown): Common {
+function commonFields(invocation: Operation, returned: unknown): Common {
   if (typeof returned !== 'object' || returned === null)
     throw mistake(invocation, 'result', "an object such as { type: 'ok', value }", returned);
   const { type, node = null, revision = null, error = null } = returned as Fields;
@@ -122,16 +150,35 @@ function commonFields(invocation: AnyInvocation, returned: unknown): Common {
   };
 }
 
+/** A missing value reaches the conversion as the operation's own, which is the default of an outcome. */
+function convert(
+  operation: Operation,
+  value: unknown,
+  conversion: (value: Json, operation: Operation) => Json,
+): Json {
+  let json: Json;
+  try {
+    json = toJson(value === undefined ? operation.value : value);
+  } catch (cause) {
+    throw mistake(operation, 'value', `what JSON can hold (not ${messageOf(cause)})`, value);
+  }
+  try {
+    return toJson(conversion(json, operation));
+  } catch (cause) {
+    throw mistake(operation, 'value', messageOf(cause).replace(/^expected /, ''), value);
+  }
+}
+
 function mistake(
-  { f, key, value }: AnyInvocation,
+  { f, key = '', value = null }: Operation,
   field: string,
   expected: string,
   found: unknown,
 ): ChaosError {
-  const operation = `${f} ${key}${value === null ? '' : ` ${JSON.stringify(value)}`}`;
+  const operation = `${f}${key === '' ? '' : ` ${key}`}${value === null ? '' : ` ${JSON.stringify(value)}`}`;
   return new ChaosError(
     'bad_client',
-    `the client's ${field} of ${operation}: expected ${expected}, found ${show(found)}`,
+    `the client's ${field} of ${operation}: expected ${expected}, found ${showValue(found)}`,
   );
 }
 
@@ -140,14 +187,10 @@ function asJson(value: unknown): unknown {
   try {
     return JSON.parse(JSON.stringify(value)) as unknown;
   } catch {
-    return value === undefined ? undefined : show(value);
+    return value === undefined ? undefined : showValue(value);
   }
 }
 
 function asText(value: unknown): string {
-  return typeof value === 'string' ? value : show(value);
-}
-
-function show(value: unknown): string {
-  return inspect(value, { depth: 2, maxArrayLength: 8, maxStringLength: 80, breakLength: Infinity });
+  return typeof value === 'string' ? value : showValue(value);
 }

@@ -1,7 +1,8 @@
 import type { MakeClient } from '../clients/client.ts';
+import type { Client } from '../clients/connection.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
-import type { KeysWorkloadName, WorkloadName } from '../workload/workload.ts';
+import type { KeysWorkloadName, Workload, WorkloadName } from '../workload/workload.ts';
 
 /** Everything about a run. */
 export interface Experiment {
@@ -11,8 +12,11 @@ export interface Experiment {
   readonly nodes: readonly string[];
   /** Creates the environment in which the cluster runs; starts nothing yet. */
   readonly makeEnvironment: (options: Omit<EnvironmentOptions, 'system'>) => Promise<Environment>;
-  readonly makeClient: MakeClient;
-  readonly workload: WorkloadName;
+  /** Connects a client process to its node. Give exactly one of `client` and `makeClient`. */
+  readonly client?: Client;
+  /** Makes a client that chooses among the nodes by itself, for `kv`, `register` and workloads of ordered keys. */
+  readonly makeClient?: MakeClient;
+  readonly workload: WorkloadName | Workload;
   /**
    * Workloads of ordered keys that a few extra processes run; the client needs `call` for them. Default:
    * none.
@@ -39,7 +43,7 @@ export interface Experiment {
   readonly quietMs?: number;
   /**
    * The time within which a leader must be elected and every node must answer: at the start, and after the
-   * last heal. Default 30,000.
+   * last heal. A client's `setup` and the initial and final operations are retried as long. Default 30,000.
    */
   readonly leaderTimeoutMs?: number;
   /**

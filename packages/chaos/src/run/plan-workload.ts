@@ -1,6 +1,7 @@
 import { KeysWorkload } from '../workload/keys/keys-workload.ts';
-import { KEY_WORKLOAD_NAMES, makeWorkload } from '../workload/make-workload.ts';
-import type { KeysWorkloadName, KeyWorkloadName } from '../workload/workload.ts';
+import { resolveWorkload } from '../workload/resolve-workload.ts';
+import type { KeysWorkloadName } from '../workload/workload.ts';
+import { workloads } from '../workload/workloads.ts';
 import type { Experiment } from './experiment.ts';
 import type { WorkloadRunnerOptions } from './workload-runner.ts';
 
@@ -10,36 +11,32 @@ const BESIDES: Readonly<Record<KeysWorkloadName, number>> = { txn: 2, watch: 1, 
 const RATE = 6;
 
 /** Assigns the workloads of an experiment to client processes. */
-export function planWorkload({
-  workload,
-  besides = [],
-  seed,
-  keys,
-  concurrency,
-  ratePerSecond,
-}: Pick<Experiment, 'workload' | 'besides' | 'seed' | 'keys' | 'concurrency' | 'ratePerSecond'>): Pick<
-  WorkloadRunnerOptions,
-  'workload' | 'keys' | 'concurrency'
-> {
-  const name = KEY_WORKLOAD_NAMES.find((known) => known === workload);
+export function planWorkload(
+  experiment: Pick<
+    Experiment,
+    'workload' | 'client' | 'besides' | 'seed' | 'keys' | 'concurrency' | 'ratePerSecond'
+  >,
+): Pick<WorkloadRunnerOptions, 'workload' | 'keys' | 'keyCount' | 'concurrency'> {
+  const { workload, besides = [], seed, keys, concurrency, ratePerSecond } = experiment;
+  const main = resolveWorkload(experiment);
   const options = { seed, ...(keys === undefined ? {} : { keys }) };
-  const main = makeWorkload(name ?? 'kv', options);
-  if (name !== undefined && besides.length === 0) return { workload: main, concurrency };
+  if (main !== undefined && besides.length === 0) return { workload: main, keyCount: keys, concurrency };
   const roles =
-    name === undefined
-      ? rolesOf(workload as Exclude<typeof workload, KeyWorkloadName>, concurrency)
+    main === undefined
+      ? rolesOf(workload as KeysWorkloadName, concurrency)
       : besides.flatMap((beside) => Array.from({ length: BESIDES[beside] }, () => beside));
   // The first process watches all keys; its events are the change log that the other processes are checked
   // against.
   const all = ['watch', ...roles] as const;
-  const first = name === undefined ? 0 : concurrency;
+  const first = main === undefined ? 0 : concurrency;
   return {
-    workload: main,
+    workload: main ?? workloads.kv(),
+    keyCount: keys,
     concurrency: first,
     keys: {
       workload: new KeysWorkload({ ...options, roles: all, first }),
       processes: all.length,
-      ratePerSecond: name === undefined ? ratePerSecond : all.length * RATE,
+      ratePerSecond: main === undefined ? ratePerSecond : all.length * RATE,
     },
   };
 }

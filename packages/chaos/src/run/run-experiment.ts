@@ -121,7 +121,7 @@ function describe(experiment: Experiment, environment: Environment, startedAt: s
     environment: environment.name,
     environmentDescription: environment.description,
     nodes: experiment.nodes,
-    workload: experiment.workload,
+    workload: typeof experiment.workload === 'string' ? experiment.workload : experiment.workload.name,
     model: experiment.workload === 'register' ? 'register' : 'kv',
     ...(besides === undefined ? {} : { besides }),
     nemeses: experiment.nemesis?.names ?? [],

@@ -81,7 +81,10 @@ export class Run {
     this.#clients = new WorkloadRunner({
       ...work,
       recorder: this.recorder,
+      client: experiment.client,
       makeClient: experiment.makeClient,
+      readyTimeoutMs: experiment.leaderTimeoutMs,
+      directory: folder.path,
       ratePerSecond: experiment.ratePerSecond,
       operationTimeoutMs: experiment.operationTimeoutMs ?? 2000,
       seed,
@@ -175,7 +178,7 @@ export class Run {
     const limits = { timeoutMs: this.#callTimeoutMs };
     const { nemesis } = this.#experiment;
     this.nemeses = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
-    await this.#clients.open(environment.nodes);
+    await this.#clients.open(environment.nodes, this.#interrupted);
   }
 
   /** Undefined if the run was interrupted. A mistake in `status` ends the wait at once. */

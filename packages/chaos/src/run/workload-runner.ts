@@ -1,23 +1,25 @@
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
-import {
-  toStoreOperation,
-  type KeysCompletion,
-  type MakeClient,
-  type Routing,
-  type TestClient,
-} from '../clients/client.ts';
+import type { KeysCompletion, MakeClient } from '../clients/client.ts';
+import type { Client } from '../clients/connection.ts';
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import { isWait } from '../generators/generator.ts';
+import { completedOperation, type CompletedOperation } from '../history/completed-operation.ts';
+import type { Operation } from '../history/operation.ts';
 import type { Completion, Invocation, KeysInvocation, Recorder } from '../history/recorder.ts';
-import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { completionOf } from '../workload/keys/keys-generator.ts';
 import type { KeysWorkload } from '../workload/keys/keys-workload.ts';
+import { makeWorkload } from '../workload/make-workload.ts';
+import { RunningWorkload } from '../workload/running-workload.ts';
 import { Stagger } from '../workload/stagger.ts';
 import type { Workload } from '../workload/workload.ts';
+import { RETRY_MS, type ClientPool } from './client-pool.ts';
 import { CompletionValidator } from './completion-validator.ts';
+import { ConnectionPool } from './connection-pool.ts';
+import { TestClientPool } from './test-client-pool.ts';
 
 export interface WorkloadRunnerOptions {
   readonly workload: Workload;
@@ -27,94 +29,133 @@ export interface WorkloadRunnerOptions {
     readonly processes: number;
     readonly ratePerSecond: number;
   };
+  /** How many keys the workload uses at a time. */
+  readonly keyCount?: number | undefined;
   readonly recorder: Recorder;
-  readonly makeClient: MakeClient;
+  /** Exactly one of `client` and `makeClient`. */
+  readonly client?: Client | undefined;
+  readonly makeClient?: MakeClient | undefined;
   readonly concurrency: number;
   /** Operations per second, all processes together. */
   readonly ratePerSecond: number;
   readonly operationTimeoutMs: number;
+  /** How long the set-up, an initial or a final operation is retried. Default 30,000. */
+  readonly readyTimeoutMs?: number | undefined;
+  /** The folder of the run. */
+  readonly directory?: string;
   readonly seed: number;
 }
 
-/**
- * A client should time out by itself; the runner abandons the operation after this multiple of the timeout.
- */
-const TIMEOUT_FACTOR = 3;
-/** The deadline of a client's lifecycle calls, such as `open` and `close`. */
-const READY_MS = 30_000;
-
-/** The methods that a run cannot do without; a failure of `close` is ignored. */
-const METHODS = ['open', 'setup', 'invoke', 'teardown'] as const;
 const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
 
 /** After the main phase, leases must expire and watches catch up within this time. */
 const DRAIN_MS = 25_000;
-
-/** Half of the processes follow the leader; the others talk to single nodes. */
-const ROUTINGS: readonly Routing[] = ['follow', 'stay', 'follow', 'roam'];
+/** The final operations may take as long as the main phase did, and this much longer. */
+const FINAL_MS = 120_000;
 
 /** Runs the workload through the phases of a run, with one client per process. */
 export class WorkloadRunner {
   readonly #options: WorkloadRunnerOptions;
-  readonly #clients: TestClient[] = [];
+  readonly #clients: ConnectionPool | TestClientPool;
+  readonly #workload: RunningWorkload;
   readonly #validator: CompletionValidator;
   readonly #misuse = new AbortController();
+  readonly #readyTimeoutMs: number;
   #nodes = 0;
+  #isLimited = false;
 
   constructor(options: WorkloadRunnerOptions) {
+    const { workload, client, concurrency, operationTimeoutMs, readyTimeoutMs = 30_000, seed } = options;
+    const onMisuse = (error: unknown): void => this.#misuse.abort(error);
     this.#options = options;
-    this.#validator = new CompletionValidator(options.workload);
+    this.#readyTimeoutMs = readyTimeoutMs;
+    this.#validator = new CompletionValidator(makeWorkload(workload.storeModel ?? 'kv', { seed }));
+    const processes = Array.from({ length: concurrency }, (_, process) => process);
+    this.#workload = new RunningWorkload(workload, { seed, processes, keys: options.keyCount }, onMisuse);
+    this.#clients =
+      client === undefined
+        ? new TestClientPool({
+            makeClient: options.makeClient as MakeClient,
+            keysProcesses: options.keys?.processes ?? 0,
+            ...{ concurrency, operationTimeoutMs },
+          })
+        : new ConnectionPool({
+            client,
+            operationTimeoutMs,
+            readyTimeoutMs,
+            directory: options.directory,
+            onMisuse,
+          });
   }
 
-  /** Aborted, with a `bad_client` error as its reason, once a client has returned what cannot be recorded. The run must stop then. */
+  /**
+   * Aborted once a client has returned what cannot be recorded (`bad_client`) or a generator has failed (`bad_test`),
+   * with that error as its reason. The run must stop then.
+   */
   get misuse(): AbortSignal {
     return this.#misuse.signal;
   }
 
-  async open(nodes: readonly NodeAddress[]): Promise<void> {
-    const { concurrency, keys, makeClient, operationTimeoutMs } = this.#options;
+  /** Whether the generator has ended or waited, so that the rate does not tell how many operations to expect. */
+  get isLimitedByGenerator(): boolean {
+    return this.#isLimited;
+  }
+
+  /** Sets the clients up and performs the initial operations. */
+  async open(nodes: readonly NodeAddress[], now: AbortSignal = new AbortController().signal): Promise<void> {
     this.#nodes = nodes.length;
-    for (let process = 0; process < concurrency + (keys?.processes ?? 0); process++) {
-      const first = process % nodes.length;
-      const client = await createClient(makeClient);
-      if (process >= concurrency && client.call === undefined)
-        throw new ChaosError('bad_arguments', 'workloads of ordered keys need a client with the method call');
-      this.#clients.push(client);
-      const routing = process < concurrency ? (ROUTINGS[process % ROUTINGS.length] as Routing) : 'follow';
-      const context = {
-        process,
-        nodes: [...nodes.slice(first), ...nodes.slice(0, first)],
-        routing,
-        timeoutMs: operationTimeoutMs,
-      };
-      await callClient('open', () => client.open(context));
+    this.#workload.start();
+    this.misuse.throwIfAborted();
+    await this.#clients.open(nodes, now);
+    for (const operation of this.#workload.initial()) {
+      const outcome = await this.#retry(0, operation, false, performance.now() + this.#readyTimeoutMs, now);
+      this.misuse.throwIfAborted();
+      if (outcome.type !== 'ok' && !now.aborted)
+        throw new ChaosError(
+          'environment_failed',
+          `the initial operation ${operation.f} did not succeed within ${this.#readyTimeoutMs} ms: ${outcome.error ?? outcome.type}`,
+        );
     }
-    const [first] = this.#clients;
-    if (first !== undefined) await callClient('setup', () => first.setup());
+    if (this.#clients instanceof ConnectionPool) this.#clients.moveBack();
   }
 
   /** Runs all processes until `end` is aborted, then waits for pending operations. `now` aborts those too. */
   async mainPhase(end: AbortSignal, now: AbortSignal): Promise<void> {
-    setMaxListeners(0, end);
-    await Promise.all(this.#clients.map((client, process) => this.#runProcess(client, process, end, now)));
+    const { concurrency, keys } = this.#options;
+    setMaxListeners(0, end, now);
+    const length = concurrency + (keys?.processes ?? 0);
+    await Promise.all(Array.from({ length }, (_, process) => this.#runProcess(process, end, now)));
     if (!now.aborted) this.#validate(() => this.#validator.expectValues());
   }
 
-  /**
-   * Reads every key that was used, spread over all processes; returns the number of reads that did not
-   * succeed.
-   */
+  /** Performs the final operations, spread over all processes; returns the number of those that did not succeed. */
   async finalReads(now: AbortSignal): Promise<number> {
-    const { workload, concurrency } = this.#options;
-    const reads = workload.finalReads();
+    const end = performance.now() + this.#workload.timeMs + FINAL_MS;
+    let lastSuccess = performance.now();
     let unread = 0;
-    await Promise.all(
-      this.#clients.slice(0, concurrency).map(async (client, process) => {
-        for (let read = reads.pop(); read !== undefined && !now.aborted; read = reads.pop()) {
-          if (!(await this.#finalRead(client, process, read, now))) unread++;
+    const run = async (process: number): Promise<void> => {
+      while (!now.aborted && !this.misuse.aborted) {
+        const next = this.#workload.nextFinal(process);
+        if (next === null) return;
+        if (performance.now() > end) return this.#misuse.abort(this.#workload.endlessFinal());
+        if (isWait(next)) {
+          await pauseFor(Math.min(next.waitMs, FINAL_MS), now);
+          lastSuccess = performance.now();
+        } else if (
+          (await this.#retry(process, next, true, lastSuccess + this.#readyTimeoutMs, now)).type === 'ok'
+        ) {
+          lastSuccess = performance.now();
+          // A client that answers at once would keep timers and signals from being handled.
+          await new Promise(setImmediate);
+        } else {
+          // The other processes may wait for this one, and the run is inconclusive already.
+          unread++;
+          this.#workload.abandonFinal();
         }
-      }),
-    );
+      }
+    };
+    await Promise.all(Array.from({ length: this.#options.concurrency }, (_, process) => run(process)));
+    if (!now.aborted) this.#validate(() => this.#validator.expectValues());
     return unread;
   }
 
@@ -123,10 +164,11 @@ export class WorkloadRunner {
     const { keys, concurrency } = this.#options;
     if (keys === undefined) return true;
     const end = performance.now() + DRAIN_MS;
+    const processes = Array.from({ length: keys.processes }, (_, position) => concurrency + position);
     while (!now.aborted) {
-      const last = this.#clients.flatMap((client, process) => {
-        const invocation = process < concurrency ? null : keys.workload.last(process);
-        return invocation === null ? [] : [this.#execute(client, process, invocation, now)];
+      const last = processes.flatMap((process) => {
+        const invocation = keys.workload.last(process);
+        return invocation === null ? [] : [this.#useKeys(process, invocation, now)];
       });
       if (last.length === 0) return true;
       if (performance.now() > end) return false;
@@ -135,92 +177,93 @@ export class WorkloadRunner {
     return true;
   }
 
-  async close(): Promise<void> {
-    const [first] = this.#clients;
-    try {
-      if (first !== undefined) await callClient('teardown', () => first.teardown());
-    } finally {
-      await Promise.allSettled(this.#clients.map((client) => callClient('close', () => client.close())));
-    }
+  close(): Promise<void> {
+    return this.#clients.close();
   }
 
-  async #runProcess(client: TestClient, process: number, end: AbortSignal, now: AbortSignal): Promise<void> {
-    const { workload, keys, concurrency, ratePerSecond, seed } = this.#options;
+  async #runProcess(process: number, end: AbortSignal, now: AbortSignal): Promise<void> {
+    const { keys, concurrency, ratePerSecond, seed } = this.#options;
     const part = process < concurrency || keys === undefined ? null : keys;
     const rate = part === null ? ratePerSecond / concurrency : part.ratePerSecond / part.processes;
     const pace = new Stagger(seed + process, rate, performance.now());
+    let waitMs: number | undefined;
     while (!end.aborted) {
-      await pauseFor(pace.next(performance.now()), end);
+      await pauseFor(waitMs ?? pace.next(performance.now()), end);
       if (end.aborted) return;
-      await this.#execute(client, process, (part?.workload ?? workload).next(process), now);
+      if (part !== null) {
+        await this.#useKeys(process, part.workload.next(process), now);
+        continue;
+      }
+      const next = this.#workload.next(process);
+      this.#isLimited ||= next === null || isWait(next);
+      if (next === null) return;
+      waitMs = isWait(next) ? next.waitMs : undefined;
+      if (!isWait(next)) await this.#perform(process, next, false, now);
     }
   }
 
-  /** A follower rejects the read and the client moves to another node, so a few attempts reach the leader. */
-  async #finalRead(
-    client: TestClient,
+  /** Repeats an operation until it succeeds: on every node, and at least until `end`. */
+  async #retry(
     process: number,
-    read: Invocation,
+    operation: Operation,
+    isFinal: boolean,
+    end: number,
     now: AbortSignal,
-  ): Promise<boolean> {
-    for (let attempt = 0; attempt < this.#nodes + 1 && !now.aborted; attempt++) {
-      if ((await this.#execute(client, process, read, now)) === 'ok') return true;
-      await pauseFor(100, now);
+  ): Promise<CompletedOperation> {
+    for (let attempt = 1; ; attempt++) {
+      const outcome = await this.#perform(process, operation, isFinal, now);
+      if (outcome.type === 'ok' || (attempt > this.#nodes && performance.now() > end)) return outcome;
+      this.#clients.moveOn(process);
+      await pauseFor(RETRY_MS * Math.ceil(attempt / (this.#nodes + 1)), now);
+      if (now.aborted || this.misuse.aborted) return outcome;
     }
-    return false;
   }
 
-  async #execute(
-    client: TestClient,
+  async #perform(
     process: number,
-    invocation: Invocation | KeysInvocation,
+    operation: Operation,
+    isFinal: boolean,
     now: AbortSignal,
-  ): Promise<'ok' | 'fail' | 'info'> {
-    this.#options.recorder.invoke(process, invocation);
-    return invocation.request === undefined
-      ? await this.#useKey(client, process, invocation, now)
-      : await this.#useKeys(client, process, invocation, now);
-  }
-
-  async #useKey(
-    client: TestClient,
-    process: number,
-    invocation: Invocation,
-    now: AbortSignal,
-  ): Promise<'ok' | 'fail' | 'info'> {
-    const { recorder, workload, operationTimeoutMs } = this.#options;
-    const isRead = invocation.f === 'read' || invocation.f === 'get';
-    const completion: Completion = await withDeadline(
-      TIMEOUT_FACTOR * operationTimeoutMs,
-      now,
-      async (signal) => client.invoke(toStoreOperation(invocation), signal),
-    ).then(
-      (returned) => this.#validate(() => this.#validator.ofKey(invocation, returned)) ?? UNRECORDABLE,
-      (error: unknown) => ({ type: isRead ? 'fail' : 'info', error: messageOf(error) }),
+  ): Promise<CompletedOperation> {
+    const { recorder, workload } = this.#options;
+    const { name, storeModel, reads = ['read', 'get'] } = workload;
+    const clients: ClientPool = this.#clients;
+    const { f, key = '', value = null } = operation;
+    const marks = { ...(storeModel === undefined && { workload: name }), ...(isFinal && { final: true }) };
+    const node = clients.nodeOf(process);
+    const invoked = recorder.invoke(process, { f, key, value, ...marks }, node);
+    // The client gets a copy, so that it cannot change what was recorded.
+    const completion: Completion = await clients.invoke(process, structuredClone(operation), now).then(
+      (returned) => this.#validate(() => this.#completionOf(operation, returned)) ?? UNRECORDABLE,
+      (error: unknown) => ({ type: reads.includes(f) ? 'fail' : 'info', error: messageOf(error) }),
     );
-    recorder.complete(process, completion);
-    workload.observe(process, invocation, completion);
-    return completion.type;
+    const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
+    const completed = completedOperation(invoked, ended);
+    this.#workload.observe(completed);
+    return completed;
   }
 
-  async #useKeys(
-    client: TestClient,
-    process: number,
-    invocation: KeysInvocation,
-    now: AbortSignal,
-  ): Promise<'ok' | 'fail' | 'info'> {
-    const { recorder, keys, operationTimeoutMs } = this.#options;
-    const completion: KeysCompletion = await withDeadline(
-      TIMEOUT_FACTOR * operationTimeoutMs,
-      now,
-      async (signal) => client.call?.(invocation.request, signal),
-    ).then(
-      (returned) => this.#validate(() => this.#validator.ofKeys(invocation, returned)) ?? UNRECORDABLE,
-      (error: unknown) => ({ type: 'info', error: messageOf(error) }),
-    );
+  #completionOf(operation: Operation, returned: unknown): Completion {
+    const { workload, client } = this.#options;
+    if (workload.storeModel === undefined) return this.#validator.ofOperation(operation, returned, workload);
+    const invocation = { value: null, ...operation } as Invocation;
+    return client === undefined
+      ? this.#validator.ofKey(invocation, returned)
+      : this.#validator.ofConnectionKey(invocation, returned);
+  }
+
+  async #useKeys(process: number, invocation: KeysInvocation, now: AbortSignal): Promise<void> {
+    const { recorder, keys } = this.#options;
+    recorder.invoke(process, invocation);
+    // Only a `TestClient` gets workloads of ordered keys.
+    const completion: KeysCompletion = await (this.#clients as TestClientPool)
+      .call(process, invocation.request, now)
+      .then(
+        (returned) => this.#validate(() => this.#validator.ofKeys(invocation, returned)) ?? UNRECORDABLE,
+        (error: unknown) => ({ type: 'info', error: messageOf(error) }),
+      );
     recorder.complete(process, completionOf(completion));
     keys?.workload.observe(process, invocation, completion);
-    return completion.type;
   }
 
   #validate<Result>(validate: () => Result): Result | undefined {
@@ -230,27 +273,5 @@ export class WorkloadRunner {
       this.#misuse.abort(error);
       return undefined;
     }
-  }
-}
-
-async function createClient(makeClient: MakeClient): Promise<TestClient> {
-  // In JavaScript, `makeClient` may be asynchronous, or return anything.
-  const client = await callClient('makeClient', async () => makeClient() as Partial<TestClient> | undefined);
-  const missing = METHODS.filter((name) => typeof client?.[name] !== 'function');
-  if (missing.length === 0) return client as TestClient;
-  throw new ChaosError(
-    'bad_client',
-    `makeClient must return a client with the methods ${METHODS.join(', ')}; it lacks ${missing.join(', ')}`,
-  );
-}
-
-/** Calls a function of the test's client, which may never settle. */
-async function callClient<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
-  try {
-    return await withDeadline(READY_MS, new AbortController().signal, act);
-  } catch (cause) {
-    throw new ChaosError('environment_failed', `the client's ${name}() failed: ${messageOf(cause)}`, {
-      cause,
-    });
   }
 }

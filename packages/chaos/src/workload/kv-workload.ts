@@ -1,9 +1,9 @@
 import type { KeyFunction, Value } from '../history/event.ts';
 import type { Completion, Invocation } from '../history/recorder.ts';
-import { KeyPool } from './key-pool.ts';
-import { mix, type Choice } from './mix.ts';
-import { ProcessRandoms } from './process-randoms.ts';
-import type { Workload, WorkloadOptions } from './workload.ts';
+import { KeyPool } from '../generators/key-pool.ts';
+import { mix, type Choice } from '../generators/mix.ts';
+import { ProcessRandoms } from '../generators/process-randoms.ts';
+import type { StoreGenerator, StoreGeneratorOptions } from './store-generator.ts';
 
 const CHOICES: readonly Choice<KeyFunction>[] = [
   { weight: 42, choice: 'get' },
@@ -19,7 +19,7 @@ const REMEMBERED_KEYS = 64;
  * `get`, `put`, `append`, `delete` and `cas` over several keys. Every value written and every token appended is used
  * once in a run, so a read tells which writes it saw.
  */
-export class KvWorkload implements Workload {
+export class KvWorkload implements StoreGenerator {
   readonly name = 'kv';
   readonly model = 'kv';
   readonly #pool: KeyPool;
@@ -28,7 +28,7 @@ export class KvWorkload implements Workload {
   readonly #seen = new Map<number, Map<string, Value>>();
   #tokens = 0;
 
-  constructor({ seed, prefix = 'k', keys = 8, operationsPerKey = 200 }: WorkloadOptions) {
+  constructor({ seed, prefix = 'k', keys = 8, operationsPerKey = 200 }: StoreGeneratorOptions) {
     this.#randoms = new ProcessRandoms(seed);
     this.#pool = new KeyPool({ prefix, keys, operationsPerKey });
   }

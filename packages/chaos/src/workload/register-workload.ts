@@ -1,9 +1,9 @@
 import type { Value } from '../history/event.ts';
 import type { Invocation } from '../history/recorder.ts';
-import { KeyPool } from './key-pool.ts';
-import { mix, type Choice } from './mix.ts';
-import { ProcessRandoms } from './process-randoms.ts';
-import type { Workload, WorkloadOptions } from './workload.ts';
+import { KeyPool } from '../generators/key-pool.ts';
+import { mix, type Choice } from '../generators/mix.ts';
+import { ProcessRandoms } from '../generators/process-randoms.ts';
+import type { StoreGenerator, StoreGeneratorOptions } from './store-generator.ts';
 
 const CHOICES: readonly Choice<'read' | 'write' | 'cas'>[] = [
   { weight: 50, choice: 'read' },
@@ -14,13 +14,13 @@ const CHOICES: readonly Choice<'read' | 'write' | 'cas'>[] = [
 const VALUES = 5;
 
 /** `read`, `write` and `cas` of small whole numbers over several registers: Jepsen's classic. */
-export class RegisterWorkload implements Workload {
+export class RegisterWorkload implements StoreGenerator {
   readonly name = 'register';
   readonly model = 'register';
   readonly #pool: KeyPool;
   readonly #randoms: ProcessRandoms;
 
-  constructor({ seed, prefix = 'r', keys = 8, operationsPerKey = 100 }: WorkloadOptions) {
+  constructor({ seed, prefix = 'r', keys = 8, operationsPerKey = 100 }: StoreGeneratorOptions) {
     this.#randoms = new ProcessRandoms(seed);
     this.#pool = new KeyPool({ prefix, keys, operationsPerKey });
   }

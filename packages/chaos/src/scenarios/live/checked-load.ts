@@ -3,12 +3,13 @@ import { performance } from 'node:perf_hooks';
 import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 
 import type { Environment } from '../../environment/environment.ts';
+import type { OperationSource } from '../../generators/generator.ts';
 import { isOfKeys, type HistoryEvent } from '../../history/event.ts';
 import { Recorder } from '../../history/recorder.ts';
 import { WorkloadRunner } from '../../run/workload-runner.ts';
 import { StaleReadClient } from '../../systems/seaworthy/stale-read-client.ts';
-import { makeWorkload } from '../../workload/make-workload.ts';
-import type { Workload } from '../../workload/workload.ts';
+import { storeSource } from '../../workload/store-workload.ts';
+import { workloads } from '../../workload/workloads.ts';
 
 /** A key whose history is not linearizable. */
 export interface KeyViolation {
@@ -42,7 +43,7 @@ export class CheckedLoad {
   readonly #run: WorkloadRunner;
   readonly #seed: number;
   #checker: StreamChecker = createChecker(kv);
-  #workload: Workload;
+  #source: OperationSource;
   /** How often the verdict was reset, and when last; null if never. */
   #resets = 0;
   #since: number | null = null;
@@ -55,16 +56,19 @@ export class CheckedLoad {
 
   constructor(seed: number, ratePerSecond: number) {
     this.#seed = seed;
-    this.#workload = this.#newWorkload();
+    this.#source = this.#newSource();
     this.#recorder.subscribe((event) => this.#onEvent(event));
     this.#run = new WorkloadRunner({
       workload: {
-        name: 'kv',
-        model: 'kv',
-        next: (process) => this.#workload.next(process),
-        observe: (process, invocation, completion) => this.#workload.observe(process, invocation, completion),
-        finalReads: () => this.#workload.finalReads(),
-        decode: (stored) => this.#workload.decode(stored),
+        ...workloads.kv(),
+        generator: {
+          start: () => ({
+            next: (context) => this.#source.next(context),
+            observe: (operation) => this.#source.observe?.(operation),
+          }),
+        },
+        // The load has no end, so the keys for final reads would pile up.
+        final: [],
       },
       concurrency: PROCESSES,
       recorder: this.#recorder,
@@ -87,12 +91,12 @@ export class CheckedLoad {
     this.#resets++;
     this.#since = Date.now();
     this.#checker = createChecker(kv);
-    this.#workload = this.#newWorkload();
+    this.#source = this.#newSource();
   }
 
-  #newWorkload(): Workload {
+  #newSource(): OperationSource {
     const prefix = this.#resets === 0 ? 'k' : `k${this.#resets}-`;
-    return makeWorkload('kv', { seed: this.#seed + this.#resets, prefix });
+    return storeSource('kv', { seed: this.#seed + this.#resets, prefix });
   }
 
   get verdict(): LiveVerdict {

@@ -1,6 +1,6 @@
 import type { KeysCompletion } from '../../clients/client.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
-import { ProcessRandoms } from '../process-randoms.ts';
+import { ProcessRandoms } from '../../generators/process-randoms.ts';
 import type { KeysWorkloadName } from '../workload.ts';
 import type { KeysGenerator, SharedState } from './keys-generator.ts';
 import { LeaseGenerator } from './lease-generator.ts';

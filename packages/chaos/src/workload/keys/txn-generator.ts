@@ -4,7 +4,7 @@ import type { KeysCompletion } from '../../clients/client.ts';
 import type { Item, PartResult } from '../../history/keys.ts';
 import type { KeysInvocation } from '../../history/recorder.ts';
 import type { KeysAction, KeysCondition, KeysPlan, KeysRange } from '../../history/transaction.ts';
-import { mix, type Choice } from '../mix.ts';
+import { mix, type Choice } from '../../generators/mix.ts';
 import { invocationOf, token, type KeysGenerator, type SharedState } from './keys-generator.ts';
 
 type Kind = 'range' | 'past' | 'write' | 'conditional' | 'increment' | 'delete' | 'move' | 'compact' | 'many';

@@ -1,4 +1,4 @@
-import type { SeededRandom } from '@seaworthy/core/testing';
+import type { Random } from '../util/random.ts';
 
 export interface Choice<T> {
   readonly weight: number;
@@ -6,7 +6,7 @@ export interface Choice<T> {
 }
 
 /** One of the choices, each as likely as its weight says. */
-export function mix<T>(choices: readonly Choice<T>[], random: SeededRandom): T {
+export function mix<T>(choices: readonly Choice<T>[], random: Random): T {
   let rest = random.fraction() * choices.reduce((sum, { weight }) => sum + weight, 0);
   for (const { weight, choice } of choices) {
     rest -= weight;

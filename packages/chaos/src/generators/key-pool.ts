@@ -1,9 +1,11 @@
-import type { SeededRandom } from '@seaworthy/core/testing';
+import type { Random } from '../util/random.ts';
 
 export interface KeyPoolOptions {
   readonly prefix: string;
   readonly keys: number;
   readonly operationsPerKey: number;
+  /** Stands between the numbers of slot and generation. Default: a dot. */
+  readonly separator?: string;
 }
 
 interface Slot {
@@ -29,7 +31,7 @@ export class KeyPool {
   }
 
   /** A key for one more operation. */
-  take(random: SeededRandom): string {
+  take(random: Random): string {
     const at = random.below(this.#slots.length);
     const slot = this.#slots[at] as Slot;
     if (slot.used >= this.#options.operationsPerKey) {
@@ -40,6 +42,23 @@ export class KeyPool {
     return this.#name(at, slot.generation);
   }
 
+  /** Whether the key is in use, or has only just been used up. */
+  has(key: string): boolean {
+    return this.#slotOf(key) !== undefined;
+  }
+
+  /** Undoes a `take` that led to no operation. */
+  giveBack(key: string): void {
+    const slot = this.#slotOf(key);
+    if (slot !== undefined) slot.used--;
+  }
+
+  /** The key is not taken again. */
+  retire(key: string): void {
+    const slot = this.#slotOf(key);
+    if (slot !== undefined) slot.used = Infinity;
+  }
+
   /** Every key of every generation so far. */
   all(): string[] {
     return this.#slots.flatMap(({ generation }, at) =>
@@ -47,7 +66,12 @@ export class KeyPool {
     );
   }
 
+  #slotOf(key: string): Slot | undefined {
+    return this.#slots.find(({ generation }, at) => this.#name(at, generation) === key);
+  }
+
   #name(slot: number, generation: number): string {
-    return `${this.#options.prefix}${slot}.${generation}`;
+    const { prefix, separator = '.' } = this.#options;
+    return `${prefix}${slot}${separator}${generation}`;
   }
 }

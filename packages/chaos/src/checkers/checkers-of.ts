@@ -1,0 +1,129 @@
+import { z } from 'zod';
+
+import { ChaosError, messageOf } from '../errors.ts';
+import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
+import { isOfKeys } from '../history/event.ts';
+import { showValue } from '../util/show-value.ts';
+import type { Checker, CheckerResult, CheckerViolation } from './checker.ts';
+import { Findings } from './findings.ts';
+
+/** A violation as a {@link CheckerFunction} reports it: a sentence, alone or with the operations that show it. */
+export type ReportedViolation =
+  | string
+  | (Omit<CheckerViolation, 'operations'> & {
+      readonly operations?: readonly (CompletedOperation | number)[];
+    });
+
+type Report = readonly ReportedViolation[] | CheckerResult;
+
+/** Judges all operations, in the order of their invocations, after the run. An empty list means valid. */
+export type CheckerFunction = (operations: readonly CompletedOperation[]) => Report | Promise<Report>;
+
+export type Checkers = Checker | CheckerFunction | readonly (Checker | CheckerFunction)[];
+
+interface Checked {
+  readonly name: string;
+  readonly checker: Checkers;
+  readonly final?: unknown;
+}
+
+const index = z.union([z.int(), z.object({ index: z.int() }).transform((operation) => operation.index)]);
+const violation = z.union([
+  z.string().transform((sentence) => ({ sentence })),
+  z.object({
+    sentence: z.string(),
+    operations: z.array(index).optional(),
+    key: z.string().optional(),
+    minimal: z.boolean().optional(),
+  }),
+]);
+const result = z
+  .looseObject({
+    verdict: z.enum(['valid', 'invalid', 'unknown']),
+    violations: z.array(violation).default([]),
+    reason: z.string().optional(),
+    counts: z.record(z.string(), z.number()).optional(),
+  })
+  .refine(({ verdict, violations }) => verdict === 'invalid' || violations.length === 0);
+
+/** The checkers of a workload in one form. They throw `bad_test` if the test's code throws or returns no result. */
+export function checkersOf({ name, checker, final }: Checked): Checker[] {
+  const all = [checker].flat();
+  return all.map((one, position) => {
+    if (typeof one !== 'function') return guard(one);
+    const fallback = all.length === 1 ? name : `${name} ${position + 1}`;
+    // A function that is written in place is named after the field.
+    return guard(
+      fromFunction(['', 'checker'].includes(one.name) ? fallback : one.name, one, final !== undefined),
+    );
+  });
+}
+
+function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): Checker {
+  return {
+    name,
+    start() {
+      const pairing = new OperationPairing();
+      const completed: CompletedOperation[] = [];
+      return {
+        observe(event) {
+          const operation = isOfKeys(event) ? undefined : pairing.add(event);
+          if (operation !== undefined) completed.push(operation);
+        },
+        finish() {
+          const operations = [...completed, ...pairing.unfinished()].sort((a, b) => a.index - b.index);
+          // Without its final reads, a checker would take everything for lost.
+          if (hasFinal && !haveFinalsSucceeded(operations))
+            return { verdict: 'unknown', violations: [], reason: 'the final operations did not succeed' };
+          return judge(operations) as CheckerResult;
+        },
+      };
+    },
+  };
+}
+
+/** A process repeats a final operation until it succeeds, so its last one tells. */
+function haveFinalsSucceeded(operations: readonly CompletedOperation[]): boolean {
+  const last = new Map(operations.filter(({ final }) => final).map(({ process, type }) => [process, type]));
+  return last.size > 0 && [...last.values()].every((type) => type === 'ok');
+}
+
+function guard(checker: Checker): Checker {
+  const fail = (cause: unknown): never => {
+    if (cause instanceof ChaosError) throw cause;
+    throw new ChaosError('bad_test', `the checker ${checker.name} threw: ${messageOf(cause)}`, { cause });
+  };
+  const attempt = <Result>(act: () => Result): Result => {
+    try {
+      return act();
+    } catch (cause) {
+      return fail(cause);
+    }
+  };
+  return {
+    ...checker,
+    name: checker.name,
+    start(...options) {
+      const check = attempt(() => checker.start(...options));
+      return {
+        observe: (event) => attempt(() => check.observe(event)),
+        isViolated: () => attempt(() => check.isViolated?.() === true),
+        finish: async () =>
+          resultOf(checker.name, await Promise.resolve(attempt(() => check.finish())).catch(fail)),
+      };
+    },
+  };
+}
+
+function resultOf(name: string, returned: unknown): CheckerResult {
+  const parsed = (Array.isArray(returned) ? z.array(violation) : result).safeParse(returned);
+  if (!parsed.success)
+    throw new ChaosError(
+      'bad_test',
+      `the checker ${name} returned ${showValue(returned)}; expected a list of violations, each a sentence or { sentence, operations }, or { verdict, violations }`,
+    );
+  if (!Array.isArray(parsed.data)) return parsed.data as CheckerResult;
+  const findings = new Findings();
+  for (const one of parsed.data) findings.violation('violations', one as CheckerViolation);
+  return findings.result();
+}

@@ -1,0 +1,48 @@
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import { ConvergenceCheck } from './convergence-check.ts';
+import type { InvokedOperation } from './operation-check.ts';
+
+interface Counter {
+  acknowledged: number;
+  /** The sum of all adds that were invoked and have not failed. */
+  possible: number;
+  /** The last acknowledged add, if any. */
+  lastAdd: number[];
+}
+
+/** A grow-only counter: no read exceeds the adds so far, and the final one includes all that were acknowledged. */
+export class CounterCheck extends ConvergenceCheck<Counter> {
+  constructor(convergenceMs: number) {
+    super(() => ({ acknowledged: 0, possible: 0, lastAdd: [] }), convergenceMs, 'unexpected');
+  }
+
+  protected override invoked({ f, key, value }: InvokedOperation): void {
+    this.states.get(key).possible += f === 'add' ? Number(value) : 0;
+  }
+
+  protected completed(operation: CompletedOperation): void {
+    const { f, key, type, value, index } = operation;
+    const counter = this.states.get(key);
+    if (f === 'read' && type === 'ok') this.#read(operation, counter);
+    if (f !== 'add') return;
+    if (type === 'fail') counter.possible -= Number(value);
+    if (type !== 'ok') return;
+    counter.acknowledged += Number(value);
+    counter.lastAdd = [index];
+    this.findings.count('acknowledged', Number(value));
+  }
+
+  #read(read: CompletedOperation, { acknowledged, possible, lastAdd }: Counter): void {
+    const { key, index } = read;
+    const found = Number(read.result);
+    const operations = [...lastAdd, index];
+    if (found < 0 || found > possible) {
+      const sentence = `a read of ${key} returned ${found}, but the adds that had not failed sum up to ${possible}.`;
+      this.findings.violation('unexpected', { sentence, key, operations });
+    }
+    if (!read.final) return;
+    const sentence = `the final read of ${key} returned ${found}, but the acknowledged adds sum up to ${acknowledged}.`;
+    const lost = Math.max(0, acknowledged - found);
+    this.settle(read, lost > 0 ? [{ sentence, key, operations }] : [], lost);
+  }
+}

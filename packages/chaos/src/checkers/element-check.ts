@@ -1,0 +1,100 @@
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Json } from '../history/operation.ts';
+import type { CheckerViolation } from './checker.ts';
+import { ConvergenceCheck } from './convergence-check.ts';
+import type { InvokedOperation } from './operation-check.ts';
+
+/** The write of one element. Operations are named by the indices of their invocations. */
+export interface Write {
+  readonly index: number;
+  /** `info` while it is pending, too. */
+  type: 'ok' | 'fail' | 'info';
+  /** The index of its acknowledgement. */
+  endIndex?: number;
+  /** The first operation that returned the element. */
+  seenBy?: number;
+}
+
+export interface Elements {
+  readonly writes: Map<Json, Write>;
+}
+
+/** What sets, logs and queues share: each element is written once, and must come from a write that did not fail. */
+export abstract class ElementCheck<State extends Elements> extends ConvergenceCheck<State> {
+  readonly #write: string;
+
+  /** `write`: the function that writes an element. */
+  constructor(write: string, create: () => State, convergenceMs: number) {
+    super(create, convergenceMs, 'duplicated', 'unexpected');
+    this.#write = write;
+  }
+
+  protected override invoked({ f, key, value, index }: InvokedOperation): void {
+    const { writes } = this.states.get(key);
+    if (f === this.#write) writes.set(value, { index, type: 'info' });
+  }
+
+  protected completed(operation: CompletedOperation): void {
+    const { f, key, value, type } = operation;
+    const state = this.states.get(key);
+    const write = state.writes.get(value);
+    if (f !== this.#write || write === undefined) return this.read(operation, state);
+    write.type = type;
+    if (type === 'fail' && write.seenBy !== undefined) this.#reportFailed(key, value, write, write.seenBy);
+    if (type !== 'ok') return;
+    write.endIndex = operation.endIndex;
+    this.findings.count('acknowledged');
+  }
+
+  /** Judges an operation that is not a write, whatever its outcome. */
+  protected abstract read(operation: CompletedOperation, state: State): void;
+
+  /** Notes that an operation returned the element. Returns its write, if there is one. */
+  protected see({ f, key, index }: CompletedOperation, element: Json, { writes }: State): Write | undefined {
+    const write = writes.get(element);
+    if (write === undefined) {
+      const sentence = `${f} of ${key} returned ${JSON.stringify(element)}, which no ${this.#write} had written there.`;
+      this.findings.violation('unexpected', { sentence, key, operations: [index] });
+    } else if (write.seenBy === undefined) {
+      write.seenBy = index;
+      if (write.type === 'fail') this.#reportFailed(key, element, write, index);
+    }
+    return write;
+  }
+
+  /** Judges the list that a read returned; returns its elements, each once. */
+  protected seeAll(read: CompletedOperation, state: State): Set<Json> {
+    const { key, index } = read;
+    const elements = new Set<Json>();
+    for (const element of read.result as readonly Json[]) {
+      const write = this.see(read, element, state);
+      if (elements.has(element) && write !== undefined) {
+        const sentence = `a read of ${key} returned ${JSON.stringify(element)} more than once.`;
+        this.findings.violation('duplicated', { sentence, key, operations: [write.index, index] });
+      }
+      elements.add(element);
+    }
+    return elements;
+  }
+
+  /** The acknowledged elements that a final read does not account for. */
+  protected losses(
+    { key, index }: CompletedOperation,
+    { writes }: State,
+    isPresent: (element: Json, write: Write) => boolean,
+    where: string,
+  ): CheckerViolation[] {
+    return [...writes]
+      .filter(([element, write]) => write.type === 'ok' && !isPresent(element, write))
+      .map(([element, write]) => ({
+        sentence: `${this.#write} of ${JSON.stringify(element)} to ${key} was acknowledged, but ${where}.`,
+        key,
+        operations: [write.index, index],
+      }));
+  }
+
+  #reportFailed(key: string, element: Json, write: Write, seenBy: number): void {
+    const sentence = `${key} returned ${JSON.stringify(element)}, although its ${this.#write} was reported as failed.`;
+    this.findings.violation('unexpected', { sentence, key, operations: [write.index, seenBy] });
+  }
+}

@@ -1,0 +1,37 @@
+import type { CheckerResult, CheckerViolation } from './checker.ts';
+
+/** The violations of one kind that are kept; the others are only counted. */
+const KEPT = 10;
+
+/** Collects the counts and the first violations of a check. */
+export class Findings {
+  readonly #counts: Record<string, number>;
+  readonly #violations: CheckerViolation[] = [];
+
+  /** `shown`: the counts that the result has even if they are zero. */
+  constructor(...shown: readonly string[]) {
+    this.#counts = Object.fromEntries(shown.map((name) => [name, 0]));
+  }
+
+  get isViolated(): boolean {
+    return this.#violations.length > 0;
+  }
+
+  /** Returns the new count. */
+  count(name: string, amount = 1): number {
+    return (this.#counts[name] = (this.#counts[name] ?? 0) + amount);
+  }
+
+  violation(kind: string, violation: CheckerViolation): void {
+    if (this.count(kind) <= KEPT) this.#violations.push(violation);
+  }
+
+  /** `doubt`: why the verdict is `unknown` if nothing was violated. */
+  result(doubt?: string): CheckerResult {
+    const found = { violations: this.#violations, counts: this.#counts };
+    if (this.isViolated) return { verdict: 'invalid', ...found };
+    return doubt === undefined
+      ? { verdict: 'valid', ...found }
+      : { verdict: 'unknown', reason: doubt, ...found };
+  }
+}

@@ -1,0 +1,61 @@
+import { z } from 'zod';
+
+import { BankCheck, type Balances } from '../checkers/bank-check.ts';
+import { gen } from '../generators/gen.ts';
+import type { GeneratorContext } from '../generators/generator.ts';
+import type { Json, Operation } from '../history/operation.ts';
+import { parseOptions } from './options.ts';
+import { wholeNumber } from './results.ts';
+import type { Workload } from './workload.ts';
+
+export interface BankOptions {
+  /** Accounts are numbered from 0. Default 5. */
+  readonly accounts?: number;
+  /** The initial balance of each account. Default 100. */
+  readonly balance?: number;
+  /** Whether a balance may be negative. Default false. */
+  readonly overdraft?: boolean;
+}
+
+const MAX_AMOUNT = 5;
+const EXPECTED = 'the balances, as an object by account or as a list in the order of the accounts';
+
+const schema = z.strictObject({
+  accounts: z.int().min(2).max(1000).optional(),
+  balance: z.int().nonnegative().optional(),
+  overdraft: z.boolean().optional(),
+});
+
+/** `transfer` between accounts, and `read` of all balances at once. `init` creates the accounts before any fault. */
+export function bankWorkload(given?: BankOptions): Workload {
+  const options = parseOptions('bank', schema, given);
+  const { accounts = 5, balance = 100, overdraft = false } = options;
+  const initial = Object.fromEntries(Array.from({ length: accounts }, (_, account) => [account, balance]));
+  const transfer = ({ random }: GeneratorContext): Operation => {
+    const from = random.below(accounts);
+    const to = (from + 1 + random.below(accounts - 1)) % accounts;
+    return { f: 'transfer', value: { from, to, amount: 1 + random.below(MAX_AMOUNT) } };
+  };
+  return {
+    name: 'bank',
+    options,
+    initial: { f: 'init', value: initial },
+    generator: gen.mix([transfer, { f: 'read' }]),
+    final: { f: 'read' },
+    checker: { name: 'bank', start: () => new BankCheck(initial, overdraft) },
+    results: { read: (value) => balancesOf(value, initial) },
+  };
+}
+
+/** An account whose balance is null is missing. */
+function balancesOf(value: Json, initial: Balances): Balances {
+  if (typeof value !== 'object') throw new TypeError(`expected ${EXPECTED}`);
+  const entries = Object.entries<Json>((value ?? {}) as Readonly<Record<string, Json>>);
+  if (!entries.every(([account]) => Object.hasOwn(initial, account)))
+    throw new TypeError(`expected ${EXPECTED}`);
+  return Object.fromEntries(
+    entries.flatMap(([account, balance]) =>
+      balance === null ? [] : [[account, wholeNumber(balance, EXPECTED)]],
+    ),
+  );
+}

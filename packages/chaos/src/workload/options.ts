@@ -1,0 +1,46 @@
+import { z } from 'zod';
+
+import { parseDefinition } from '../util/parse-definition.ts';
+
+export interface KeyOptions {
+  /** How many keys are in use at a time. Default: the run's option `keys`, or that of the workload. */
+  readonly keys?: number;
+  /** A key is retired after this many operations, so that reads and histories stay short. */
+  readonly operationsPerKey?: number;
+}
+
+export interface ConvergenceOptions extends KeyOptions {
+  /** How long a final read that lacks acknowledged writes is repeated before they count as lost. Default 15,000. */
+  readonly convergenceMs?: number;
+}
+
+export interface ConsistencyOptions extends ConvergenceOptions {
+  /** `eventual`, the default: nothing acknowledged is lost in the end, nothing appears twice or from nowhere. */
+  readonly consistency?: 'linearizable' | 'eventual';
+}
+
+export const CONVERGENCE_MS = 15_000;
+
+const count = z.int().positive().optional();
+
+export const KEY_OPTIONS = { keys: count, operationsPerKey: count } as const;
+export const CONVERGENCE_OPTIONS = {
+  ...KEY_OPTIONS,
+  convergenceMs: z.number().nonnegative().optional(),
+} as const;
+export const CONSISTENCY_OPTIONS = {
+  ...CONVERGENCE_OPTIONS,
+  consistency: z.enum(['linearizable', 'eventual']).optional(),
+} as const;
+
+type Defined<Options> = { [Name in keyof Options]?: Exclude<Options[Name], undefined> };
+
+/** Validates the options of a built-in workload, and leaves out those that are undefined. Throws `bad_arguments`. */
+export function parseOptions<Schema extends z.ZodObject>(
+  name: string,
+  schema: Schema,
+  given: unknown = {},
+): Defined<z.output<Schema>> {
+  const entries = Object.entries(parseDefinition(`workloads.${name}`, schema, given));
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as Defined<z.output<Schema>>;
+}

@@ -1,0 +1,42 @@
+import { kv, register } from '@seaworthy/porcupine';
+import { z } from 'zod';
+
+import { linearizable } from '../checkers/linearizable.ts';
+import type { OperationSource } from '../generators/generator.ts';
+import type { Completion, Invocation } from '../history/recorder.ts';
+import { makeWorkload } from './make-workload.ts';
+import { KEY_OPTIONS, parseOptions, type KeyOptions } from './options.ts';
+import type { StoreGeneratorOptions } from './store-generator.ts';
+import type { KeyWorkloadName, Workload } from './workload.ts';
+
+/** `kv` or `register` as a value. Their generators are classes, which the simulator drives directly. */
+export function storeWorkload(name: KeyWorkloadName, given?: KeyOptions): Workload {
+  const options = parseOptions(name, z.strictObject(KEY_OPTIONS), given);
+  return {
+    name,
+    options,
+    storeModel: name,
+    generator: {
+      start: ({ seed, keys }) =>
+        storeSource(name, { seed, ...(keys === undefined ? {} : { keys }), ...options }),
+    },
+    final: ({ keys }) => keys.map((key) => ({ f: name === 'kv' ? 'get' : 'read', key })),
+    checker: name === 'kv' ? linearizable(kv) : linearizable(register),
+  };
+}
+
+export function storeSource(name: KeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
+  const generator = makeWorkload(name, options);
+  return {
+    next({ process }) {
+      const { value, ...rest } = generator.next(process);
+      return value === null ? rest : { ...rest, value };
+    },
+    observe: (operation) =>
+      generator.observe(
+        operation.process,
+        operation as Invocation,
+        { ...operation, value: operation.result } as Completion,
+      ),
+  };
+}
