@@ -44,11 +44,11 @@ HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
 ENTRYPOINT ["node", "/opt/seaworthy/seaworthy-server.mjs"]
 CMD []
 
-# What a chaos run uses: it cuts links by packet filter and, for programs that are none for Node.js, sets clocks by
-# libfaketime. Nothing is installed if the base image has it.
+# What a chaos run uses: it cuts links with iptables, delays packets with tc or perl, and sets the clocks of native
+# programs with libfaketime. Nothing is installed if the base image has it.
 FROM server AS chaos
 USER 0:0
-RUN if ! command -v iptables >/dev/null || ! ls /usr/lib/*/faketime/libfaketime.so.1 >/dev/null 2>&1; then \
+RUN if ! command -v iptables >/dev/null || ! command -v tc >/dev/null || ! ls /usr/lib/*/faketime/libfaketime.so.1 >/dev/null 2>&1; then \
       apt-get update && \
       apt-get install -y --no-install-recommends iptables iproute2 libfaketime && \
       rm -rf /var/lib/apt/lists/*; \

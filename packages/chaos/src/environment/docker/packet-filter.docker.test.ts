@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { seaworthyServer } from '../../systems/seaworthy/server.ts';
 import type { LinkTraffic, Environment } from '../environment.ts';
+import type { TrafficControl } from '../network/traffic.ts';
 import type { ContainerSpec } from '../system.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 
@@ -58,6 +59,28 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       await grows('n2>n1', 'lost');
       expect(await carried('n1>n2')).toEqual({ arrived: 0, lost: 0 });
       await environment.cut([]);
+    });
+
+    it('delay what a node receives, also after its restart', async () => {
+      const traffic = environment.traffic as TrafficControl;
+      await traffic.shape('slow', [{ from: 'n2', to: 'n1' }], { delayMs: 50 });
+      await environment.kill('n1');
+      const before = await traffic.measure('slow');
+      await environment.restart('n1');
+      await until(
+        'more delayed datagrams',
+        async () => (await traffic.measure('slow')).delayed > before.delayed,
+      );
+      const { delayed, delayedMs } = await traffic.measure('slow');
+      expect(delayedMs / delayed).toBeGreaterThanOrEqual(50);
+      await traffic.unshape('slow');
+    });
+
+    it("run a test's programs in a node's data directory", async () => {
+      const output = await environment
+        .actions?.('n2')
+        .run(['sh', '-c', 'hostname; pwd; cat'], { input: '$x' });
+      expect(output).toBe('n2\n/data\n$x');
     });
 
     it('count for a node that was restarted, and for one that was added', async () => {

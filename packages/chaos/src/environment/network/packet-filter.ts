@@ -18,6 +18,8 @@ export interface FilteredPeer {
   readonly addresses: readonly string[];
   /** Whether what it sends to this node is lost. */
   readonly isCut: boolean;
+  /** Set while the peer has no filter of its own and the link to it is cut, so that the cut holds from its first moment. */
+  readonly isBlocked?: boolean;
 }
 
 /** Rules in the syntax of `iptables`, without the chain. The input rules see only packets that come from no node. */
@@ -72,11 +74,13 @@ export function cutScript(
     ),
     ...extra.input,
   ];
+  const blocked = peers.flatMap(({ addresses, isBlocked }) => (isBlocked === true ? addresses : []));
+  const output = [...blocked.map((address) => `-d ${address} -j DROP`), ...extra.output];
   const tables = `$v${family}`;
   return [
-    restore(tables, 'filter', { [IN]: input, [OUT]: extra.output }),
+    restore(tables, 'filter', { [IN]: input, [OUT]: output }),
     `hook ${tables} filter INPUT ${IN} -I`,
-    ...(extra.output.length === 0 ? [] : [`hook ${tables} filter OUTPUT ${OUT} -I`]),
+    ...(output.length === 0 ? [] : [`hook ${tables} filter OUTPUT ${OUT} -I`]),
   ].join('\n');
 }
 

@@ -121,6 +121,15 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await network.traffic.measure('slow')).toMatchObject({ packets: 2, delayed: 2 });
   });
 
+  it('stay cut between the start of a new namespace and its filter', async () => {
+    await network.cut([N1_N2]);
+    await network.detach('n2');
+    await runIn(hosts[1].network, ['iptables', '-F', 'SEAWORTHY_INPUT']);
+    await cluster.send('n1', 'n2', 2);
+    await cluster.send('n3', 'n2', 1);
+    expect(await arrivals('n2', 1)).toHaveLength(1);
+  });
+
   it('show which ports are bound', async () => {
     const ports = [7000, 7001].flatMap((port) =>
       (['tcp', 'udp'] as const).map((protocol) => ({ port, protocol })),

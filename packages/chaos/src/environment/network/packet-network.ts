@@ -103,6 +103,8 @@ export class PacketNetwork {
       if (session === undefined) return;
       await Promise.allSettled([this.#read(session), this.#shaper.read(session)]);
       session.isDetached = true;
+      const senders = this.#all.filter(({ id }) => this.#cut.has(keyOf({ from: id, to: node })));
+      await settleAll(senders.map((sender) => this.#filter(sender)));
     });
   }
 
@@ -205,6 +207,7 @@ export class PacketNetwork {
         from: peer.id,
         addresses: addressesOf(peer),
         isCut: this.#cut.has(keyOf({ from: peer.id, to: id })),
+        isBlocked: peer.isDetached && this.#cut.has(keyOf({ from: id, to: peer.id })),
       }));
     const v4 = peers(({ isLive, host }) => host.addresses.filter((each) => isLive || !taken.includes(each)));
     const v6 = peers(({ ipv6 }) => ipv6.filter(isUnique));
