@@ -210,3 +210,8 @@ export { ChaosError, HistoryFormatError, type ChaosErrorCode } from './errors.ts
 export * from './deprecated.ts';
 export { programClient } from './clients/program-client.ts';
 export { createComposeEnvironment, type ComposeOptions } from './environment/compose/compose-environment.ts';
+export { createSshEnvironment, type SshEnvironmentOptions } from './environment/ssh/ssh-environment.ts';
+export type { SshOptions } from './environment/ssh/ssh-options.ts';
+export type { CpuControl } from './environment/cpu/node-cpus.ts';
+export type { CpuThrottling } from './environment/cpu/cgroup.ts';
+export type { MonotonicControl } from './environment/clock/time-namespaces.ts';

@@ -1,3 +1,5 @@
+import type { MonotonicControl } from './clock/time-namespaces.ts';
+import type { CpuControl } from './cpu/node-cpus.ts';
 import type { Disks } from './disk/disks.ts';
 import type { TrafficControl } from './network/traffic.ts';
 import type { NodeActions, SystemUnderTest } from './system.ts';
@@ -42,6 +44,8 @@ export interface ClockReading {
   readonly monotonicOffsetMs: number;
   /** The reading is this uncertain, in milliseconds (half of the round trip). */
   readonly uncertaintyMs: number;
+  /** Set if the node did not report its time: the offset is then the last one that libfaketime read in its processes. */
+  readonly source?: 'libfaketime';
 }
 
 /** Whether a kind of fault can be injected here. */
@@ -138,6 +142,10 @@ export interface Environment {
   readonly pool?: NodePool;
   /** Missing where the nodes' data directories cannot be reached. */
   readonly disks?: Disks;
+  /** Missing where the processor time of a node cannot be limited. */
+  readonly cpu?: CpuControl;
+  /** Missing where a node cannot be started in a time namespace. */
+  readonly monotonic?: MonotonicControl;
   /** Missing where the packets between nodes cannot be delayed, dropped or throttled. */
   readonly traffic?: TrafficControl;
   /** The deadline of `start`, if it needs longer than other calls. */
@@ -158,6 +166,8 @@ export interface Environment {
   resume(node: string): Promise<void>;
   /** The evidence for kills and pauses. Missing or undefined where processes cannot be listed: then only `status` is asked. */
   processes?(node: string): Promise<ProcessCount | undefined>;
+  /** Whether the node still runs, for an environment without a `pool`. */
+  fate?(node: string): Promise<ProcessStatus>;
   /** Whether the node listens on its first port. Needed for a system without `status`. */
   listens?(node: string): Promise<boolean>;
   /** For a test's own faults: runs programs where the node runs. */

@@ -18,14 +18,14 @@ const SYNCHRONOUS = new Set([
 const CHANGES = new Set([
   ...['start', 'kill', 'restart', 'replace', 'pause', 'resume', 'cut', 'stop'],
   ...['setClock', 'resetClock', 'setDisk', 'add', 'empty'],
-  ...['shape', 'unshape'],
+  ...['shape', 'unshape', 'limit', 'lift', 'shift'],
   ...['sync', 'powerCycle', 'fill', 'free', 'freeze', 'thaw', 'damage'],
 ]);
 const QUERIES = new Set([
   ...['probe', 'witness', 'readClock', 'fate', 'processes', 'listens'],
   ...['status', 'look', 'list', 'remove', 'digest'],
 ]);
-const PARTS = new Set(['system', 'pool', 'members', 'traffic', 'disks']);
+const PARTS = new Set(['system', 'pool', 'members', 'traffic', 'disks', 'cpu', 'monotonic']);
 
 type Method = (...args: unknown[]) => unknown;
 

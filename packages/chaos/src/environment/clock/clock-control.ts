@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../errors.ts';
 import { withDeadline } from '../../util/deadline.ts';
-import type { ClockReading, ClockSetting } from '../environment.ts';
+import type { ClockReading, ClockSetting, NodeAddress } from '../environment.ts';
 import type { SystemUnderTest } from '../system.ts';
 
 /** The module that is preloaded into a node; it is plain JavaScript, and the same file in `src` for a built package. */
@@ -48,6 +48,12 @@ export async function readNodeClock(
   return await withDeadline(timeoutMs, new AbortController().signal, (signal) =>
     bestReading(system, clientUrl, signal),
   );
+}
+
+/** As {@link readNodeClock}, for a system whose `status` may need all ports of the node. */
+export async function askClock(system: SystemUnderTest, node: NodeAddress): Promise<ClockReading> {
+  const status: SystemUnderTest['status'] = (url, signal) => system.status(url, signal, node);
+  return await readNodeClock({ ...system, status }, node.clientUrl);
 }
 
 async function bestReading(

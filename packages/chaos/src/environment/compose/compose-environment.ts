@@ -5,6 +5,8 @@ import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
+import { containerLimiter } from '../cpu/container-limiter.ts';
+import { NodeCpus } from '../cpu/node-cpus.ts';
 import { defineSystem } from '../define-system.ts';
 import { docker, dockerQuietly, engineVersion, saveLogs } from '../docker/docker-cli.ts';
 import type {
@@ -133,6 +135,10 @@ class ComposeEnvironment implements Environment {
   readonly startTimeoutMs = 600_000;
   readonly system: SystemUnderTest;
   readonly traffic: TrafficControl;
+  readonly cpu = new NodeCpus(
+    (node) => this.#node(node).host,
+    containerLimiter((node) => this.#node(node).container),
+  );
   readonly #parts: Parts;
   readonly #project: ComposeProject;
   readonly #network = new PacketNetwork();
@@ -283,6 +289,7 @@ class ComposeEnvironment implements Environment {
     this.#stopped.abort(new ChaosError('interrupted', 'the environment was stopped'));
     this.#project.abort();
     try {
+      await this.cpu.stop();
       await Promise.all(this.#nodes.map((node) => node.close()));
       await this.#network.clear().catch(() => undefined);
       const containers = await this.#project.containers();

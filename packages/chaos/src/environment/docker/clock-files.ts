@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { ChaosError } from '../../errors.ts';
 import { temporaryFolder, type TemporaryFolder } from '../cleanup/temporary-folder.ts';
 import { CLOCK_SHIM, HOST_CLOCK, shimEnvironment, shimSetting } from '../clock/clock-control.ts';
+import { faketimeOffset, faketimeVariables } from '../clock/faketime.ts';
 import type { ClockSetting } from '../environment.ts';
 import type { SystemUnderTest } from '../system.ts';
 
@@ -77,21 +78,13 @@ const shimFiles: ClockFiles = {
 
 const faketimeFiles: ClockFiles = {
   folder: FOLDER,
-  variables: {
-    LD_PRELOAD: LIBFAKETIME,
-    FAKETIME_TIMESTAMP_FILE: FAKETIME,
-    FAKETIME_DONT_FAKE_MONOTONIC: '1',
-    // Reading the file at each call would make the clock some 65 times slower.
-    FAKETIME_CACHE_DURATION: '1',
-    FAKETIME_DISABLE_SHM: '1',
-  },
+  variables: faketimeVariables(LIBFAKETIME, FAKETIME),
   needs: ['x86_64', 'aarch64', 'arm'].map((cpu) => `/usr/lib/${cpu}-linux-gnu/faketime/libfaketime.so.1`),
   setsMonotonic: false,
   settleMs: 3000,
   file: ({ offsetMs, rate }) => {
     if (rate !== 1)
       throw new ChaosError('fault_unsupported', 'libfaketime cannot change the rate of a clock that runs');
-    const sign = offsetMs < 0 ? '-' : '+';
-    return { path: FAKETIME, text: `${sign}${(Math.abs(offsetMs) / 1000).toFixed(3)}\n` };
+    return { path: FAKETIME, text: faketimeOffset(offsetMs) };
   },
 };

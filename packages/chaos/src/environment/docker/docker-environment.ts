@@ -5,6 +5,8 @@ import { ChaosError } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import type { TemporaryFolder } from '../cleanup/temporary-folder.ts';
 import { awaitSetting, checkClockSetting, HOST_CLOCK, readNodeClock } from '../clock/clock-control.ts';
+import { containerLimiter } from '../cpu/container-limiter.ts';
+import { NodeCpus } from '../cpu/node-cpus.ts';
 import { NodeDisks } from '../disk/node-disks.ts';
 import type {
   Bypass,
@@ -91,6 +93,10 @@ class DockerEnvironment implements Environment, NodePool {
   readonly pool: NodePool = this;
   readonly traffic: TrafficControl;
   readonly disks: NodeDisks;
+  readonly cpu = new NodeCpus(
+    (node) => this.#node(node).host,
+    containerLimiter((node) => this.#node(node).name),
+  );
   readonly #options: DockerOptions;
   readonly #clock: ClockFiles;
   readonly #network: ContainerNetwork;
@@ -276,6 +282,7 @@ class DockerEnvironment implements Environment, NodePool {
   async stop(): Promise<void> {
     if (this.#ended) return;
     this.#ended = true;
+    await this.cpu.stop();
     // A paused container ends at once when it is killed; nothing has to be undone first.
     await Promise.all(this.#nodes.map((node) => node.kill().catch(() => undefined)));
     await this.#network.packets.clear();

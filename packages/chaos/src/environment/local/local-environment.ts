@@ -5,13 +5,17 @@ import { ChaosError } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { checkRequirements } from '../check-requirements.ts';
 import {
+  askClock,
   awaitSetting,
   checkClockSetting,
   CLOCK_SHIM,
   HOST_CLOCK,
-  readNodeClock,
   shimSetting,
 } from '../clock/clock-control.ts';
+import { NativeClocks, type ClockAccess } from '../clock/native-clocks.ts';
+import { TimeNamespaces } from '../clock/time-namespaces.ts';
+import { cgroupLimiter } from '../cpu/cgroup-limiter.ts';
+import { NodeCpus } from '../cpu/node-cpus.ts';
 import { NodeDisks } from '../disk/node-disks.ts';
 import type {
   Bypass,
@@ -36,6 +40,7 @@ import { StrayProcesses } from '../processes/stray-processes.ts';
 import { LOCAL_SHELL } from '../shell.ts';
 import { lookUpUser } from '../system-user.ts';
 import type { NodeActions, SystemUnderTest } from '../system.ts';
+import { clockHook } from './clock-hook.ts';
 import { createNetwork, type NetworkChoice } from './create-network.ts';
 import type { LocalNetwork } from './local-network.ts';
 import { LocalNode, type LocalCluster } from './local-node.ts';
@@ -93,6 +98,10 @@ class LocalEnvironment implements Environment, NodePool {
   readonly pool: NodePool = this;
   readonly traffic?: TrafficControl;
   readonly disks: NodeDisks;
+  readonly cpu = new NodeCpus((node) => this.#node(node).host, cgroupLimiter);
+  readonly monotonic = new TimeNamespaces((node) => this.#node(node).host, process.geteuid?.() === 0);
+  /** Undefined for a Node.js program, whose clocks a preloaded module sets. */
+  readonly #nativeClocks: NativeClocks | undefined;
   readonly #cluster: LocalCluster;
   readonly #network: LocalNetwork;
   readonly #nodes: Map<string, LocalNode>;
@@ -109,7 +118,14 @@ class LocalEnvironment implements Environment, NodePool {
     if (parts.network.traffic !== undefined) this.traffic = parts.network.traffic;
     this.#nodes = nodes;
     this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost);
-    const hooks: NodeHook[] = [];
+    const access: ClockAccess = {
+      host: (node) => this.#node(node).host,
+      listens: (node) => this.listens(node),
+      relaunch: (node) => this.kill(node).then(() => this.restart(node)),
+      askClock: (node) => askClock(system, this.#network.address(node)),
+    };
+    this.#nativeClocks = system.runtime === 'node' ? undefined : new NativeClocks(options, access);
+    const hooks: NodeHook[] = [clockHook(this.#nativeClocks, this.monotonic)];
     this.#cluster = {
       ...{ ...parts, system, runId, hooks },
       disks: this.disks,
@@ -132,14 +148,13 @@ class LocalEnvironment implements Environment, NodePool {
 
   async start(): Promise<void> {
     this.#cluster.folders.removeAtExit();
-    if (this.system.setUp === undefined) {
-      await Promise.all(this.names.map((node) => this.restart(node)));
-      return;
-    }
-    for (const node of this.names) {
-      await this.restart(node);
-      if (node !== this.names.at(-1)) await this.#awaitListening(node);
-    }
+    if (this.system.setUp === undefined) await Promise.all(this.names.map((node) => this.restart(node)));
+    else
+      for (const node of this.names) {
+        await this.restart(node);
+        if (node !== this.names.at(-1)) await this.#awaitListening(node);
+      }
+    await this.#nativeClocks?.verify();
   }
 
   capability(fault: FaultClass): Capability {
@@ -147,12 +162,8 @@ class LocalEnvironment implements Environment, NodePool {
     if (fault === 'pause' && process.platform === 'win32') {
       return { available: false, reason: 'Windows has no SIGSTOP' };
     }
-    if ((fault === 'clock-wall' || fault === 'clock-monotonic') && this.system.runtime !== 'node') {
-      return {
-        available: false,
-        reason: `the clocks of ${this.system.name}, no program for Node.js, cannot be set`,
-      };
-    }
+    if ((fault === 'clock-wall' || fault === 'clock-monotonic') && this.#nativeClocks !== undefined)
+      return this.#nativeClocks.capability(fault);
     return { available: true };
   }
 
@@ -243,6 +254,7 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
+    if (this.#nativeClocks !== undefined) return await this.#nativeClocks.set(node, setting);
     checkClockSetting(setting);
     const { clockFile, process } = this.#node(node);
     const sinceMs = Date.now();
@@ -257,9 +269,7 @@ class LocalEnvironment implements Environment, NodePool {
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    const address = this.#network.address(node);
-    const status: SystemUnderTest['status'] = (url, signal) => this.system.status(url, signal, address);
-    return await readNodeClock({ ...this.system, status }, address.clientUrl);
+    return await (this.#nativeClocks?.read(node) ?? askClock(this.system, this.#network.address(node)));
   }
 
   async setDisk(node: string, fault: DiskFault | null): Promise<void> {
@@ -276,6 +286,7 @@ class LocalEnvironment implements Environment, NodePool {
     if (this.#stopped.signal.aborted) return;
     this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
     try {
+      await this.cpu.stop();
       await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
       for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
     } finally {

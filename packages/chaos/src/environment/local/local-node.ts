@@ -12,7 +12,7 @@ import { nodeContext } from '../node-context.ts';
 import { NodeProcess, type NodeLaunch } from '../processes/node-process.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
 import { asUser, type SystemUser } from '../system-user.ts';
-import type { NodeActions, NodeContext, SystemUnderTest } from '../system.ts';
+import type { NodeActions, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
 import type { LocalNetwork } from './local-network.ts';
 import type { NodeFolders } from './node-folders.ts';
 import type { HookedNode, NodeHook } from './node-hook.ts';
@@ -87,6 +87,10 @@ export class LocalNode implements HookedNode {
 
   get actions(): NodeActions {
     return nodeActions((argv) => this.#cluster.markAction(this.#enter(argv)), this.dataDir);
+  }
+
+  command(): NodeCommand {
+    return this.#cluster.system.command(this.#context());
   }
 
   /** Sets the node up first if it has no data. */
@@ -167,7 +171,7 @@ export class LocalNode implements HookedNode {
 
   #launch(): NodeLaunch {
     const { system } = this.#cluster;
-    const { argv, env } = system.command(this.#context());
+    const { argv, env } = this.command();
     const isDescribed = system.ports !== undefined;
     const variables = { ...this.#variables(), ...(isDescribed && { PATH: pathWithSbin() }), ...env };
     return {

@@ -1,5 +1,6 @@
 import type { NodeHost } from '../shell.ts';
 import type { SystemUser } from '../system-user.ts';
+import type { NodeCommand } from '../system.ts';
 
 /** A local node, as a {@link NodeHook} sees it. */
 export interface HookedNode {
@@ -9,6 +10,8 @@ export interface HookedNode {
   readonly scratch: string;
   /** Set if the node runs as another user than the runner. */
   readonly user: SystemUser | undefined;
+  /** The system's own command for it. */
+  command(): NodeCommand;
 }
 
 /** What a facility adds to local nodes, such as a filesystem or a cgroup. */
@@ -17,7 +20,7 @@ export interface NodeHook {
   prepare?(node: HookedNode): Promise<void>;
   /** Before each start, and before a wipe. */
   beforeStart?(node: HookedNode): Promise<void>;
-  /** Wraps the whole command, with the runner's rights. The wrapper must replace itself by `argv`. */
+  /** Wraps the whole command, with the runner's rights. */
   wrapOutside?(node: HookedNode, argv: readonly string[]): readonly string[];
   /** Wraps the system's own command, in the node's network and as its user. */
   wrapInside?(node: HookedNode, argv: readonly string[]): readonly string[];

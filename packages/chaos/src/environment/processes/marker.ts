@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { findProgram } from '../find-program.ts';
 import { HAS_PROC, readProcFile } from './process-table.ts';
 
-const VARIABLE = 'CHAOS_NODE_MARKER';
+export const MARKER_VARIABLE = 'CHAOS_NODE_MARKER';
 const PRLIMIT = '/usr/bin/prlimit';
 
 export interface Launch {
@@ -28,12 +28,12 @@ export function newMarker(): number {
 
 /** The marker as an entry of the environment. */
 export function markerAssignment(marker: number): string {
-  return `${VARIABLE}=${marker}`;
+  return `${MARKER_VARIABLE}=${marker}`;
 }
 
 /** The same command with the marker. `prlimit` replaces itself by the program, so there is no further process. */
 export function withMarker({ program, args, env }: Launch, marker: number): Launch {
-  const marked = { ...env, [VARIABLE]: String(marker) };
+  const marked = { ...env, [MARKER_VARIABLE]: String(marker) };
   const limit = `--locks=${marker}:`;
   hasPrlimit ??= HAS_PROC && spawnSync(PRLIMIT, [limit, 'true'], { stdio: 'ignore' }).status === 0;
   // A missing program is spawned directly, because only then `spawn` reports it.
@@ -45,7 +45,7 @@ export function withMarker({ program, args, env }: Launch, marker: number): Laun
 /** Opens what a node is given as descriptor 3, in a folder that can be written; undefined where it could not be read again. */
 export function openMarkerFile(folder: string, marker: number): number | undefined {
   if (!HAS_PROC) return undefined;
-  const path = join(folder, `${VARIABLE}-${marker}`);
+  const path = join(folder, `${MARKER_VARIABLE}-${marker}`);
   const file = openSync(path, 'wx');
   unlinkSync(path);
   return file;
@@ -56,7 +56,7 @@ export function hasMarker(pid: number, marker: number): boolean {
   if (/^Max file locks +(\d+)/m.exec(readProcFile(pid, 'limits'))?.[1] === String(marker)) return true;
   if (readProcFile(pid, 'environ').split('\0').includes(markerAssignment(marker))) return true;
   try {
-    return readlinkSync(`/proc/${pid}/fd/3`).endsWith(`/${VARIABLE}-${marker} (deleted)`);
+    return readlinkSync(`/proc/${pid}/fd/3`).endsWith(`/${MARKER_VARIABLE}-${marker} (deleted)`);
   } catch {
     return false;
   }

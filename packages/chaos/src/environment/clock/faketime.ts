@@ -1,0 +1,27 @@
+/** Where distributions keep libfaketime, as patterns for `sh`. */
+export const LIBFAKETIME_PATTERNS: string = ['/usr/lib/*', '/usr/lib64', '/usr/lib', '/usr/local/lib']
+  .map((folder) => `${folder}/faketime/libfaketime.so.1`)
+  .join(' ');
+
+/** A process reads the file again when it first asks for the time in a new second. */
+export const FAKETIME_CACHE_MS = 1000;
+
+/**
+ * The variables that make the wall clock of a program follow `file`. The monotonic clock is left alone: set back, it
+ * would stop all timers until it has caught up.
+ */
+export function faketimeVariables(library: string, file: string): Record<string, string> {
+  return {
+    LD_PRELOAD: library,
+    FAKETIME_TIMESTAMP_FILE: file,
+    FAKETIME_DONT_FAKE_MONOTONIC: '1',
+    // Reading the file at each call would make the clock some 65 times slower.
+    FAKETIME_CACHE_DURATION: '0',
+    FAKETIME_DISABLE_SHM: '1',
+  };
+}
+
+/** The content of that file. */
+export function faketimeOffset(offsetMs: number): string {
+  return `${offsetMs < 0 ? '-' : '+'}${(Math.abs(offsetMs) / 1000).toFixed(3)}\n`;
+}
