@@ -95,6 +95,7 @@ interface Shift {
   readonly wallMs: number;
   readonly monotonicMs: number;
   readonly uncertaintyMs: number;
+  readonly source: ClockReading['source'];
 }
 
 function difference(before: ClockReading, now: ClockReading): Shift {
@@ -102,6 +103,7 @@ function difference(before: ClockReading, now: ClockReading): Shift {
     wallMs: now.wallOffsetMs - before.wallOffsetMs,
     monotonicMs: now.monotonicOffsetMs - before.monotonicOffsetMs,
     uncertaintyMs: now.uncertaintyMs + before.uncertaintyMs,
+    source: now.source,
   };
 }
 
@@ -128,15 +130,20 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
       `a skew of ${measured.expectedMs} ms is too small to be seen with a tolerance of ${toleranceMs} ms: use a larger skew or a longer fault`,
     );
   }
+  if (standsStill && reached.source === 'libfaketime')
+    return doubt(`no process of ${node} asked the C library for the time of day during the fault`);
   if (standsStill) {
     return doubt(
       `the clock of ${node} did not move by ${measured.expectedMs} ms: \`status\` must return the time that the node itself reads, ` +
-        'and the node must read it from Node.js or, in a container, from the C library (Go and static programs do not); ' +
+        'and the node must read it from Node.js or the C library (Go and static programs do not); ' +
         'otherwise leave out the clock faults',
     );
   }
   if (!isAsRequested) return doubt(`expected a skew of ${format(expected)}, found ${format(reached)}`);
-  const evidence = `the time that ${node} itself reports moved by ${format(reached)} against the host's`;
+  const evidence =
+    reached.source === 'libfaketime'
+      ? `a process of ${node} took up an offset of ${format(reached)} from libfaketime`
+      : `the time that ${node} itself reports moved by ${format(reached)} against the host's`;
   return { status: 'installed', evidence, measured };
 }
 

@@ -4,6 +4,8 @@ import type { Fault } from '../fault.ts';
 import { bitFlip } from './bit-flip.ts';
 import { clockDrift } from './clock-drift.ts';
 import { clockJump } from './clock-jump.ts';
+import { clockShift } from './clock-shift.ts';
+import { cpuStarve } from './cpu-starve.ts';
 import { diskFreeze } from './disk-freeze.ts';
 import { diskFull } from './disk-full.ts';
 import { diskSlow } from './disk-slow.ts';
@@ -66,6 +68,8 @@ export const FAULTS: readonly Listing[] = [
   { fault: diskFreeze, group: 'disk' },
   { fault: bitFlip(), group: 'disk' },
   { fault: truncate(), group: 'disk' },
+  { fault: cpuStarve },
+  { fault: clockShift },
 ];
 
 /** The names of all built-in faults and of their groups. */
