@@ -5,6 +5,7 @@ import type { Fault } from '../fault.ts';
 export const powerLossAll: Fault<object, PowerCutState> = {
   ...POWER_CUT,
   name: 'power-loss-all',
+  occupies: ['*'],
   colour: '#53247a',
   occupies: ['*'],
   isSlow: true,
