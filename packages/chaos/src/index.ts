@@ -31,6 +31,17 @@ export type {
   PlanContext,
   TargetPlan,
 } from './nemesis/fault.ts';
+export { bitFlip } from './nemesis/faults/bit-flip.ts';
+export { truncate } from './nemesis/faults/truncate.ts';
+export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
+export type {
+  DamagedFile,
+  DataFile,
+  Disks,
+  FileDamage,
+  FreezeCycle,
+  PowerLoss,
+} from './environment/disk/disks.ts';
 export type { FaultPlan, LeftOutFault, ScheduledFault } from './nemesis/fault-plan.ts';
 export type { Evidence, Measured } from './nemesis/injection.ts';
 export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';

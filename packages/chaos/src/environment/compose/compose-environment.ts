@@ -8,6 +8,8 @@ import { parseDefinition } from '../../util/parse-definition.ts';
 import { containerLimiter } from '../cpu/container-limiter.ts';
 import { NodeCpus } from '../cpu/node-cpus.ts';
 import { defineSystem } from '../define-system.ts';
+import { NodeDisks, type DiskHost, type PlainDirectory } from '../disk/node-disks.ts';
+import { besideContainer, containerTail } from '../docker/container-disks.ts';
 import { docker, dockerQuietly, engineVersion, saveLogs } from '../docker/docker-cli.ts';
 import type {
   Capability,
@@ -22,12 +24,15 @@ import type {
 import { freePorts } from '../free-ports.ts';
 import { PacketNetwork } from '../network/packet-network.ts';
 import type { TrafficControl } from '../network/traffic.ts';
-import { runIn } from '../shell.ts';
+import { LOCAL_SHELL, runIn } from '../shell.ts';
 import type { NodeActions, PortSpec, SystemUnderTest } from '../system.ts';
 import { awaitStart, findFailure } from './await-start.ts';
+import type { Mount } from './compose-model.ts';
 import { ComposeNode } from './compose-node.ts';
 import { ComposeProject } from './compose-project.ts';
+import { helperImage } from './helper-image.ts';
 import { NetworkAccess } from './network-access.ts';
+import { moveToDisk, ownVolumes } from './own-volumes.ts';
 import { servicePorts } from './service-ports.ts';
 
 const ENGINE_MS = 30_000;
@@ -139,6 +144,8 @@ class ComposeEnvironment implements Environment {
     (node) => this.#node(node).host,
     containerLimiter((node) => this.#node(node).container),
   );
+  readonly disks: NodeDisks;
+  readonly #volumes: ReadonlyMap<string, readonly Mount[]>;
   readonly #parts: Parts;
   readonly #project: ComposeProject;
   readonly #network = new PacketNetwork();
@@ -152,6 +159,10 @@ class ComposeEnvironment implements Environment {
     this.traffic = this.#network.traffic;
     this.#parts = parts;
     this.#project = parts.project;
+    this.#volumes = new Map(parts.nodes.map((id) => [id, ownVolumes(parts.project, id, parts.nodes)]));
+    const [bare] = [...this.#volumes].find(([, mounts]) => mounts.length === 0) ?? [];
+    const obstacle = bare === undefined ? undefined : `the service ${bare} has no volume of its own`;
+    this.disks = new NodeDisks(parts, (node) => this.#diskHost(node), obstacle);
   }
 
   get nodes(): readonly NodeAddress[] {
@@ -184,6 +195,7 @@ class ComposeEnvironment implements Environment {
   }
 
   async kill(node: string): Promise<void> {
+    await this.disks.thaw(node);
     await this.#node(node).kill();
   }
 
@@ -257,6 +269,8 @@ class ComposeEnvironment implements Environment {
       service.ports = (ports.get(id) ?? []).map(
         (to) => `127.0.0.1:${to.published}:${to.port}/${to.protocol}`,
       );
+    for (const [node, mounts] of this.#volumes)
+      await moveToDisk(project, this.disks, { node, mounts, runId });
     signal.throwIfAborted();
     await project.up().catch(async (cause: unknown) => {
       const failure = await findFailure(await project.containers());
@@ -290,6 +304,7 @@ class ComposeEnvironment implements Environment {
     this.#project.abort();
     try {
       await this.cpu.stop();
+      await this.disks.thaw();
       await Promise.all(this.#nodes.map((node) => node.close()));
       await this.#network.clear().catch(() => undefined);
       const containers = await this.#project.containers();
@@ -298,8 +313,23 @@ class ComposeEnvironment implements Environment {
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
       await Promise.allSettled(containers.map(({ id, service }) => saveLogs(id, this.logFile(service))));
     } finally {
-      await this.#project.remove();
+      await this.#project.remove().finally(() => this.disks.remove());
     }
+  }
+
+  /** Without a disk, only the first volume is reached. */
+  #diskHost(node: string): DiskHost {
+    const directory = this.#volumes.get(node)?.[0]?.target;
+    const container = (): string => this.#node(node).container;
+    const plain = async (): Promise<PlainDirectory | undefined> =>
+      directory === undefined
+        ? undefined
+        : { shell: besideContainer(container(), await helperImage(), this.#parts.runId), directory };
+    return {
+      ...{ machine: LOCAL_SHELL, plain },
+      pids: () => this.#node(node).host.pids(),
+      tail: (lines) => containerTail(container())(lines),
+    };
   }
 
   #addressesOf(node: string): string[] {

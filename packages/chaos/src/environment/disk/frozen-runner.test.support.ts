@@ -1,11 +1,9 @@
 // A runner to be killed: it freezes a disk and prints its data directory.
 import { LOCAL_SHELL } from '../shell.ts';
-import { standIn } from '../testing/stand-in.test.support.ts';
 import { NodeDisks } from './node-disks.ts';
 
 const disks = new NodeDisks(
   {
-    system: standIn(),
     nodes: ['n1'],
     runId: 'test',
     directory: '.',

@@ -10,7 +10,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 
 import type { EnvironmentOptions } from '../environment.ts';
 import { LOCAL_SHELL, runIn, type Shell } from '../shell.ts';
-import { standIn } from '../testing/stand-in.test.support.ts';
 import { HAS_DISKS } from './has-disks.test.support.ts';
 import { NodeDisks } from './node-disks.ts';
 
@@ -34,7 +33,7 @@ async function makeDisk(options: Partial<EnvironmentOptions> = {}, machine: Shel
   const pids: number[] = [];
   const disks = new NodeDisks(
     {
-      ...{ system: standIn(), nodes: ['n1'], runId: 'test', directory },
+      ...{ nodes: ['n1'], runId: 'test', directory },
       ...{ facilities: ['disk'], diskMegabytes: 32, ...options },
     },
     () => ({ machine, pids: () => Promise.resolve(pids), tail: () => [] }),

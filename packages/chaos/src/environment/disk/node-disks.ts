@@ -17,10 +17,15 @@ const PARENT = '/var/tmp';
 const RELEASE_SECONDS = 5;
 const OUTPUT_LINES = 2000;
 
+export interface PlainDirectory {
+  readonly shell: Shell;
+  readonly directory: string;
+}
+
 /** What {@link NodeDisks} needs to know of a node. */
 export interface DiskHost extends Pick<NodeHost, 'machine' | 'pids'> {
-  /** The data directory of a node without a disk. Missing if that may hold files that the run did not make. */
-  readonly plain?: { readonly shell: Shell; readonly directory: string };
+  /** The data directory of a node without a disk. It must hold only files that the run made. */
+  plain?(): PlainDirectory | Promise<PlainDirectory | undefined>;
   /** The command, on this computer, that prints the last lines of the node's output. */
   tail(lines: number): readonly string[];
 }
@@ -37,7 +42,7 @@ interface Disk {
  */
 export class NodeDisks implements Disks {
   readonly damaged = new Set<string>();
-  readonly #options: EnvironmentOptions;
+  readonly #options: Omit<EnvironmentOptions, 'system'>;
   readonly #host: (node: string) => DiskHost;
   readonly #disks = new Map<string, Disk>();
   readonly #freezers = new Map<string, Freezer>();
@@ -46,7 +51,11 @@ export class NodeDisks implements Disks {
   #noDevice: string | undefined;
 
   /** `obstacle`: why this environment cannot give its nodes disks. */
-  constructor(options: EnvironmentOptions, host: (node: string) => DiskHost, obstacle?: string) {
+  constructor(
+    options: Omit<EnvironmentOptions, 'system'>,
+    host: (node: string) => DiskHost,
+    obstacle?: string,
+  ) {
     const { diskMegabytes = DEFAULT_MEGABYTES, facilities = [] } = options;
     if (!Number.isSafeInteger(diskMegabytes) || diskMegabytes < MIN_MEGABYTES)
       throw new ChaosError(
@@ -55,7 +64,8 @@ export class NodeDisks implements Disks {
       );
     this.#options = options;
     this.#host = host;
-    this.#noDevice = facilities.includes('disk') ? obstacle : 'the run did not ask for the facility `disk`';
+    this.#noDevice =
+      obstacle ?? (facilities.includes('disk') ? undefined : 'the run did not ask for the facility `disk`');
   }
 
   /** Makes the node's disk, unless it has one. Does nothing if the run needs no disks, or the machine cannot make them. */
@@ -102,9 +112,14 @@ export class NodeDisks implements Disks {
 
   async unavailable(need: 'device' | 'files'): Promise<string | undefined> {
     if (need === 'device' || this.#noDevice === undefined) return this.#noDevice;
-    const { plain } = this.#host(this.#options.nodes[0] ?? '');
-    if (plain === undefined) return this.#noDevice;
-    return await runIn(plain.shell, ['perl', '-e', '1']).then(() => undefined, explain);
+    try {
+      const plain = await this.#host(this.#options.nodes[0] ?? '').plain?.();
+      if (plain === undefined) return this.#noDevice;
+      await runIn(plain.shell, ['perl', '-e', '1']);
+      return undefined;
+    } catch (cause) {
+      return explain(cause);
+    }
   }
 
   async sync(node?: string): Promise<void> {
@@ -194,9 +209,9 @@ export class NodeDisks implements Disks {
     args: readonly (string | number)[],
     input = '',
   ): Promise<string> {
-    const { plain } = this.#host(node);
+    const plain = this.#disks.has(node) ? undefined : await this.#host(node).plain?.();
     const [shell, place]: [Shell, DiskPlace] =
-      plain === undefined || this.#disks.has(node)
+      plain === undefined
         ? [this.#disk(node).machine, `disk:${this.#disk(node).folder}`]
         : [plain.shell, `plain:${plain.directory}`];
     return await runIn(shell, diskTool(command, place, ...args), { input });

@@ -86,7 +86,7 @@ export class ContainerNode {
   get diskHost(): DiskHost {
     const { image, runId, spec } = this.#plan;
     const plain = { shell: besideContainer(this.name, image, runId), directory: spec.dataDir };
-    return { ...this.host, plain, tail: containerTail(this.name) };
+    return { ...this.host, plain: () => plain, tail: containerTail(this.name) };
   }
 
   /** Whether a process runs in it, and is not paused. */

@@ -80,7 +80,7 @@ export class LocalNode implements HookedNode {
     return {
       machine: LOCAL_SHELL,
       pids: () => Promise.resolve(this.process.pids()),
-      plain: { shell: LOCAL_SHELL, directory: this.dataDir },
+      plain: () => ({ shell: LOCAL_SHELL, directory: this.dataDir }),
       tail: (lines) => ['tail', '-n', String(lines), this.logFile],
     };
   }

@@ -1,9 +1,8 @@
 import { z } from 'zod';
 
-import type { DamagedFile, FileDamage } from '../../environment/disk/disks.ts';
+import type { DamagedFile, DataFile, FileDamage } from '../../environment/disk/disks.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
-import type { Fault, FaultContext, FaultState } from '../fault.ts';
-import type { Target } from '../schedule.ts';
+import type { Fault, FaultContext, FaultState, Target } from '../fault.ts';
 import { diskFault, disksOf } from './disks-of.ts';
 import { awaitOutcome, isRunning } from './node-state.ts';
 
@@ -26,6 +25,8 @@ export interface DamageState extends FaultState {
   readonly plan: DamagePlan;
   /** Set by `start`, unless no file matched. */
   done?: DamagedFile & { readonly path: string };
+  /** Set by `evidence`. */
+  isUp?: boolean;
 }
 
 interface DamageKind extends Pick<Fault, 'name'> {
@@ -72,29 +73,40 @@ export function damageFault(kind: DamageKind, options: DamageOptions): Fault<Dam
       const files = (await disksOf(context).files(node)).filter(
         ({ path, dataBytes }) => dataBytes > 0 && (pattern === undefined || path.search(pattern) !== -1),
       );
-      const { path } = files[Math.floor(state.plan.file * files.length)] ?? {};
+      const path = pickFile(files, state.plan.file);
       if (path !== undefined)
         state.done = { path, ...(await disksOf(context).damage(node, path, state.plan.damage)) };
       await context.environment.restart(node);
     },
-    evidence: async ({ node, done }, context) => {
+    evidence: async (state, context) => {
+      const { node, done } = state;
       if (done === undefined) {
         const reason = `${node} has no file with data${pattern === undefined ? '' : ` that matches ${pattern}`}`;
         return { status: 'indeterminate', reason, measured: {} };
       }
       const outcome = await awaitOutcome(context, node);
+      state.isUp = outcome === 'up';
       return {
         status: 'installed',
         evidence: `${kind.describe(done.path, done)}; on these data, ${node} ${OUTCOMES[outcome]}`,
         measured: { damagedFile: done.path, offset: done.offset, bytes: done.bytes, outcome },
       };
     },
-    stop: async ({ node, done }, context) => {
-      if (await isRunning(context, node)) return;
+    stop: async ({ node, done, isUp = true }, context) => {
+      if (isUp && (await isRunning(context, node))) return;
+      // A restart policy may be starting it again and again.
+      await context.environment.kill(node);
       await done?.repair();
       await context.environment.restart(node);
     },
   };
+}
+
+/** By the square root of their data: a log is hit more often than a lock file, and small files still get their turn. */
+function pickFile(files: readonly DataFile[], draw: number): string | undefined {
+  const weights = files.map(({ dataBytes }) => Math.sqrt(dataBytes));
+  let rest = draw * weights.reduce((sum, weight) => sum + weight, 0);
+  return files.at(weights.findIndex((weight) => (rest -= weight) < 0))?.path;
 }
 
 /** Damage may stay unnoticed for long, so a node counts as damaged for the rest of the run. */

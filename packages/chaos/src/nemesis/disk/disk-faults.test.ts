@@ -30,10 +30,10 @@ function makeCluster() {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const scripted = new ScriptedEnvironment();
   const nodes = scripted.nodes.map(({ id }) => id);
-  const disks = new NodeDisks({ system: scripted.system, nodes, runId: 'test', directory }, (node) => ({
+  const disks = new NodeDisks({ nodes, runId: 'test', directory }, (node) => ({
     machine: LOCAL_SHELL,
     pids: () => Promise.resolve([]),
-    plain: { shell: LOCAL_SHELL, directory: join(directory, node) },
+    plain: () => ({ shell: LOCAL_SHELL, directory: join(directory, node) }),
     tail: () => ['true'],
   }));
   const processes = (node: string) =>

@@ -1,6 +1,5 @@
 import type { FreezeCycle } from '../../environment/disk/disks.ts';
-import type { Fault, FaultState } from '../fault.ts';
-import type { Target } from '../schedule.ts';
+import type { Fault, FaultState, Target } from '../fault.ts';
 import { diskFault, disksOf } from './disks-of.ts';
 import { restartIfExited } from './node-state.ts';
 

@@ -1,6 +1,5 @@
 import { askStatus } from '../../environment/ask-status.ts';
 import { withDeadline } from '../../util/deadline.ts';
-import { pauseFor } from '../../util/pause-for.ts';
 import type { FaultContext } from '../fault.ts';
 
 const SETTLE_MS = 15_000;
@@ -24,7 +23,7 @@ export async function awaitOutcome(context: FaultContext, node: string): Promise
       await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) => askStatus(environment, address, late));
       return 'up';
     } catch {
-      await pauseFor(POLL_MS, signal);
+      await context.wait(POLL_MS);
     }
   }
   return 'exited';

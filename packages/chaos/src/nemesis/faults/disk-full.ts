@@ -1,14 +1,14 @@
-import { pauseFor } from '../../util/pause-for.ts';
 import { diskFault, disksOf } from '../disk/disks-of.ts';
 import { isRunning, restartIfExited } from '../disk/node-state.ts';
-import type { Fault, FaultContext, FaultState } from '../fault.ts';
+import type { Fault, FaultContext, FaultState, TargetPlan } from '../fault.ts';
 import type { Evidence } from '../injection.ts';
-import type { Target } from '../schedule.ts';
 
 const COMPLAINT = /no space|ENOSPC|(disk|storage)[ _-]?(is )?(full|space)|out of (disk )?space/i;
 /** A node that has written within this time before the fault counts as one that writes. */
 const RECENT_SECONDS = 2;
-const WATCH_MS = 1000;
+/** The disk stays full for longer until the node reacts: some programs look at the free space only now and then. */
+const MAX_ROUNDS = 8;
+const ROUND_MS = 1500;
 
 interface State extends FaultState {
   readonly node: string;
@@ -16,10 +16,11 @@ interface State extends FaultState {
 }
 
 /** A node's disk has no free block, for root neither. Space that the node has allocated before stays usable. */
-export const diskFull: Fault<{ readonly target: Target }, State> = {
+export const diskFull: Fault<TargetPlan, State> = {
   ...diskFault('device'),
   name: 'disk-full',
   colour: '#9a6a2f',
+  isSlow: true,
   plan: (context) => ({ target: context.target(0.5) }),
   prepare: async ({ target }, context) => {
     const { node, note } = await context.choose(target);
@@ -50,20 +51,25 @@ async function evidence({ node, before }: State, context: FaultContext): Promise
   });
   const unfelt = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured: {} });
   if (before?.ran !== true) return unfelt(`${node} did not run`);
-  if (!(await isRunning(context, node))) return felt('exited', 'exited');
-  const complaints = await readComplaints(context, node);
-  const last = complaints.at(-1);
-  if (
-    last !== undefined &&
-    (complaints.length > before.complaints.length || last !== before.complaints.at(-1))
-  )
-    return felt('logged', `logged: ${last.slice(0, 200)}`);
-  if (!before.wrote) return unfelt(`${node} did not write to its data directory`);
-  const content = await readContent(context, node);
-  await pauseFor(WATCH_MS, context.signal);
-  if (context.signal.aborted) return unfelt('the run ended');
-  if (content === (await readContent(context, node))) return felt('stalled', 'stopped changing its files');
-  return unfelt(`${node} kept writing into space that it had allocated before; make it preallocate less`);
+  let content: string | undefined;
+  for (let round = 0; round < MAX_ROUNDS && !context.signal.aborted; round++) {
+    if (!(await isRunning(context, node))) return felt('exited', 'exited');
+    const complaints = await readComplaints(context, node);
+    const last = complaints.at(-1);
+    const isNew = complaints.length > before.complaints.length || last !== before.complaints.at(-1);
+    if (last !== undefined && isNew) return felt('logged', `logged: ${last.slice(0, 300)}`);
+    const former = content;
+    content = await readContent(context, node);
+    // Another fault may have taken the node's work away.
+    if (content === former && before.wrote && !context.overlapped())
+      return felt('stalled', 'stopped changing its files');
+    await context.wait(ROUND_MS);
+  }
+  return unfelt(
+    before.wrote
+      ? `${node} kept writing into space that it had allocated before; make it preallocate less`
+      : `${node} did not write to its data directory`,
+  );
 }
 
 async function readComplaints(context: FaultContext, node: string): Promise<string[]> {

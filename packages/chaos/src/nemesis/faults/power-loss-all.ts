@@ -7,7 +7,6 @@ export const powerLossAll: Fault<object, PowerCutState> = {
   name: 'power-loss-all',
   occupies: ['*'],
   colour: '#53247a',
-  occupies: ['*'],
   isSlow: true,
   plan: () => ({}),
   prepare: (_, { environment }) => ({

@@ -1,9 +1,8 @@
 import { POWER_CUT, type PowerCutState } from '../disk/power-cut.ts';
-import type { Fault } from '../fault.ts';
-import type { Target } from '../schedule.ts';
+import type { Fault, TargetPlan } from '../fault.ts';
 
 /** One node is killed and loses what it has not synced. It starts again at the end. */
-export const powerLoss: Fault<{ readonly target: Target }, PowerCutState> = {
+export const powerLoss: Fault<TargetPlan, PowerCutState> = {
   ...POWER_CUT,
   name: 'power-loss',
   colour: '#7a3e9d',
