@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import { holdChange } from '../cleanup/hold-change.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import type { EnvironmentOptions } from '../environment.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
@@ -33,7 +34,8 @@ export interface DiskHost extends Pick<NodeHost, 'machine' | 'pids'> {
 interface Disk {
   readonly machine: Shell;
   readonly folder: string;
-  readonly cancelRemoval: () => void;
+  /** Ends the arrangement that removes the disk if the runner dies. */
+  readonly release: () => unknown;
 }
 
 /**
@@ -75,14 +77,19 @@ export class NodeDisks implements Disks {
     const { machine } = this.#host(node);
     const name = `seaworthy-disk-${runId}-${node}-${randomBytes(4).toString('hex')}`;
     const folder = `${PARENT}/${name.replaceAll(/[^\w-]/g, '_')}`;
-    const argv = machine(diskTool('remove', `disk:${folder}`, 0));
-    this.#disks.set(node, { machine, folder, cancelRemoval: removeAtExit({ kind: 'disk', argv }) });
+    const removal = diskTool('remove', `disk:${folder}`, 0);
+    // Another machine must clean up by itself, since the connection to it may be lost.
+    const release =
+      machine === LOCAL_SHELL
+        ? removeAtExit({ kind: 'disk', argv: removal })
+        : await holdChange(machine, { apply: ':', undo: '"$@"', args: removal });
+    this.#disks.set(node, { machine, folder, release });
     try {
       await this.#onDisk(node, 'create', diskMegabytes * 2 ** 20);
     } catch (cause) {
       this.#noDevice = `${node} cannot have a disk of its own: ${explain(cause)}`;
       // Without Perl nothing was made, and the removal fails too.
-      await this.#remove(node).catch(() => this.#forget(node));
+      await this.#remove(node).catch(() => this.#forget(node).catch(() => undefined));
     }
   }
 
@@ -219,12 +226,13 @@ export class NodeDisks implements Disks {
 
   async #remove(node: string): Promise<void> {
     await this.#onDisk(node, 'remove', RELEASE_SECONDS);
-    this.#forget(node);
+    await this.#forget(node);
   }
 
-  #forget(node: string): void {
-    this.#disks.get(node)?.cancelRemoval();
+  async #forget(node: string): Promise<void> {
+    const disk = this.#disks.get(node);
     this.#disks.delete(node);
+    await disk?.release();
   }
 
   #disk(node: string): Disk {

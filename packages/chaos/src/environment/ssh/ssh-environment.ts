@@ -9,6 +9,7 @@ import { NativeClocks } from '../clock/native-clocks.ts';
 import { TimeNamespaces } from '../clock/time-namespaces.ts';
 import { cgroupLimiter } from '../cpu/cgroup-limiter.ts';
 import { NodeCpus } from '../cpu/node-cpus.ts';
+import { NodeDisks, type DiskHost } from '../disk/node-disks.ts';
 import type {
   Capability,
   ClockReading,
@@ -59,6 +60,7 @@ class SshEnvironment implements Environment {
   readonly traffic: TrafficControl;
   readonly cpu = new NodeCpus((id) => this.#node(id).host, cgroupLimiter);
   readonly monotonic = new TimeNamespaces((id) => this.#node(id).host, true);
+  readonly disks: NodeDisks;
   readonly #runId: string;
   readonly #sockets: TemporaryFolder;
   readonly #nodes: readonly SshNode[];
@@ -76,6 +78,7 @@ class SshEnvironment implements Environment {
     this.description = `ssh: ${nodes.length} machines (${ssh.hosts.join(', ')})`;
     this.system = system;
     this.traffic = this.#network.traffic;
+    this.disks = new NodeDisks(options, (id) => diskHostOf(this.#node(id)));
     this.#runId = runId;
     this.#sockets = sockets;
     this.#nodes = nodes.map((id, index) => {
@@ -113,6 +116,7 @@ class SshEnvironment implements Environment {
 
   async kill(node: string): Promise<void> {
     this.#silent.add(node);
+    await this.disks.thaw(node);
     await this.#node(node).signal('destroy');
   }
 
@@ -201,7 +205,8 @@ class SshEnvironment implements Environment {
     this.#sshPorts.push(...new Set(this.#nodes.map(({ connection }) => connection.login.port)));
     await this.#network.attach(this.#nodes.map(({ host }) => host));
     await settleAll(this.#nodes.map((node) => this.#checkPorts(node)));
-    await settleAll(this.#nodes.map((node) => node.makeFiles()));
+    await settleAll(this.#nodes.map(({ id }) => this.disks.create(id)));
+    await settleAll(this.#nodes.map((node) => node.makeFiles(this.disks.dataDir(node.id))));
     void this.#fetchLogsUntilStopped();
     if (this.system.setUp === undefined) await settleAll(this.#nodes.map(({ id }) => this.restart(id)));
     else for (const node of this.#nodes) await this.#setUpAndStart(node);
@@ -211,9 +216,10 @@ class SshEnvironment implements Environment {
   async #stop(): Promise<void> {
     this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
     await this.cpu.stop();
+    await this.disks.thaw();
     const connected = this.#nodes.filter(({ connection }) => connection.isOpen);
     await Promise.allSettled(connected.map((node) => node.signal('destroy').finally(() => node.fetchLog())));
-    await Promise.allSettled([this.#clocks.stop(), this.#network.clear()]);
+    await Promise.allSettled([this.#clocks.stop(), this.#network.clear(), this.disks.remove()]);
     try {
       await settleAll(this.#nodes.map(({ connection }) => connection.close()));
     } finally {
@@ -290,4 +296,13 @@ class SshEnvironment implements Environment {
     if (node === undefined) throw new RangeError(`expected one of the nodes of the cluster, found ${id}`);
     return node;
   }
+}
+
+function diskHostOf(node: SshNode): DiskHost {
+  const { shell } = node.connection;
+  return {
+    ...node.host,
+    plain: () => ({ shell, directory: node.dataDir }),
+    tail: (lines) => shell(['tail', '-n', String(lines), node.remoteLog]),
+  };
 }
