@@ -47,6 +47,10 @@ export type { Evidence, Measured } from './nemesis/injection.ts';
 export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';
 export { EXIT, exitCodeOf } from './run/exit-codes.ts';
+export { repeatTest, type RepeatOptions, type RepeatOutcome } from './run/repeat-test.ts';
+export type { FinishedRun } from './report/finished-run.ts';
+export { renderJunit } from './report/junit.ts';
+export { renderMarkdown } from './report/markdown.ts';
 export { summarize } from './run/summary.ts';
 export type { Output } from './run/progress.ts';
 
@@ -178,12 +182,14 @@ export { checkRun, type RunCheckInput } from './check/check-run.ts';
 export type { RunRequirements } from './check/efficacy.ts';
 export type {
   Anomaly,
+  CheckReport,
   ClockSample,
   Counts,
   FinalState,
   ExperimentRecord,
   InvariantViolation,
   LeaderTerm,
+  MemoryUse,
   Results,
   Verdict,
 } from './check/results.ts';

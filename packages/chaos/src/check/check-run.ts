@@ -1,13 +1,21 @@
-import type { HistoryEvent } from '../history/event.ts';
+import { performance } from 'node:perf_hooks';
+
+import type { CheckerResult } from '../checkers/checker.ts';
+import { isOfKeys, type HistoryEvent } from '../history/event.ts';
 import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
+import { HistoryTally } from './history-tally.ts';
 import { checkInvariants } from './invariants.ts';
-import { checkLinearizability, type LinearizabilityOptions, type ModelName } from './linearizability.ts';
+import {
+  checkerOfModel,
+  toLinearizability,
+  type LinearizabilityOptions,
+  type ModelName,
+} from './linearizability.ts';
 import type { NodeLog } from './node-log.ts';
-import { countOperations } from './operations.ts';
-import type { ClockSample, FinalState, Results, Verdict } from './results.ts';
-import { checkKeys, type KeysResults } from './revisions/check-keys.ts';
+import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
+import { checkKeysIn, type KeysResults } from './revisions/check-keys.ts';
 import type { Clocks } from './revisions/leases.ts';
-import { countElections, findFaults, findRecoveries, findLeaderTerms } from './timeline.ts';
+import { countElections, findFaults, findLeaderTerms } from './timeline.ts';
 
 export interface RunCheckInput {
   readonly history: readonly HistoryEvent[];
@@ -25,38 +33,59 @@ export interface RunCheckInput {
 
 /** Runs all checkers on the records of a run and combines their verdicts. */
 export function checkRun(material: RunCheckInput, options: LinearizabilityOptions = {}): Results {
-  const { history, logs, clocks, model, demands, hasRaftLogs, troubles, ending } = material;
-  const linearizability = checkLinearizability(history, model, options);
+  const { history, model } = material;
+  const start = performance.now();
+  const checker = checkerOfModel(model, Infinity);
+  const check = checker.start(options);
+  const tally = new HistoryTally();
+  for (const event of history) {
+    tally.observe(event);
+    if (!isOfKeys(event)) check.observe(event);
+  }
+  const result = check.finish() as CheckerResult;
+  const checks = [{ name: checker.name, model, ...result, milliseconds: performance.now() - start }];
+  return concludeRun({ ...material, tally, checks, keysHistory: history });
+}
+
+export interface RunFindings extends Omit<RunCheckInput, 'history' | 'model'> {
+  readonly tally: HistoryTally;
+  readonly checks: readonly CheckReport[];
+  /** The history, if the run has workloads of ordered keys. It is iterated more than once. */
+  readonly keysHistory: Iterable<HistoryEvent>;
+  /** Set if the run ended at a violation, so that it owes no further faults or operations. */
+  readonly wasStopped?: boolean;
+}
+
+/** Adds the checks of ordered keys and of the nodes' logs to those of the workload, and combines the verdicts. */
+export function concludeRun(findings: RunFindings): Results {
+  const { tally, checks, logs, clocks, demands, hasRaftLogs, troubles, ending, wasStopped } = findings;
   const invariants = checkInvariants(logs, ending);
-  const faults = findFaults(history);
-  const reigns = findLeaderTerms(history);
+  const faults = findFaults(tally.nemesisEvents);
+  const reigns = findLeaderTerms(tally.nemesisEvents, tally.last.time);
   // By default, servers compact revisions older than five minutes.
-  const isForgetful = (history.at(-1)?.time ?? 0) > 240e9;
-  const keys = checkKeys({ history, clocks: clocksIn(faults), isForgetful });
-  const facts = {
-    operations: countOperations(history),
-    ...countElections(logs, reigns),
-    reigns,
-    faults,
-  };
+  const isForgetful = tally.last.time > 240e9;
+  const keys = checkKeysIn(findings.keysHistory, { clocks: clocksIn(faults), isForgetful });
+  const facts = { operations: tally.operations(), ...countElections(logs, reigns), reigns, faults };
   const missing = ending?.missing.map((what) => `the cluster did not recover completely: ${what}`) ?? [];
-  const reasons = [...troubles, ...missing, ...findInconclusiveReasons(facts, demands, history)];
-  if (hasRaftLogs && invariants.verdict === 'unknown') reasons.push('no node logged any Raft events');
+  const doubts = [...troubles, ...missing];
+  if (wasStopped !== true)
+    doubts.push(...findInconclusiveReasons(facts, demands, (f) => tally.mostCommonError(f)));
+  else if (checks.every(({ verdict }) => verdict !== 'invalid'))
+    doubts.push('the run was stopped early, at a violation that this check does not find');
+  if (hasRaftLogs && invariants.verdict === 'unknown') doubts.push('no node logged any Raft events');
   return {
-    ...conclude(linearizability, invariants, keys, reasons),
-    linearizability,
+    ...conclude(checks, invariants, keys, doubts),
+    checks,
+    linearizability: toLinearizability(checks.find(({ model }) => model !== undefined) ?? NO_MODEL),
     ...(keys === null ? {} : { keys }),
     invariants,
     ...facts,
-    recoveries: findRecoveries(history.filter(needsMajority), faults.windows),
+    recoveries: tally.recoveries(faults.windows),
     clocks,
   };
 }
 
-/** Watches and some range reads are served by any live node, so they do not show recovery. */
-function needsMajority({ f }: HistoryEvent): boolean {
-  return f !== 'watch' && f !== 'range';
-}
+const NO_MODEL = { model: 'none', verdict: 'valid', violations: [] } as const;
 
 /** A fault is recorded only once its effect is observed, so it may have begun this much earlier. */
 const NOTICED_NS = 5e9;
@@ -72,24 +101,32 @@ function clocksIn({ windows }: Results['faults']): Clocks {
 
 /** Invalid beats unknown beats valid. */
 function conclude(
-  linearizability: Results['linearizability'],
+  checks: readonly CheckReport[],
   invariants: Results['invariants'],
   keys: KeysResults | null,
   doubts: readonly string[],
 ): { verdict: Verdict; reasons: string[] } {
   const violations = [
-    ...linearizability.anomalies.map(({ sentence }) => `not linearizable: ${sentence}`),
+    ...checks.flatMap(violationsOf),
     ...invariants.violations.map(
       ({ invariant, sentence }) => `violated invariant (${invariant}): ${sentence}`,
     ),
     ...(keys?.violations.map(({ check, sentence }) => `wrong ${check}: ${sentence}.`) ?? []),
   ];
-  if (linearizability.verdict === 'invalid' && linearizability.anomalies.length === 0)
-    violations.unshift('not linearizable');
   if (violations.length > 0) return { verdict: 'invalid', reasons: [...violations, ...doubts] };
-  const reasons = [...doubts];
-  if (linearizability.verdict === 'unknown')
-    reasons.unshift(`linearizability is undecided: ${linearizability.reason ?? 'no reason given'}`);
-  if (keys?.verdict === 'unknown') reasons.unshift(keys.reason ?? 'the revisions could not be checked');
+  const undecided = checks
+    .filter(({ verdict }) => verdict === 'unknown')
+    .map(({ name, model, reason = 'no reason given' }) => {
+      return `${model === undefined ? name : 'linearizability'} is undecided: ${reason}`;
+    });
+  if (keys?.verdict === 'unknown') undecided.unshift(keys.reason ?? 'the revisions could not be checked');
+  const reasons = [...undecided, ...doubts];
   return { verdict: reasons.length > 0 ? 'unknown' : 'valid', reasons };
+}
+
+function violationsOf({ name, model, verdict, violations, reason }: CheckReport): string[] {
+  if (verdict !== 'invalid') return [];
+  const label = model === undefined ? name : 'not linearizable';
+  if (violations.length > 0) return violations.map(({ sentence }) => `${label}: ${sentence}`);
+  return [model === undefined ? `${name}: ${reason ?? 'the history is invalid'}` : label];
 }

@@ -1,4 +1,3 @@
-import type { HistoryEvent } from '../history/event.ts';
 import { FAULTS } from '../nemesis/faults/index.ts';
 import { FAULT_GROUPS, FAULT_KINDS } from '../nemesis/schedule.ts';
 import { nearestName } from '../util/unknown-names.ts';
@@ -24,7 +23,7 @@ const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
 export function findInconclusiveReasons(
   { operations, faults, reigns, elections }: Pick<Results, 'operations' | 'faults' | 'reigns' | 'elections'>,
   { nemeses, minOperations }: RunRequirements,
-  history: readonly HistoryEvent[],
+  mostCommonError: (f: string) => string | undefined,
 ): string[] {
   const reasons: string[] = [];
   // Watch polls succeed even if the cluster makes no progress.
@@ -33,8 +32,11 @@ export function findInconclusiveReasons(
   else if (succeeded < minOperations)
     reasons.push(`only ${succeeded} operations succeeded, at least ${minOperations} are needed`);
   for (const [f, { ok, fail, info }] of Object.entries(operations.byFunction)) {
-    if (ok === 0)
-      reasons.push(`${f} never succeeded in ${fail + info} attempts${mostCommonError(history, f)}`);
+    if (ok > 0) continue;
+    const error = mostCommonError(f);
+    reasons.push(
+      `${f} never succeeded in ${fail + info} attempts${error === undefined ? '' : `; most often: ${error}`}`,
+    );
   }
   if (nemeses.length > 0 && faults.installed === 0)
     reasons.push('no fault had a visible effect, so the cluster was not tested');
@@ -81,17 +83,6 @@ function needsElection(fault: Windows[number], windows: Windows): boolean {
       other.from < (to ?? Infinity) &&
       from < (other.to ?? Infinity),
   );
-}
-
-/** The most frequent error of a function, as the end of a sentence; empty if none was recorded. */
-function mostCommonError(history: readonly HistoryEvent[], f: string): string {
-  const counts = new Map<string, number>();
-  for (const event of history) {
-    if (event.process === 'nemesis' || event.f !== f || event.error === undefined) continue;
-    counts.set(event.error, (counts.get(event.error) ?? 0) + 1);
-  }
-  const [usual] = [...counts].sort(([, a], [, b]) => b - a);
-  return usual === undefined ? '' : `; most often: ${usual[0]}`;
 }
 
 /** Undefined if a fault of that name took effect. */

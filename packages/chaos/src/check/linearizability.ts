@@ -5,7 +5,7 @@ import { kv, register } from '@seaworthy/porcupine';
 import type { Checker, CheckerResult } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable.ts';
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
-import type { Results } from './results.ts';
+import type { CheckReport, Results } from './results.ts';
 
 export type ModelName = 'kv' | 'register';
 
@@ -23,7 +23,11 @@ export function checkLinearizability(
   const start = performance.now();
   const check = checkerOfModel(model, Infinity).start(options);
   for (const event of history) if (!isOfKeys(event)) check.observe(event);
-  return toLinearizability(model, check.finish() as CheckerResult, performance.now() - start);
+  return toLinearizability({
+    ...(check.finish() as CheckerResult),
+    model,
+    milliseconds: performance.now() - start,
+  });
 }
 
 export function checkerOfModel(model: ModelName, windowEvents?: number): Checker {
@@ -31,11 +35,14 @@ export function checkerOfModel(model: ModelName, windowEvents?: number): Checker
 }
 
 /** The result of a linearizability checker, in the form that `results.json` stores. */
-export function toLinearizability(
-  model: string,
-  { verdict, violations, reason, counts }: CheckerResult,
-  milliseconds: number,
-): Results['linearizability'] {
+export function toLinearizability({
+  model = 'none',
+  verdict,
+  violations,
+  reason,
+  counts,
+  milliseconds = 0,
+}: Omit<CheckReport, 'name'>): Results['linearizability'] {
   return {
     verdict,
     model,

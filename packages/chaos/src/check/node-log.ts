@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 
 import { z } from 'zod';
 
@@ -61,19 +61,22 @@ export interface NodeLog {
 
 /** Reads a node's log: JSON lines, of which only those of Raft count. A line cut short by a crash is no error. */
 export function parseNodeLog(node: string, text: string): NodeLog {
-  const events: RaftEvent[] = [];
-  for (const line of text.split('\n')) {
-    if (!/"raft"|"emptied"/.test(line)) continue;
-    const { data } = logLine.safeParse(parseJson(line));
-    if (data?.node === node) events.push(data.msg === 'raft' ? data.event : { type: 'emptied' });
-  }
-  return { node, events };
+  return { node, events: text.split('\n').flatMap((line) => eventsOf(node, line)) };
+}
+
+function eventsOf(node: string, line: string): RaftEvent[] {
+  if (!/"raft"|"emptied"/.test(line)) return [];
+  const { data } = logLine.safeParse(parseJson(line));
+  if (data?.node !== node) return [];
+  return [data.msg === 'raft' ? data.event : { type: 'emptied' }];
 }
 
 /** The log as it is in the file; empty if there is none. */
 export async function readNodeLog(node: string, path: string): Promise<NodeLog> {
   try {
-    return parseNodeLog(node, await readFile(path, 'utf8'));
+    const events: RaftEvent[] = [];
+    for await (const line of (await open(path)).readLines()) events.push(...eventsOf(node, line));
+    return { node, events };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { node, events: [] };
     throw error;

@@ -1,4 +1,6 @@
+import type { CheckerResult } from '../checkers/checker.ts';
 import type { FaultRecord } from '../history/event.ts';
+import type { Json } from '../history/operation.ts';
 import type { KeysResults } from './revisions/check-keys.ts';
 
 export type Verdict = 'valid' | 'invalid' | 'unknown';
@@ -46,11 +48,36 @@ export interface ClockSample {
   readonly monotonicOffsetMs: number;
 }
 
+/** What one checker found. */
+export interface CheckReport extends CheckerResult {
+  readonly name: string;
+  /** The name of the model, if it checks linearizability. */
+  readonly model?: string;
+  /** The time spent in the checker. */
+  readonly milliseconds?: number;
+}
+
+/** The memory of the runner's process while the nodes ran. */
+export interface MemoryUse {
+  readonly peakRssBytes: number;
+  readonly samples: readonly {
+    readonly time: number;
+    readonly rssBytes: number;
+    readonly heapBytes: number;
+  }[];
+}
+
 /** The contents of `results.json`. Times are nanoseconds since the start of the run unless said otherwise. */
 export interface Results {
   readonly verdict: Verdict;
   /** Why, in plain words; one line each. */
   readonly reasons: readonly string[];
+  /** The results of the workload's checkers. Missing in the results of older releases. */
+  readonly checks?: readonly CheckReport[];
+  /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
+  readonly firstViolationSeconds?: number;
+  readonly memory?: MemoryUse;
+  /** The first of `checks` that has a model. Without one, the model is `none`, and there are no operations. */
   readonly linearizability: {
     readonly verdict: Verdict;
     readonly model: string;
@@ -104,7 +131,19 @@ export interface ExperimentRecord {
   readonly environmentDescription: string;
   readonly nodes: readonly string[];
   readonly workload: string;
+  /** The model of the workloads `kv` and `register`. For other workloads it is `kv`, and means nothing. */
   readonly model: 'kv' | 'register';
+  /** The options of a built-in workload. */
+  readonly workloadOptions?: Readonly<Record<string, Json>>;
+  /** Set if the test defined the workload, so that it cannot be made again from this record. */
+  readonly isOwnWorkload?: boolean;
+  /** The default faults that did not fit the system, the environment or the time. */
+  readonly leftOut?: readonly { readonly kind: string; readonly reason: string }[];
+  /** False for a system without a leader. */
+  readonly hasLeader?: boolean;
+  /** When the run was stopped because a checker had found a violation, in seconds since the start. */
+  readonly stoppedAtSeconds?: number;
+  readonly memory?: MemoryUse;
   /** Workloads of ordered keys that ran beside it. */
   readonly besides?: readonly string[];
   /** The kinds of faults. */

@@ -37,13 +37,12 @@ export function findFaults(history: readonly HistoryEvent[]): Results['faults'] 
   };
 }
 
-/** The periods of leadership, from status polls; the last one lasts until the last event. */
-export function findLeaderTerms(history: readonly HistoryEvent[]): LeaderTerm[] {
+/** The periods of leadership, from status polls; the last one lasts until `end`. */
+export function findLeaderTerms(history: readonly HistoryEvent[], end: number): LeaderTerm[] {
   const notes = nemesisEvents(history)
     .filter(({ f }) => f === 'note')
     .map(({ time, value }) => ({ time, note: value as NoteRecord }))
     .filter(({ note }) => note.kind === 'leader' && note.node !== undefined);
-  const end = history.at(-1)?.time ?? 0;
   return notes.map(({ time, note }, at) => ({
     node: note.node ?? '',
     term: note.term ?? 0,
@@ -66,30 +65,4 @@ export function countElections(
     }
   }
   return { elections: won.size, terms };
-}
-
-/** From each heal to the first operation that succeeded and was invoked after it. */
-export function findRecoveries(history: readonly HistoryEvent[], windows: Windows): Results['recoveries'] {
-  const successes = findSuccesses(history);
-  return windows
-    .filter(({ status, to }) => status !== 'skipped' && to !== null)
-    .map(({ id, kind, to }) => {
-      const healed = to as number;
-      let first = Infinity;
-      for (const { invoked, completed } of successes)
-        if (invoked >= healed && completed < first) first = completed;
-      const milliseconds = first === Infinity ? null : (first - healed) / 1e6;
-      return { faultId: id, kind, milliseconds };
-    });
-}
-
-function findSuccesses(history: readonly HistoryEvent[]): { invoked: number; completed: number }[] {
-  const open = new Map<number, number>();
-  const successes: { invoked: number; completed: number }[] = [];
-  for (const { process, type, time } of history) {
-    if (process === 'nemesis') continue;
-    if (type === 'invoke') open.set(process, time);
-    else if (type === 'ok') successes.push({ invoked: open.get(process) ?? time, completed: time });
-  }
-  return successes;
 }

@@ -15,14 +15,6 @@ export async function readHistoryFile(path: string): Promise<HistoryEvent[]> {
   return parseHistory(await readText(path));
 }
 
-/** Reads a history that is in two files, by its indices. */
-export async function readHistoryFiles(path: string, other: string): Promise<HistoryEvent[]> {
-  const lines = [...jsonLines(await readText(path)), ...jsonLines(await readText(other))];
-  const indexOf = ({ value }: Numbered): number =>
-    Number((value as { readonly index?: unknown } | null)?.index);
-  return validate(lines.sort((a, b) => indexOf(a) - indexOf(b)));
-}
-
 async function readText(path: string): Promise<string> {
   try {
     return await readFile(path, 'utf8');
@@ -34,17 +26,17 @@ async function readText(path: string): Promise<string> {
 
 /** Reads and validates a history from JSON Lines. Throws {@link HistoryFormatError}. */
 export function parseHistory(text: string): HistoryEvent[] {
-  const events = validate(jsonLines(text));
+  const events = validate(jsonLines(text.split('\n')));
   if (!events.some(({ process }) => process !== 'nemesis')) {
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
   }
   return events;
 }
 
-function* jsonLines(text: string): Generator<Numbered> {
+export function* jsonLines(lines: Iterable<string>): Generator<Numbered> {
   let line = 0;
-  for (const content of text.replace(/^\uFEFF/, '').split('\n')) {
-    line++;
+  for (const text of lines) {
+    const content = ++line === 1 ? text.replace(/^\uFEFF/, '') : text;
     if (content.trim() === '') continue;
     try {
       yield { line, value: JSON.parse(content) as unknown };
@@ -56,7 +48,11 @@ function* jsonLines(text: string): Generator<Numbered> {
 
 /** Checks every event's form, and that each process has one open operation at a time. */
 export function validate(lines: Iterable<Numbered>): HistoryEvent[] {
-  const events: HistoryEvent[] = [];
+  return [...validated(lines)];
+}
+
+/** Like {@link validate}, one event at a time. */
+export function* validated(lines: Iterable<Numbered>): Generator<HistoryEvent> {
   const open = new Map<number, OperationEvent>();
   let last = -1;
   for (const { line, value } of lines) {
@@ -68,9 +64,8 @@ export function validate(lines: Iterable<Numbered>): HistoryEvent[] {
     }
     last = event.index;
     if (event.process !== 'nemesis') follow(event, line, open);
-    events.push(event);
+    yield event;
   }
-  return events;
 }
 
 /** Fills in what a line may leave out. */

@@ -79,7 +79,9 @@ export class Recorder {
   readonly #monotonic: MonotonicNanoseconds;
   readonly #start: bigint;
   readonly #events: HistoryEvent[] = [];
-  readonly #keeps: boolean;
+  readonly #keeps: boolean | number;
+  #keptCharacters = 0;
+  #hasWarned = false;
   #count = 0;
   #lastTime = 0;
   readonly #open = new Map<number, OperationEvent>();
@@ -88,13 +90,14 @@ export class Recorder {
 
   /**
    * Without a sink, the events are kept in memory only. Events of ordered keys go to `keysSink`, if there is
-   * one. `keeps`: whether {@link events} retains them; an endless recording would fill the memory.
+   * one. `keeps`: whether {@link events} retains them; an endless recording would fill the memory. A number
+   * retains the latest events, up to that many characters of their lines.
    */
   constructor(
     sink: HistorySink | null,
     monotonic: MonotonicNanoseconds = () => process.hrtime.bigint(),
     keysSink: HistorySink | null = null,
-    keeps = true,
+    keeps: boolean | number = true,
   ) {
     this.#keeps = keeps;
     this.#sink = sink;
@@ -108,7 +111,16 @@ export class Recorder {
     return Number(this.#monotonic() - this.#start);
   }
 
+  /** Whether {@link events} has every event so far. */
+  get isComplete(): boolean {
+    return this.#events.length === this.#count;
+  }
+
   get events(): readonly HistoryEvent[] {
+    if (this.#keeps !== false && !this.isComplete && !this.#hasWarned) {
+      this.#hasWarned = true;
+      warn('in a long run, recorder.events has only the latest events; use recorder.subscribe() for all');
+    }
     return this.#events;
   }
 
@@ -189,10 +201,18 @@ export class Recorder {
 
   #record(event: HistoryEvent): void {
     assert(!this.#ended, 'an event came in after the recording had ended');
-    if (this.#keeps) this.#events.push(event);
+    if (this.#keeps !== false) this.#events.push(event);
     const sink = this.#keysSink !== null && isOfKeys(event) ? this.#keysSink : this.#sink;
-    sink?.write(JSON.stringify(event));
+    if (sink !== null) this.#write(sink, JSON.stringify(event));
     for (const listener of this.#listeners) listener(event);
+  }
+
+  #write(sink: HistorySink, line: string): void {
+    sink.write(line);
+    this.#keptCharacters += line.length;
+    if (typeof this.#keeps !== 'number' || this.#keptCharacters <= this.#keeps) return;
+    this.#events.splice(0, Math.ceil(this.#events.length / 2));
+    this.#keptCharacters /= 2;
   }
 }
 

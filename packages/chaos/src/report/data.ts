@@ -1,11 +1,15 @@
-import type { ExperimentRecord, Results } from '../check/results.ts';
+import type { CheckReport, ExperimentRecord, Results } from '../check/results.ts';
 import type { FaultRecord, NoteRecord, OperationEvent, Value } from '../history/event.ts';
 
 /** What the page is given: plain JSON, embedded in it. Times are nanoseconds since the start of the run. */
 export interface ReportData {
   readonly experiment: ExperimentRecord;
   readonly results: Results;
+  /** All checks of the run. */
+  readonly checks: readonly CheckReport[];
   readonly operations: OperationColumns;
+  /** Set if `operations` is only an excerpt. */
+  readonly overview?: Overview;
   readonly notes: readonly (NoteRecord & { readonly time: number })[];
   /** From 0 to the last thing that was seen. */
   readonly duration: number;
@@ -14,6 +18,20 @@ export interface ReportData {
   readonly logs: readonly NodeLog[];
   /** Events of the history that the report could not place. */
   readonly unplaced: number;
+}
+
+/** The rate and latency of a whole run, in bins of equal width. Latencies are nanoseconds, within 5 %. */
+export interface Overview {
+  readonly widthSeconds: number;
+  /** By outcome and bin. */
+  readonly completions: readonly (readonly number[])[];
+  /** Of the `ok` operations of each function, by bin; null for an empty bin. */
+  readonly latencies: readonly {
+    readonly f: string;
+    readonly p50: readonly (number | null)[];
+    readonly p99: readonly (number | null)[];
+    readonly whole: readonly [p50: number | null, p99: number | null, max: number];
+  }[];
 }
 
 /** Where a node's log file lies, relative to the report. */
@@ -56,6 +74,8 @@ export interface OperationColumns {
   readonly result: readonly OperationEvent['value'][];
   /** With a refused `cas`: what was there instead, by operation number. */
   readonly current: Readonly<Record<number, Value>>;
+  /** The workload's own words for each operation, if it has any. */
+  readonly text?: readonly string[];
 }
 
 export type FaultWindow = FaultRecord & { readonly from: number; readonly to: number | null };

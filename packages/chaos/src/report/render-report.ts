@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { allChecks } from '../check/all-checks.ts';
 import type { ExperimentRecord, Results } from '../check/results.ts';
 import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import type { NodeLog, ReportData } from './data.ts';
+import type { NodeLog, Overview, ReportData } from './data.ts';
 import { encodeOperations } from './encode.ts';
 import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './html.ts';
+import { ownColour } from './own-colour.ts';
 import { pageScript, pageStyle } from './page-script.generated.ts';
-import { pairHistory } from './pair.ts';
+import { pairHistory, type PairedOperation } from './pair.ts';
 
 export interface ReportInput {
   readonly experiment: ExperimentRecord;
@@ -17,6 +19,10 @@ export interface ReportInput {
   readonly logs?: readonly NodeLog[];
   /** The shell command that runs this again; by default that of the experiment, if it has one. */
   readonly command?: string;
+  /** The figures of the whole run, if `history` is only an excerpt. */
+  readonly overview?: Overview | undefined;
+  /** The workload's own words for an operation. */
+  readonly describe?: ((operation: PairedOperation) => string) | undefined;
 }
 
 /**
@@ -30,7 +36,10 @@ export function renderReport(input: ReportInput): string {
     assertInline(uplotFile('uPlot.iife.min.js'), 'script'),
     assertInline(pageScript, 'script'),
   ];
-  const styles = [assertInline(uplotFile('uPlot.min.css'), 'style'), assertInline(pageStyle, 'style')];
+  const styles = [
+    assertInline(uplotFile('uPlot.min.css'), 'style'),
+    assertInline(pageStyle + faultStyle(results), 'style'),
+  ];
   const title = `${capitalised(results.verdict)}: ${experiment.name}`;
   return `<!doctype html>
 <html lang="en">
@@ -56,19 +65,31 @@ ${scripts.map((script) => `<script>${script}</script>`).join('\n')}
 
 /** The data of the page, with stored phrases translated for display. */
 export function reportData(input: ReportInput): ReportData {
-  const { experiment, results } = input;
+  const { experiment, results, overview, describe } = input;
   const { operations, notes, unplaced } = pairHistory(input.history);
   const columns = encodeOperations(operations);
   return {
     experiment,
     results: { ...results, faults: { ...results.faults, windows: results.faults.windows.map(forDisplay) } },
-    operations: { ...columns, errors: columns.errors.map(displayText) },
+    checks: allChecks(experiment, results),
+    operations: {
+      ...columns,
+      errors: columns.errors.map(displayText),
+      ...(describe === undefined ? {} : { text: operations.map(describe) }),
+    },
+    ...(overview === undefined ? {} : { overview }),
     notes: notes.map(forDisplay),
     duration: lastMoment(input),
     command: input.command ?? experiment.command ?? null,
     logs: input.logs ?? [],
     unplaced,
   };
+}
+
+/** The page's policy allows no inline styles, so each colour of a fault gets a class. */
+function faultStyle({ faults }: Results): string {
+  const colours = new Set(faults.windows.flatMap((fault) => ownColour(fault) ?? []));
+  return [...colours].map((colour) => `.fault-${colour.slice(1)}{--mark:${colour}}`).join('');
 }
 
 function forDisplay<Item extends { readonly description: string }>(item: Item): Item {

@@ -2,57 +2,19 @@ import { existsSync } from 'node:fs';
 
 import { z } from 'zod';
 
-import { checkRun } from '../check/check-run.ts';
-import { readNodeLog } from '../check/node-log.ts';
-import type { ClockSample, ExperimentRecord, Results } from '../check/results.ts';
-import { findFaults } from '../check/timeline.ts';
-import type { HistoryEvent } from '../history/event.ts';
-import { ChaosError } from '../errors.ts';
-import { readHistoryFile, readHistoryFiles } from '../history/reader.ts';
-import { renderReport } from '../report/render-report.ts';
+import { HistoryCheck } from '../check/history-check.ts';
+import type { ExperimentRecord, Results } from '../check/results.ts';
+import { checkersOf } from '../checkers/checkers-of.ts';
+import { ChaosError, HistoryFormatError } from '../errors.ts';
+import type { Workload } from '../workload/workload.ts';
+import { checkAndReport } from './check-and-report.ts';
+import { workloadOfRecord } from './recorded-workload.ts';
 import type { RunFolder } from './run-folder.ts';
 
 export interface AnalyzeOptions {
   readonly timeLimitMs?: number | undefined;
-}
-
-export interface RunRecords {
-  readonly experiment: ExperimentRecord;
-  readonly history: readonly HistoryEvent[];
-  readonly clocks: readonly ClockSample[];
-}
-
-/** Checks what a run left behind, and writes `results.json` and the report. */
-export async function checkAndReport(
-  folder: RunFolder,
-  { experiment, history, clocks }: RunRecords,
-  { timeLimitMs }: AnalyzeOptions = {},
-): Promise<Results> {
-  const { model, nodes, minOperations = 0, hasRaftLogs = true } = experiment;
-  const { troubles = [], laterNodes = [], ending } = experiment;
-  const nemeses = demandedKinds(experiment, history);
-  const allNodes = [...nodes, ...laterNodes];
-  const logs = await Promise.all(allNodes.map((node) => readNodeLog(node, folder.logFile(node))));
-  const results = checkRun(
-    { history, logs, clocks, model, demands: { nemeses, minOperations }, hasRaftLogs, troubles, ending },
-    timeLimitMs === undefined ? {} : { timeLimitMs },
-  );
-  await folder.writeJson('results', results);
-  const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
-  await folder.writeReport(renderReport({ experiment, results, history, logs: logPaths }));
-  return results;
-}
-
-/**
- * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
- * injected kinds count, or all of them if none was injected.
- */
-function demandedKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
-  const { nemeses, demandsEveryKind = false } = experiment;
-  if (demandsEveryKind) return nemeses;
-  const { windows } = findFaults(history);
-  const injected = windows.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
-  return injected.length === 0 ? nemeses : injected;
+  /** The workload of the run, if the test defined it. Its checkers may have changed since. */
+  readonly workload?: Workload | undefined;
 }
 
 const text = z.string();
@@ -66,6 +28,17 @@ const experimentRecord = z.looseObject({
   nodes: z.array(text),
   workload: text,
   model: z.enum(['kv', 'register']),
+  workloadOptions: z.record(text, z.json()).optional(),
+  isOwnWorkload: z.boolean().optional(),
+  leftOut: z.array(z.object({ kind: text, reason: text })).optional(),
+  hasLeader: z.boolean().optional(),
+  stoppedAtSeconds: z.number().optional(),
+  memory: z
+    .object({
+      peakRssBytes: z.number(),
+      samples: z.array(z.object({ time: z.number(), rssBytes: z.number(), heapBytes: z.number() })),
+    })
+    .optional(),
   besides: z.array(text).optional(),
   nemeses: z.array(text),
   demandsEveryKind: z.boolean().optional(),
@@ -97,25 +70,35 @@ const clockSample = z.object({
   monotonicOffsetMs: z.number(),
 });
 
-/** Checks a stored run again, from its folder alone. Throws {@link ChaosError}. */
+/** Checks a stored run again, from its folder alone unless the test defined the workload. Throws {@link ChaosError}. */
 export async function analyzeRun(
   folder: RunFolder,
   options: AnalyzeOptions = {},
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
-  const experiment = parse(folder, 'experiment', experimentRecord, await folder.readText('experiment'));
+  const json = await folder.readText('experiment');
+  const experiment = parse(folder, 'experiment', experimentRecord, json) as ExperimentRecord;
   // The clocks file is written after the run's problems (`troubles`), without which a verdict could be a
   // false `valid`.
-  if (!existsSync(folder.file('clocks')))
+  if (!existsSync(folder.file('clocks'))) {
+    const hasModel = experiment.workload === experiment.model || experiment.workloadOptions === undefined;
+    const advice = `; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks its history alone`;
     throw new ChaosError(
       'bad_run_folder',
-      `the run in ${folder.path} did not finish, so it has no verdict; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks its history alone`,
+      `the run in ${folder.path} did not finish, so it has no verdict${hasModel && experiment.isOwnWorkload !== true ? advice : ''}`,
     );
+  }
+  const workload = workloadOfRecord(experiment, options.workload);
   const samples = (await folder.readText('clocks')).split('\n').filter((line) => line !== '');
   const clocks = samples.map((line) => parse(folder, 'clocks', clockSample, line));
-  const [file, keysFile] = [folder.file('history'), folder.file('keys')];
-  const history = existsSync(keysFile) ? await readHistoryFiles(file, keysFile) : await readHistoryFile(file);
-  const evidence = { experiment: experiment as ExperimentRecord, history, clocks };
-  return { experiment: evidence.experiment, results: await checkAndReport(folder, evidence, options) };
+  const check = new HistoryCheck(checkersOf(workload), { timeLimitMs: options.timeLimitMs });
+  const history = { [Symbol.iterator]: () => folder.history().validated()[Symbol.iterator]() };
+  for (const event of history) check.observe(event);
+  if (Object.keys(check.tally.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
+    throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
+  return {
+    experiment,
+    results: await checkAndReport(folder, { experiment, workload, check, history, clocks }),
+  };
 }
 
 function parse<T>(folder: RunFolder, name: 'experiment' | 'clocks', schema: z.ZodType<T>, json: string): T {

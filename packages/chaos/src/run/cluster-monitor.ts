@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 
+import { addClockSample } from '../check/clock-samples.ts';
 import type { ClockSample } from '../check/results.ts';
 import { askStatus } from '../environment/ask-status.ts';
 import type { Environment, NodeAddress } from '../environment/environment.ts';
@@ -156,7 +157,7 @@ export class ClusterMonitor {
         Promise.race([environment.readClock(id), aborted(signal)]),
       );
       const { wallOffsetMs, monotonicOffsetMs } = reading;
-      this.clocks.push({ node: id, time: recorder.now(), wallOffsetMs, monotonicOffsetMs });
+      addClockSample(this.clocks, { node: id, time: recorder.now(), wallOffsetMs, monotonicOffsetMs });
     } catch {
       // The clock of a node that is down cannot be read.
     }

@@ -2,6 +2,10 @@ import { displayText } from '../history/display-text.ts';
 import type { FaultRecord, HistoryEvent } from '../history/event.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { Leader } from './cluster-monitor.ts';
+import { formatMegabytes } from './memory-monitor.ts';
+
+/** From this time limit on, a run shows the runner's memory, and tells of a violation at once. */
+export const LONG_RUN_SECONDS = 600;
 
 /** Where progress goes. */
 export interface Output {
@@ -14,9 +18,10 @@ export interface Output {
 export interface ProgressOptions {
   readonly output: Output;
   readonly recorder: Recorder;
-  readonly leader: () => Leader | undefined;
+  /** Missing for a system without a leader. */
+  readonly leader?: (() => Leader | undefined) | undefined;
   readonly timeLimitSeconds: number;
-  /** Between two lines. Default 2000, on a terminal 500. */
+  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or so much that there are 300 lines. */
   readonly intervalMs?: number;
 }
 
@@ -38,7 +43,9 @@ export class Progress {
   }
 
   start(): void {
-    const { intervalMs = this.#options.output.isTerminal ? 500 : 2000 } = this.#options;
+    const { output, timeLimitSeconds } = this.#options;
+    const { intervalMs = output.isTerminal ? 500 : Math.max(2000, (timeLimitSeconds * 1000) / 300) } =
+      this.#options;
     this.#timer = setInterval(() => this.#draw(), intervalMs);
   }
 
@@ -74,13 +81,15 @@ export class Progress {
     this.#last = { time: now, done };
     const elapsed = Math.round((now - (this.#mainStart ?? 0)) / 1e9);
     const time = this.#phase === 'main' ? `${elapsed}/${timeLimitSeconds} s` : displayText(this.#phase);
-    const leader = this.#options.leader();
+    const leader = this.#options.leader?.();
+    const leads = leader === undefined ? 'no leader' : `leader ${leader.node}, term ${leader.term}`;
     const faults = [...this.#faults.values()].map(({ description }) => displayText(description));
     return [
       time.padStart(9),
       `ok ${ok}, fail ${fail}, info ${info}`,
       `${rate}/s`,
-      leader === undefined ? 'no leader' : `leader ${leader.node}, term ${leader.term}`,
+      ...(timeLimitSeconds < LONG_RUN_SECONDS ? [] : [formatMegabytes(process.memoryUsage.rss())]),
+      ...(this.#options.leader === undefined ? [] : [leads]),
       faults.length === 0 ? 'no fault' : faults.join('; '),
     ].join(' | ');
   }

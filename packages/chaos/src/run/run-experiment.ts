@@ -1,18 +1,23 @@
 import { randomBytes } from 'node:crypto';
 
+import { HistoryCheck } from '../check/history-check.ts';
 import type { ExperimentRecord, Results } from '../check/results.ts';
+import { checkersOf } from '../checkers/checkers-of.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../util/temporal.ts';
 import { warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { VERSION } from '../version.ts';
-import { checkAndReport } from './analyze.ts';
+import { resolveWorkload } from '../workload/resolve-workload.ts';
+import { workloads } from '../workload/workloads.ts';
 import { CallGuard } from './call-guard.ts';
+import { checkAndReport } from './check-and-report.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { guardEnvironment } from './guard-environment.ts';
 import { planWorkload } from './plan-workload.ts';
 import type { Output } from './progress.ts';
+import { recordOfWorkload } from './recorded-workload.ts';
 import { RunFolder } from './run-folder.ts';
 import { Run, type RunObserver } from './run.ts';
 
@@ -29,6 +34,8 @@ export interface RunOptions {
   readonly keepData?: boolean;
   /** Milliseconds for the search of the checker. Default 120,000. */
   readonly checkTimeLimitMs?: number;
+  /** Once a checker has found a violation, all faults are repaired and the run ends, without final operations. */
+  readonly stopAtFirstViolation?: boolean;
   /** Gives the shell command that runs this again, for the report and the summary. Default: none is shown. */
   readonly command?: (environment: Environment) => string;
 }
@@ -37,6 +44,7 @@ export interface RunOutcome {
   readonly folder: RunFolder;
   readonly experiment: ExperimentRecord;
   readonly results: Results;
+  /** A long history is read from the run's folder when it is first asked for. */
   readonly history: readonly HistoryEvent[];
 }
 
@@ -50,13 +58,16 @@ export async function executeExperiment(
 ): Promise<RunOutcome> {
   warnOfUnknownOptions('runExperiment', options, {
     ...{ store: true, output: true, signal: true },
-    ...{ keepData: true, checkTimeLimitMs: true, command: true },
+    ...{ keepData: true, checkTimeLimitMs: true, command: true, stopAtFirstViolation: true },
   });
   checkRunOptions(options);
   checkExperiment(experiment);
+  const { nodes, callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
+  const workload = resolveWorkload(experiment);
+  const limits = { timeLimitMs: options.checkTimeLimitMs, callTimeoutMs };
+  const check = new HistoryCheck(checkersOf(workload ?? workloads.kv()), limits);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
-  const { nodes, callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const guard = new CallGuard();
   const environmentOptions = {
     nodes,
@@ -74,13 +85,17 @@ export async function executeExperiment(
       throw error;
     });
   const environment = guardEnvironment(made, guard, callTimeoutMs);
-  const { output, signal } = options;
-  const run = new Run(experiment, { environment, guard, folder, callTimeoutMs, output, signal, observer });
+  const { output, signal, stopAtFirstViolation = false } = options;
+  const run = new Run(experiment, {
+    ...{ environment, guard, folder, callTimeoutMs, output, signal, observer },
+    ...{ check, stopAtFirstViolation },
+  });
   let record: ExperimentRecord;
   try {
     await folder.becomeLatest();
     record = {
       ...describe(experiment, environment, toIso(instant)),
+      ...recordOfWorkload(workload),
       ...(options.command === undefined ? {} : { command: options.command(environment) }),
     };
     await folder.writeJson('experiment', record);
@@ -88,7 +103,7 @@ export async function executeExperiment(
   } finally {
     await run.tearDown();
   }
-  const { problems: troubles, finalState: ending, nemeses = record.nemeses } = run;
+  const { problems: troubles, finalState: ending, nemeses = record.nemeses, stoppedAtSeconds, leftOut } = run;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const final: ExperimentRecord = {
     ...record,
@@ -96,13 +111,23 @@ export async function executeExperiment(
     ...(troubles.length === 0 ? {} : { troubles }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
+    ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
+    ...(leftOut.length === 0 ? {} : { leftOut }),
+    memory: run.memory.use,
   };
   await folder.writeJson('experiment', final);
   await folder.writeClocks(run.monitor.clocks);
   for (const id of [...nodes, ...laterNodes]) await folder.collectLog(id, environment.logFile(id));
-  const material = { experiment: final, history: run.recorder.events, clocks: run.monitor.clocks };
-  const results = await checkAndReport(folder, material, { timeLimitMs: options.checkTimeLimitMs });
-  return { folder, experiment: final, results, history: run.recorder.events };
+  let events = run.recorder.isComplete ? run.recorder.events : undefined;
+  const history = events ?? folder.history();
+  const { clocks } = run.monitor;
+  const results = await checkAndReport(folder, { experiment: final, workload, check, history, clocks });
+  return {
+    ...{ folder, experiment: final, results },
+    get history() {
+      return (events ??= [...history]);
+    },
+  };
 }
 
 /** A run is inconclusive with fewer successful operations than this share of those planned. */
@@ -110,7 +135,11 @@ const MIN_SHARE = 1 / 4;
 /** Lower for locks, whose clients wait most of the time. */
 const MIN_SHARE_OF_LOCKS = 1 / 40;
 
-function describe(experiment: Experiment, environment: Environment, startedAt: string): ExperimentRecord {
+function describe(
+  experiment: Experiment,
+  environment: Environment,
+  startedAt: string,
+): Omit<ExperimentRecord, 'model'> {
   const { timeLimitSeconds, ratePerSecond, besides } = experiment;
   const { keys } = planWorkload(experiment);
   const share = experiment.workload === 'lock' ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
@@ -122,7 +151,6 @@ function describe(experiment: Experiment, environment: Environment, startedAt: s
     environmentDescription: environment.description,
     nodes: experiment.nodes,
     workload: typeof experiment.workload === 'string' ? experiment.workload : experiment.workload.name,
-    model: experiment.workload === 'register' ? 'register' : 'kv',
     ...(besides === undefined ? {} : { besides }),
     nemeses: experiment.nemesis?.names ?? [],
     demandsEveryKind: true,
@@ -135,5 +163,6 @@ function describe(experiment: Experiment, environment: Environment, startedAt: s
     operationTimeoutMs: experiment.operationTimeoutMs ?? 2000,
     minOperations: experiment.minOperations ?? Math.floor(timeLimitSeconds * allPerSecond * share),
     hasRaftLogs: experiment.hasRaftLogs ?? true,
+    hasLeader: environment.system.leadership !== 'none',
   };
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { ChaosError, messageOf } from '../errors.ts';
+import { StoredHistory } from '../history/stored-history.ts';
 import { fromFolderName, toFolderName, type Instant } from '../util/temporal.ts';
 
 /** The files of a run. */
@@ -12,6 +13,8 @@ export const RUN_FILES = {
   keys: 'keys.jsonl',
   clocks: 'clocks.jsonl',
   live: 'live.jsonl',
+  plan: 'plan.json',
+  shrunkPlan: 'shrunk-plan.json',
   results: 'results.json',
   report: 'index.html',
   logs: 'logs',
@@ -74,6 +77,12 @@ export class RunFolder {
     return join(this.path, RUN_FILES[name]);
   }
 
+  /** The events of the run, read from its files whenever they are iterated. */
+  history(): StoredHistory {
+    const keys = this.file('keys');
+    return new StoredHistory([this.file('history'), ...(existsSync(keys) ? [keys] : [])]);
+  }
+
   /** The path of a node's log, relative to the run's folder. */
   logPath(node: string): string {
     return `${RUN_FILES.logs}/${node}.log`;
@@ -83,7 +92,7 @@ export class RunFolder {
     return join(this.path, this.logPath(node));
   }
 
-  async writeJson(name: 'experiment' | 'results', value: unknown): Promise<void> {
+  async writeJson(name: 'experiment' | 'results' | 'plan' | 'shrunkPlan', value: unknown): Promise<void> {
     await writeWhole(this.file(name), `${JSON.stringify(value, null, 2)}\n`);
   }
 

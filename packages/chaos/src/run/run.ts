@@ -1,10 +1,12 @@
 import { once, setMaxListeners } from 'node:events';
 
+import type { HistoryCheck } from '../check/history-check.ts';
 import type { FinalState } from '../check/results.ts';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
+import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { warn } from '../util/unknown-names.ts';
 import { awaitNodes, findEnded } from './await-nodes.ts';
@@ -12,13 +14,18 @@ import { CallGuard } from './call-guard.ts';
 import { ClusterMonitor, type Leader } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
 import type { Experiment } from './experiment.ts';
+import { LiveCheck } from './live-check.ts';
+import { MemoryMonitor } from './memory-monitor.ts';
 import { planWorkload } from './plan-workload.ts';
-import { Progress, type Output } from './progress.ts';
+import { LONG_RUN_SECONDS, Progress, type Output } from './progress.ts';
 import type { RunFolder } from './run-folder.ts';
 import { WorkloadRunner } from './workload-runner.ts';
 
 const SILENT: Output = { isTerminal: false, columns: 80, write: () => undefined };
 const LEADER_TIMEOUT_MS = 30_000;
+/** How much of the history stays in memory, in characters of its lines. */
+const KEPT_CHARACTERS = 32 * 1_048_576;
+const CHECK_INTERVAL_MS = 250;
 
 /** Starts a system-specific recording once the nodes run. Returns the function that ends the recording. */
 export type RunObserver = (
@@ -31,6 +38,8 @@ export interface RunDependencies {
   readonly observer: RunObserver | undefined;
   readonly environment: Environment;
   readonly guard: CallGuard;
+  readonly check: HistoryCheck;
+  readonly stopAtFirstViolation: boolean;
   readonly folder: RunFolder;
   readonly callTimeoutMs: number;
   readonly output: Output | undefined;
@@ -41,17 +50,26 @@ export interface RunDependencies {
 export class Run {
   readonly recorder: Recorder;
   readonly monitor: ClusterMonitor;
+  readonly memory = new MemoryMonitor();
   readonly problems: string[] = [];
+  /** When the run was stopped at a violation, in seconds since its start. */
+  stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
   /** The kinds of faults that the nemesis named for this environment, if it did. */
   nemeses: readonly string[] | undefined;
+  leftOut: FaultPlan['leftOut'] = [];
   readonly #experiment: Experiment;
   readonly #environment: Environment;
   readonly #guard: CallGuard;
   readonly #callTimeoutMs: number;
   readonly #progress: Progress;
   readonly #clients: WorkloadRunner;
-  /** Aborted by the caller, or by a mistake of a client. */
+  readonly #check: HistoryCheck;
+  readonly #liveCheck: LiveCheck;
+  readonly #stopsAtViolation: boolean;
+  /** Aborted once a checker has found a violation during the main phase. */
+  readonly #violated = new AbortController();
+  /** Aborted by the caller, or by a mistake of a client or a checker. */
   readonly #interrupted: AbortSignal;
   readonly #over = new AbortController();
   readonly #folder: RunFolder;
@@ -70,12 +88,15 @@ export class Run {
     this.#observer = parts.observer;
     const work = planWorkload(experiment);
     const keysSink = work.keys === undefined ? null : fileSink(folder.file('keys'));
-    this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink);
+    this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink, KEPT_CHARACTERS);
+    this.#check = parts.check;
+    this.#liveCheck = new LiveCheck(parts.check, this.recorder);
+    this.#stopsAtViolation = parts.stopAtFirstViolation;
     this.monitor = new ClusterMonitor({ environment, recorder: this.recorder });
     this.#progress = new Progress({
       output: parts.output ?? SILENT,
       recorder: this.recorder,
-      leader: () => this.monitor.leader,
+      leader: environment.system.leadership === 'none' ? undefined : () => this.monitor.leader,
       timeLimitSeconds,
     });
     this.#clients = new WorkloadRunner({
@@ -90,7 +111,7 @@ export class Run {
       seed,
     });
     const stop = new AbortController();
-    for (const signal of [parts.signal, this.#clients.misuse]) {
+    for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {
       if (signal?.aborted === true) stop.abort(signal.reason);
       signal?.addEventListener('abort', () => stop.abort(signal.reason), { signal: this.#over.signal });
     }
@@ -103,11 +124,15 @@ export class Run {
     this.#progress.start();
     await this.#setUp();
     await this.#mainPhase();
-    await this.#awaitRecovery();
-    await this.#finalReads();
-    await this.#checkConvergence();
+    if (this.stoppedAtSeconds === undefined) {
+      await this.#awaitRecovery();
+      await this.#finalReads();
+      await this.#checkConvergence();
+    }
+    this.memory.sample(this.recorder.now());
     // The history of a faulty client is never checked, not even by `analyze`: its folder stays incomplete.
     this.#clients.misuse.throwIfAborted();
+    this.#liveCheck.failure.throwIfAborted();
   }
 
   /** Stops everything that is still running; each step runs even if an earlier one fails. */
@@ -176,7 +201,13 @@ export class Run {
     const leads = leader === undefined ? '' : `; ${leader.node} is the leader in term ${leader.term}`;
     this.#progress.print(`${running} nodes are running${leads}.`);
     const limits = { timeoutMs: this.#callTimeoutMs };
-    const { nemesis } = this.#experiment;
+    const { nemesis, seed, timeLimitSeconds } = this.#experiment;
+    const parameters = { seed, timeLimitSeconds, callTimeoutMs: this.#callTimeoutMs };
+    const plan = await this.#guard.call('nemesis.planIn()', limits, () =>
+      nemesis?.planIn?.(environment, parameters),
+    );
+    if (plan !== undefined) await this.#folder.writeJson('plan', plan);
+    this.leftOut = plan?.leftOut ?? [];
     this.nemeses = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
     await this.#clients.open(environment.nodes, this.#interrupted);
   }
@@ -215,6 +246,8 @@ export class Run {
     };
     this.#interrupted.addEventListener('abort', endAll, { once: true });
     const timer = setTimeout(() => faults.abort(), timeLimitSeconds * 1000 + (nemesis?.overtimeMs ?? 0));
+    if (this.#stopsAtViolation) this.#violated.signal.addEventListener('abort', endAll, { once: true });
+    const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
     const work = this.#clients.mainPhase(end.signal, this.#interrupted);
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
@@ -226,10 +259,23 @@ export class Run {
       }
     } finally {
       clearTimeout(timer);
+      clearInterval(checking);
       this.#interrupted.removeEventListener('abort', endAll);
       end.abort();
       await work;
     }
+  }
+
+  #checkSoFar(): void {
+    const now = this.recorder.now();
+    this.memory.sample(now);
+    const isAsked = this.#stopsAtViolation || this.#experiment.timeLimitSeconds >= LONG_RUN_SECONDS;
+    if (!isAsked || this.#violated.signal.aborted) return this.#liveCheck.flush();
+    if (!this.#liveCheck.isViolated()) return;
+    if (this.#stopsAtViolation) this.stoppedAtSeconds = Math.round(now / 1e6) / 1e3;
+    const next = this.#stopsAtViolation ? 'repairing all faults and stopping' : 'the run goes on';
+    this.#progress.print(`A violation was found; ${next}.`);
+    this.#violated.abort();
   }
 
   /** If the nemesis fails, the run is inconclusive, but its history is still checked. */
@@ -252,7 +298,7 @@ export class Run {
     } catch (error) {
       this.problems.push(`the nemesis failed: ${messageOf(error)}`);
     }
-    warnOfUnprovedFaults(this.recorder.events);
+    warnOfUnprovedFaults(this.#check.tally.nemesisEvents);
   }
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */

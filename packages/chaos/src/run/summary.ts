@@ -1,7 +1,14 @@
-import type { ExperimentRecord, Results } from '../check/results.ts';
+import { describeCounts, workloadChecks } from '../check/all-checks.ts';
+import type { CheckReport, ExperimentRecord, Results } from '../check/results.ts';
+import { firstFew } from '../report/finished-run.ts';
 import { formatDuration } from '../util/temporal.ts';
+import { formatMegabytes } from './memory-monitor.ts';
+import { LONG_RUN_SECONDS } from './progress.ts';
 
 type Windows = Results['faults']['windows'];
+
+/** Longer lists are cut, or summed up. */
+const MAX_LINES = 30;
 
 /** A human-readable summary of a run. */
 export function summarize(experiment: ExperimentRecord, results: Results, report: string): string {
@@ -9,13 +16,16 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
   return [
     '',
     `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
-    ...results.reasons.map((reason) => `  - ${reason}`),
+    ...firstFew(results.reasons, MAX_LINES).map((reason) => `  - ${reason}`),
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
-    ...checked(results),
-    `Elections:  ${results.elections}, the last in term ${results.terms}; invariants of Raft: ${results.invariants.verdict}`,
+    ...checked(results).map((line, at) => `${at === 0 ? 'Checked:' : ''}`.padEnd(12) + line),
+    ...firstViolation(experiment, results),
+    ...leaders(experiment, results),
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
-    ...evidence(faults.windows),
+    ...firstFew([...new Set(evidence(faults.windows))], 2 * MAX_LINES).map((line) => `  - ${line}`),
+    ...leftOut(experiment),
     `Recovery:   ${recoveries(results)}`,
+    ...memory(experiment, results),
     `Seed:       ${experiment.seed}`,
     ...(experiment.command === undefined ? [] : [`Run again:  ${experiment.command}`]),
     `Report:     ${report}`,
@@ -23,16 +33,55 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
   ].join('\n');
 }
 
-function checked({ linearizability, keys }: Results): string[] {
-  const { operations, model, milliseconds, verdict } = linearizability;
-  const single = `Checked:    ${operations} operations against the model "${model}" in ${formatDuration(milliseconds)}: ${verdict}`;
-  if (keys === undefined) return [single];
+function checked(results: Results): string[] {
+  const { keys } = results;
+  const lines = workloadChecks(results).map(describeCheck);
+  if (keys === undefined) return lines;
   const wrong = new Set(keys.violations.map(({ check }) => check));
   const checks = (['transactions', 'watches', 'leases', 'locks'] as const).map((check) => {
     return `${check} ${wrong.has(check) ? 'invalid' : keys.verdict === 'unknown' ? 'unknown' : 'valid'}`;
   });
   const many = `${keys.operations} operations against the order of ${keys.revisions} revisions: ${checks.join(', ')}`;
-  return operations === 0 ? [`Checked:    ${many}`] : [single, `            ${many}`];
+  return [...lines, many];
+}
+
+function describeCheck(check: CheckReport): string {
+  const { name, model, verdict, counts, milliseconds = 0 } = check;
+  const took = formatDuration(milliseconds);
+  if (model !== undefined)
+    return `${counts?.['operations'] ?? 0} operations against the model "${model}" in ${took}: ${verdict}`;
+  const figures = describeCounts(check);
+  return `${name}${figures === '' ? '' : ` (${figures})`} in ${took}: ${verdict}`;
+}
+
+function firstViolation(
+  { stoppedAtSeconds }: ExperimentRecord,
+  { firstViolationSeconds }: Results,
+): string[] {
+  if (firstViolationSeconds === undefined) return [];
+  const stopped = stoppedAtSeconds === undefined ? '' : ', which was stopped there';
+  return [`Violation:  the first one ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`];
+}
+
+function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results): string[] {
+  const { elections, terms, invariants, reigns } = results;
+  if (hasRaftLogs !== false)
+    return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
+  if (hasLeader === false || reigns.length === 0) return [];
+  const names = reigns.map(({ node }) => node);
+  return [`Leaders:    ${names.length > MAX_LINES ? `${names.length - 1} changes` : names.join(', then ')}`];
+}
+
+function leftOut({ leftOut: faults = [] }: ExperimentRecord): string[] {
+  return [...new Set(faults.map(({ reason }) => reason))].map((reason) => {
+    const names = faults.filter((fault) => fault.reason === reason).map(({ kind }) => kind);
+    return `Left out:   ${names.join(', ')}: ${reason}`;
+  });
+}
+
+function memory({ timeLimitSeconds }: ExperimentRecord, { memory: use }: Results): string[] {
+  if (use === undefined || timeLimitSeconds < LONG_RUN_SECONDS) return [];
+  return [`Memory:     at most ${formatMegabytes(use.peakRssBytes)} in the runner while the nodes ran`];
 }
 
 function verdictSentence({ system }: ExperimentRecord, { verdict }: Results): string {
@@ -65,15 +114,20 @@ function kinds(windows: Windows, status: 'installed' | 'indeterminate'): string 
 function evidence(windows: Windows): string[] {
   const shown = new Set<string>();
   return windows.flatMap(({ kind, status, reason, evidence: seen }) => {
-    if (status !== 'installed') return [`  - ${status} ${kind}: ${reason ?? 'no reason given'}`];
+    if (status !== 'installed') return [`${status} ${kind}: ${reason ?? 'no reason given'}`];
     if (seen === undefined || shown.has(kind)) return [];
     shown.add(kind);
-    return [`  - ${kind}: ${seen}`];
+    return [`${kind}: ${seen}`];
   });
 }
 
 function recoveries({ recoveries: all }: Results): string {
   if (all.length === 0) return 'none needed';
+  const times = all.flatMap(({ milliseconds }) => milliseconds ?? []).sort((a, b) => a - b);
+  if (times.length > MAX_LINES) {
+    const [median = 0, slowest = 0] = [times[times.length >> 1], times.at(-1)];
+    return `median ${formatDuration(median)}, slowest ${formatDuration(slowest)}, ${all.length - times.length} never`;
+  }
   return all
     .map(
       ({ kind, milliseconds }) => `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`,

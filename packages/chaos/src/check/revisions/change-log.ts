@@ -41,7 +41,7 @@ function spanOf(watchLogs: readonly WatchLog[]): { readonly since: number; reado
     .filter(({ parts }) => parts.length > 0)
     .map(({ since, parts }) => ({
       since,
-      through: Math.max(since - 1, ...parts.map((part) => part.through)),
+      through: parts.reduce((last, part) => Math.max(last, part.through), since - 1),
     }))
     .sort((a, b) => a.since - b.since);
   const spans = all.filter((span) => span.through >= span.since);

@@ -37,12 +37,15 @@ export interface KeysResults {
  * Checks operations on ordered keys against the change log that the watches on all keys reported. Null if the
  * history has no such operations.
  */
-export function checkKeys({
-  history,
-  tellings: others = [],
-  clocks,
-  isForgetful = false,
-}: KeysCheckInput): KeysResults | null {
+export function checkKeys({ history, ...options }: KeysCheckInput): KeysResults | null {
+  return checkKeysIn(history, options);
+}
+
+/** Like {@link checkKeys}, for a history that need not be in memory. It is iterated twice. */
+export function checkKeysIn(
+  history: Iterable<HistoryEvent>,
+  { tellings: others = [], clocks, isForgetful = false }: Omit<KeysCheckInput, 'history'>,
+): KeysResults | null {
   const operations = keysOperationsIn(history);
   if (operations.length === 0) return null;
   const writes = keyWritesIn(history);

@@ -1,6 +1,7 @@
 import type { Item } from '../../history/keys.ts';
 import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
+import { LaterWrites, revisionsMade } from './order.ts';
 import type { Replayed } from './replay.ts';
 import type { VersionedStore } from './versioned-store.ts';
 import type { KeysViolation } from './violation.ts';
@@ -32,6 +33,7 @@ export function checkLocks(
     return [{ operation, name: request.name, key: answer.key, token: answer.token }];
   });
   const violations: KeysViolation[] = [];
+  const later = new LaterWrites(revisionsMade(makers));
   const tokens = new Map<number, Holder>();
   for (const holder of holders) {
     const other = tokens.get(holder.token);
@@ -52,7 +54,7 @@ export function checkLocks(
           early,
         ),
       );
-    const until = revisionBy(holder.operation.to, makers, last);
+    const until = Math.min(last, later.limit(holder.operation.to));
     const before = until > through ? null : findPredecessor(past, holder, until);
     if (before === null) continue;
     const owner = holders.find(({ key }) => key === before.key);
@@ -68,18 +70,10 @@ export function checkLocks(
   return [...violations, ...checkGuarded(past, guarded, holders)];
 }
 
-/** The highest revision that there can have been when the event of index `at` was recorded. */
-function revisionBy(at: number, makers: Replayed['makers'], last: number): number {
-  let limit = last;
-  for (const [revision, source] of makers)
-    if ('from' in source && source.from > at) limit = Math.min(limit, revision - 1);
-  return limit;
-}
-
 /** A waiter that was ahead of the holder in the lock's queue at every revision until the lock was granted. */
 function findPredecessor(past: VersionedStore, { name, key, token }: Holder, until: number): Item | null {
   let last: Item | null = null;
-  const revisions = past.revisions.filter(({ revision }) => revision >= token && revision <= until);
+  const revisions = past.between(token, until);
   for (const { revision } of revisions) {
     const line = past.in({ prefix: `${name}/` }, revision);
     const before = line.find(({ createRevision }) => createRevision < token);

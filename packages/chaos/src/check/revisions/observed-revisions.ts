@@ -1,3 +1,5 @@
+import { firstWhere } from './first-where.ts';
+
 /** A revision that a client observed, at a point of the history. */
 export interface RevisionObservation {
   readonly at: number;
@@ -25,18 +27,11 @@ export class ObservedRevisions {
 
   /** The highest revision that was seen before the event of index `at`. */
   before(at: number): RevisionObservation | null {
-    const highest = this.#highest;
-    let [low, high] = [0, highest.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((highest[middle] as RevisionObservation).at < at) low = middle + 1;
-      else high = middle;
-    }
-    return highest[low - 1] ?? null;
+    return this.#highest[firstWhere(this.#highest, (one) => one.at >= at) - 1] ?? null;
   }
 
   /** The first time that a revision of at least `revision` was seen. */
   first(revision: number): RevisionObservation | null {
-    return this.#highest.find((observation) => observation.revision >= revision) ?? null;
+    return this.#highest[firstWhere(this.#highest, (one) => one.revision >= revision)] ?? null;
   }
 }

@@ -52,7 +52,7 @@ export function nameOf({
 }
 
 /** The operations on ordered keys in a history, in the order in which they began. */
-export function keysOperationsIn(history: readonly HistoryEvent[]): readonly KeysOperation[] {
+export function keysOperationsIn(history: Iterable<HistoryEvent>): readonly KeysOperation[] {
   const open = new Map<number, OperationEvent>();
   const operations: KeysOperation[] = [];
   const add = (invoked: OperationEvent, ended: OperationEvent | null): void => {
@@ -85,20 +85,19 @@ export function keysOperationsIn(history: readonly HistoryEvent[]): readonly Key
 const WRITES: ReadonlySet<string> = new Set(['put', 'write', 'append', 'delete', 'cas']);
 
 /** Writes of single keys whose revisions are known. */
-export function keyWritesIn(history: readonly HistoryEvent[]): readonly KeyWrite[] {
+export function keyWritesIn(history: Iterable<HistoryEvent>): readonly KeyWrite[] {
   const open = new Map<number, number>();
-  return history.flatMap((event): KeyWrite[] => {
-    if (event.process === 'nemesis') return [];
+  const writes: KeyWrite[] = [];
+  for (const event of history) {
+    if (event.process === 'nemesis') continue;
     const { process, type, f, index, time, value, revision } = event;
-    if (type === 'invoke') {
-      open.set(process, index);
-      return [];
-    }
+    if (type === 'invoke') open.set(process, index);
     const from = open.get(process) ?? index;
     const hasChanged = f === 'cas' || f === 'delete' ? value === true : true;
-    if (type !== 'ok' || !WRITES.has(f) || !hasChanged || revision === undefined) return [];
-    return [{ name: nameOf({ process, f, from, to: index }), revision, from, to: index, ended: time }];
-  });
+    if (type !== 'ok' || !WRITES.has(f) || !hasChanged || revision === undefined) continue;
+    writes.push({ name: nameOf({ process, f, from, to: index }), revision, from, to: index, ended: time });
+  }
+  return writes;
 }
 
 /** The events of each watch, in the order received. */

@@ -1,5 +1,6 @@
 import type { ChangeLog } from './change-log.ts';
 import { findDifference } from './compare-results.ts';
+import { firstWhere } from './first-where.ts';
 import { applyTransaction } from './model.ts';
 import { ObservedRevisions, type RevisionObservation } from './observed-revisions.ts';
 import { nameOf, type KeysOperation, type KeyWrite, type WatchLog } from './operations.ts';
@@ -29,8 +30,15 @@ export function observationsIn(
   ]);
 }
 
+/** The revisions that operations made, with the history indices of their invocations. */
+export function revisionsMade(makers: Replayed['makers']): { from: number; revision: number }[] {
+  return [...makers].flatMap(([revision, source]) =>
+    'from' in source ? [{ from: source.from, revision }] : [],
+  );
+}
+
 /** Bounds the revision at a point of the history by the writes that were invoked after it. */
-class LaterWrites {
+export class LaterWrites {
   /** In the order in which they began, with the lowest revision from there on. */
   readonly #writes: readonly { readonly from: number; readonly revision: number }[];
 
@@ -45,7 +53,7 @@ class LaterWrites {
 
   /** The highest revision that there can have been at `at`. */
   limit(at: number): number {
-    return (this.#writes.find(({ from }) => from > at)?.revision ?? Infinity) - 1;
+    return (this.#writes[firstWhere(this.#writes, ({ from }) => from > at)]?.revision ?? Infinity) - 1;
   }
 }
 
@@ -109,10 +117,7 @@ export function checkWithoutRevision(
   observations: ObservedRevisions,
   { since, through }: ChangeLog,
 ): readonly KeysViolation[] {
-  const made = [...makers].flatMap(([revision, source]) =>
-    'from' in source ? [{ from: source.from, revision }] : [],
-  );
-  const later = new LaterWrites([...made, ...writes]);
+  const later = new LaterWrites([...revisionsMade(makers), ...writes]);
   const violations: KeysViolation[] = [];
   for (const operation of loose)
     if (operation.outcome === 'ok' && operation.request.do === 'move' && later.limit(operation.to) <= through)
@@ -130,7 +135,7 @@ export function checkWithoutRevision(
     );
     const last = later.limit(to);
     if (last > through) continue;
-    const between = past.revisions.filter(({ revision }) => revision > first && revision <= last);
+    const between = past.between(first + 1, last);
     const plan = planOf(operation) ?? {};
     const differences = [first, ...between.map(({ revision }) => revision)].map((revision) =>
       findDifference(applyTransaction(plan, past, revision + 1), answer),

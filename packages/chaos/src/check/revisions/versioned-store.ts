@@ -1,11 +1,12 @@
 import type { Item } from '../../history/keys.ts';
 import type { KeysRange } from '../../history/transaction.ts';
+import { firstWhere } from './first-where.ts';
 
 /** All keys as they were at every revision. */
 export class VersionedStore {
   /** The versions of each key, oldest first. */
   readonly #items = new Map<string, Item[]>();
-  #sorted: string[] | null = null;
+  readonly #sorted: string[] = [];
   /** In the order of revisions. */
   readonly revisions: { readonly revision: number; readonly changes: readonly Item[] }[] = [];
 
@@ -16,9 +17,22 @@ export class VersionedStore {
       if (known !== undefined) known.push(item);
       else {
         this.#items.set(item.key, [item]);
-        this.#sorted = null;
+        this.#sorted.splice(
+          firstWhere(this.#sorted, (key) => key > item.key),
+          0,
+          item.key,
+        );
       }
     }
+  }
+
+  /** The revisions from `first` to `last`. */
+  between(first: number, last: number): VersionedStore['revisions'] {
+    const from = firstWhere(this.revisions, ({ revision }) => revision >= first);
+    return this.revisions.slice(
+      from,
+      firstWhere(this.revisions, ({ revision }) => revision > last),
+    );
   }
 
   /** A key as it was at `revision`; null if it did not exist then. */
@@ -29,7 +43,6 @@ export class VersionedStore {
 
   /** The keys of a range as they were at `revision`, in their order. */
   in(range: KeysRange, revision: number): readonly Item[] {
-    this.#sorted ??= [...this.#items.keys()].sort(inOrder);
     return this.#sorted.filter((key) => isIn(key, range)).flatMap((key) => this.find(key, revision) ?? []);
   }
 }

@@ -68,12 +68,21 @@ interface Wanted {
   readonly changes: readonly Item[];
 }
 
-function wantedOf({ watch, since }: WatchLog, { past }: Replayed, changeLog: ChangeLog): readonly Wanted[] {
+function wantedOf(
+  { watch, since, parts }: WatchLog,
+  { past }: Replayed,
+  changeLog: ChangeLog,
+): readonly Wanted[] {
   const { of, only = 'all' } = watch;
   const isWanted = ({ key, version }: Item): boolean =>
     isIn(key, of) && (only === 'all' || (version === 0) === (only === 'deletes'));
-  return past.revisions
-    .filter(({ revision }) => revision >= Math.max(since, changeLog.since))
+  const last = parts.reduce(
+    (highest, { told, through }) =>
+      told.reduce((most, { revision }) => Math.max(most, revision), Math.max(highest, through)),
+    0,
+  );
+  return past
+    .between(Math.max(since, changeLog.since), last)
     .map(({ revision, changes }) => ({ revision, changes: changes.filter(isWanted) }))
     .filter(({ changes }) => changes.length > 0);
 }

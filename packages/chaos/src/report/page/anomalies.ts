@@ -1,9 +1,9 @@
-import type { Anomaly, InvariantViolation } from '../../check/results.ts';
+import type { InvariantViolation } from '../../check/results.ts';
 import { drawAnomaly } from './anomaly-picture.ts';
 import type { Context } from './context.ts';
 import { button, disclosure, h, listOthers, section } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
-import { operationAt, operationsByIndex } from './model.ts';
+import { anomaliesOf, operationAt, operationsByIndex, type Anomaly } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import { around, spanOfViolation } from './span.ts';
 
@@ -14,16 +14,21 @@ const mostOperations = 40;
 
 /** The section of anomalies and violations, shown first; undefined if there are none. */
 export function makeViolations(context: Context, timeline: Timeline): HTMLElement | undefined {
-  const { linearizability, invariants } = context.model.data.results;
-  const { anomalies } = linearizability;
-  const { violations } = invariants;
+  const anomalies = anomaliesOf(context.model);
+  const { violations } = context.model.data.results.invariants;
   if (anomalies.length + violations.length === 0) return undefined;
   return section(
     'violations',
     anomalies.length > 0 ? 'Anomalies' : 'Violations',
     undefined,
-    ...anomalies.slice(0, 1).map((anomaly) => makeAnomaly(context, timeline, anomaly)),
-    anomalies.length > 1 && makeOthers(context, timeline, anomalies.slice(1)),
+    ...context.model.data.checks.flatMap((check) => {
+      const [first, ...others] = anomalies.filter((anomaly) => anomaly.check === check);
+      if (first === undefined) return [];
+      return [
+        makeAnomaly(context, timeline, first),
+        others.length > 0 && makeOthers(context, timeline, others),
+      ];
+    }),
     ...violations.map((violation) => makeViolation(timeline, violation)),
   );
 }
@@ -48,14 +53,16 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
   return h(
     'article',
     { class: 'violation' },
-    h('p', { class: 'sentence' }, format.visible(anomaly.sentence)),
+    h(
+      'p',
+      { class: 'sentence' },
+      anomaly.check.model === undefined && h('strong', {}, `${format.visible(anomaly.check.name)}: `),
+      format.visible(anomaly.sentence),
+    ),
     h(
       'p',
       { class: 'hint' },
-      `Key ${format.key(anomaly.key)}. ` +
-        (anomaly.minimal
-          ? `These ${format.plural(numbers.length, 'operation')} are not linearizable; without any one of them, the rest are.`
-          : `These ${format.plural(numbers.length, 'operation')} are not linearizable; there may be a smaller set.`),
+      hintOf(anomaly, numbers.length),
       shown.length < numbers.length && ` The first ${shown.length} are shown.`,
     ),
     shown.length > 0 && drawAnomaly(context, shown, jump),
@@ -80,6 +87,17 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
     shown.length > 0 &&
       button('Show in the timeline', () => timeline.showOperations(shown, spanOfViolation({ from, to }))),
   );
+}
+
+function hintOf({ key, check, minimal, operations }: Anomaly, present: number): string {
+  const onKey = key === undefined || key === '' ? '' : `Key ${format.key(key)}. `;
+  const these = format.plural(operations.length, 'operation');
+  const missing = operations.length - present;
+  const absent = missing === 0 ? '' : ` ${format.count(missing)} of its operations are not in this report.`;
+  if (check.model === undefined)
+    return `${onKey}${operations.length === 0 ? '' : `Shown by ${these}.`}${absent}`;
+  const rest = minimal === true ? 'without any one of them, the rest are' : 'there may be a smaller set';
+  return `${onKey}These ${these} are not linearizable; ${rest}.${absent}`;
 }
 
 function makeViolation(timeline: Timeline, violation: InvariantViolation): HTMLElement {

@@ -4,7 +4,7 @@ import { faultLabel } from './draw-faults.ts';
 import * as format from './format.ts';
 import { faultsDuring, operationAt } from './model.ts';
 import { shadeOf } from './theme.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultMark } from './fault-class.ts';
 
 /** The base width of every gap, relative to the longest one. */
 const SHORTEST = 0.28;
@@ -39,7 +39,7 @@ export function drawAnomaly(
       from: Math.max(fault.from, from),
       to: Math.min(fault.to ?? to, to),
       label: faultLabel(fault),
-      mark: `fault-${chaosClass(fault.kind)}`,
+      mark: faultMark(fault),
     })),
     visits: 'show in the timeline',
   });

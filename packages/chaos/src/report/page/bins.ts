@@ -1,4 +1,4 @@
-import { outcomes } from '../data.ts';
+import { outcomes, type Overview } from '../data.ts';
 import type { Selection } from './filter.ts';
 import { type Model, ok } from './model.ts';
 
@@ -27,6 +27,7 @@ export function binWidth(seconds: number): number {
 }
 
 export function makeBins(model: Model, { mask }: Selection): Bins {
+  if (model.data.overview !== undefined) return binsOf(model.data.overview, model.data.operations.functions);
   const width = binWidth(model.duration / 1e9);
   const length = Math.floor(model.duration / 1e9 / width) + 1;
   const columns = model.data.operations;
@@ -50,6 +51,25 @@ export function makeBins(model: Model, { mask }: Selection): Bins {
         p50: byBin.map((list) => quantile(list, 0.5)),
         p99: byBin.map((list) => quantile(list, 0.99)),
       };
+    }),
+  };
+}
+
+/** The bins of a run whose operations are not all in the page; no filter applies to them. */
+function binsOf(
+  { widthSeconds: width, completions, latencies }: Overview,
+  functions: readonly string[],
+): Bins {
+  const length = completions[0]?.length ?? 0;
+  const inMs = (list: readonly (number | null)[] = []): (number | null)[] =>
+    Array.from({ length }, (_, bin) => (list[bin] ?? 0) / 1e6 || null);
+  return {
+    width,
+    seconds: Float64Array.from({ length: length + 1 }, (_, bin) => bin * width),
+    rates: completions.map((counts) => Float64Array.from([...counts, counts.at(-1) ?? 0], (n) => n / width)),
+    quantiles: functions.map((name) => {
+      const found = latencies.find(({ f }) => f === name);
+      return { p50: inMs(found?.p50), p99: inMs(found?.p99) };
     }),
   };
 }

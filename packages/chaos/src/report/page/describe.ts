@@ -13,7 +13,7 @@ export function describe(model: Model, target: Target): Description {
     case 'reign': {
       const { node, term, from, to } = target.reign;
       return {
-        heading: `${node} leads in term ${term}`,
+        heading: model.hasTerms ? `${node} leads in term ${term}` : `${node} leads`,
         mark: 'mark-reign',
         facts: [
           ['from', format.moment(from)],
@@ -41,7 +41,7 @@ export function describe(model: Model, target: Target): Description {
         facts: factsOf([
           ['at', format.moment(target.note.time)],
           ['node', target.note.node],
-          ['term', target.note.term?.toString()],
+          ['term', model.hasTerms ? target.note.term?.toString() : undefined],
         ]),
       };
   }
@@ -63,11 +63,8 @@ function describeOperation(model: Model, number: number): Description {
       ],
       ['process', String(operation.process)],
       ['function', operation.f],
-      ['key', format.key(operation.key)],
-      [
-        isCas ? 'expected → new' : 'value',
-        operation.value === null ? undefined : format.value(operation.value),
-      ],
+      ['key', operation.key === '' ? undefined : format.key(operation.key)],
+      [isCas ? 'expected → new' : 'value', operation.value === null ? undefined : format.argument(operation)],
       ['result', operation.outcome === 'ok' ? result(operation) : undefined],
       ['actual value', operation.current === undefined ? undefined : format.value(operation.current)],
       ['invoked', precise(operation.start)],
@@ -81,10 +78,10 @@ function describeOperation(model: Model, number: number): Description {
   };
 }
 
-function result({ f, result: given }: ReturnType<typeof operationAt>): string | undefined {
+function result(operation: ReturnType<typeof operationAt>): string | undefined {
+  const { f, result: given } = operation;
   if (f === 'cas') return given === true ? 'matched' : 'refused';
-  if (f === 'read' || f === 'get') return format.value(given);
-  return undefined;
+  return f === 'read' || f === 'get' || format.hasOwnResult(operation) ? format.value(given) : undefined;
 }
 
 function describeFault(model: Model, fault: Extract<Target, { kind: 'fault' }>['fault']): Description {

@@ -3,7 +3,7 @@ import { moment } from './format.ts';
 import type { Frame } from './frame.ts';
 import { type Lanes, padRight } from './lanes.ts';
 import type { Row } from './rows.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultColour } from './fault-class.ts';
 
 /** Shades the windows of faults over the whole height, to show which operations they overlap. */
 export function drawShades(frame: Frame, lanes: Lanes): void {
@@ -12,7 +12,7 @@ export function drawShades(frame: Frame, lanes: Lanes): void {
   for (const fault of model.faults) {
     const span = toSpan(frame, fault.from, fault.to ?? model.duration);
     if (span === undefined) continue;
-    const colour = theme.faults[chaosClass(fault.kind)];
+    const colour = faultColour(theme, fault);
     ctx.fillStyle = fade(colour, 0.075);
     ctx.fillRect(span.x, top, span.width, lanes.height - top);
     ctx.fillStyle = fade(colour, 0.28);
@@ -55,7 +55,8 @@ export function drawTitles(frame: Frame, lanes: Lanes, rows: readonly Row[]): vo
     ctx.fillText(text, 0, top - 9);
   };
   if (lanes.faults.height > 0) title('Faults', lanes.faults.top);
-  title('Leaders, by term', lanes.nodes.top);
+  const { hasLeader, hasTerms } = frame.model;
+  title(hasTerms ? 'Leaders, by term' : hasLeader ? 'Leaders' : 'Nodes', lanes.nodes.top);
   if (lanes.clocks !== undefined) title('Clock offsets', lanes.clocks.top);
   const shared = rows.some((row) => row.processes.length > 1);
   title(shared ? `Processes, mod ${rows.length}` : 'Processes', lanes.rows.top);

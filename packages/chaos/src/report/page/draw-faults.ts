@@ -2,7 +2,7 @@ import { fade, fitText, toSpan, toX } from '@seaworthy/porcupine/page';
 import type { FaultWindow } from '../data.ts';
 import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultColour } from './fault-class.ts';
 
 /** Faults as labelled bars; a label may run on past its bar as far as the next one in the lane. */
 export function drawFaults(frame: Frame, { faults }: Lanes): void {
@@ -19,7 +19,7 @@ function drawBar(frame: Frame, fault: FaultWindow, top: number, height: number, 
   const { ctx, theme, model } = frame;
   const span = toSpan(frame, fault.from, fault.to ?? model.duration);
   if (span === undefined) return;
-  const colour = theme.faults[chaosClass(fault.kind)];
+  const colour = faultColour(theme, fault);
   ctx.fillStyle = fade(colour, 0.2);
   ctx.fillRect(span.x, top, span.width, height);
   ctx.fillStyle = colour;

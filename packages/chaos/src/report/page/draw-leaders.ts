@@ -1,8 +1,8 @@
 import { toSpan } from '@seaworthy/porcupine/page';
 import type { Frame } from './frame.ts';
-import type { Lanes } from './lanes.ts';
+import { packFaults, type Lanes } from './lanes.ts';
 import type { Absence } from './presence.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultColour } from './fault-class.ts';
 
 /**
  * One lane per node: its terms as leader, along the bottom the faults that hit it, and in grey the periods in
@@ -37,14 +37,17 @@ function drawNode(frame: Frame, name: string, top: number, height: number): void
     if (span === undefined) continue;
     ctx.fillStyle = theme.terms[leaderTerm.term % theme.terms.length]!;
     ctx.fillRect(span.x, top + 1, span.width, height - 3);
-    drawTerm(frame, leaderTerm.term, span.x, span.width, top + height / 2);
+    if (model.hasTerms) drawTerm(frame, leaderTerm.term, span.x, span.width, top + height / 2);
   }
-  for (const fault of model.faults) {
-    if (!fault.nodes.includes(name)) continue;
+  // Faults that overlap are stacked, so that none hides another.
+  const own = model.faults.filter((fault) => fault.nodes.includes(name));
+  for (const [level, fault] of packFaults(own, model.duration).flatMap((lane, at) =>
+    lane.map((one) => [at, one] as const),
+  )) {
     const span = toSpan(frame, fault.from, fault.to ?? model.duration);
     if (span === undefined) continue;
-    ctx.fillStyle = theme.faults[chaosClass(fault.kind)];
-    ctx.fillRect(span.x, top + height - 4, span.width, 3);
+    ctx.fillStyle = faultColour(theme, fault);
+    ctx.fillRect(span.x, top + height - 4 - 4 * (level % 4), span.width, 3);
   }
 }
 

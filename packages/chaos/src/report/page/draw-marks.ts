@@ -1,7 +1,7 @@
 import { fade, toX } from '@seaworthy/porcupine/page';
 import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
-import { operationsByIndex, type Model } from './model.ts';
+import { anomaliesOf, operationsByIndex, type Model } from './model.ts';
 
 /** An anomaly or a violated invariant on the time axis. */
 export interface ViolationMark {
@@ -14,15 +14,15 @@ export interface ViolationMark {
 
 /** Anomalies first, then broken invariants whose time is known. */
 export function violationMarksOf(model: Model): readonly ViolationMark[] {
-  const { linearizability, invariants } = model.data.results;
-  const anomalies = linearizability.anomalies.map((anomaly): ViolationMark | undefined => {
+  const { invariants } = model.data.results;
+  const anomalies = anomaliesOf(model).map((anomaly): ViolationMark | undefined => {
     const operations = operationsByIndex(model, anomaly.operations);
     if (operations.length === 0) return undefined;
     return {
-      label: 'anomaly',
+      label: anomaly.check.model === undefined ? anomaly.check.name : 'anomaly',
       sentence: anomaly.sentence,
-      from: Math.min(...operations.map((number) => model.start[number]!)),
-      to: Math.max(...operations.map((number) => model.end[number]!)),
+      from: model.start[operations[0]!]!,
+      to: operations.reduce((last, number) => Math.max(last, model.end[number]!), 0),
       operations,
     };
   });

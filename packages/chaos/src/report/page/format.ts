@@ -16,13 +16,19 @@ export function offset(ms: number): string {
 export function value(given: Operation['value'] | undefined): string {
   if (given === undefined) return '';
   if (given === null) return 'nothing';
-  if (Array.isArray(given)) return given.map((part: Operation['value']) => value(part)).join(' → ');
-  return typeof given === 'string' ? clip(visible(JSON.stringify(given))) : String(given);
+  return typeof given === 'number' ? String(given) : clip(visible(JSON.stringify(given)));
+}
+
+/** The argument of an operation; that of a `cas` is `expected → new`. */
+export function argument({ f, value: given }: Operation): string {
+  if (f !== 'cas' || !Array.isArray(given)) return value(given);
+  return given.map((part: Operation['value']) => value(part)).join(' → ');
 }
 
 /** An operation in a few signs: `get k1 → 5`, `put k1 = 5`, `cas k1 3 → 5 refused`. */
 export function summary(operation: Operation): string {
-  const name = `${operation.f} ${key(operation.key)}`;
+  if (operation.text !== undefined && operation.text !== '') return clip(visible(operation.text), 200);
+  const name = operation.key === '' ? visible(operation.f) : `${visible(operation.f)} ${key(operation.key)}`;
   const { outcome } = operation;
   switch (operation.f) {
     case 'read':
@@ -36,10 +42,20 @@ export function summary(operation: Operation): string {
     case 'delete':
       return name;
     case 'cas':
-      return `${name} ${value(operation.value)}${outcome === 'ok' ? (operation.result === true ? ' ✓' : ' refused') : ''}`;
+      return `${name} ${argument(operation)}${outcome === 'ok' ? (operation.result === true ? ' ✓' : ' refused') : ''}`;
     default:
-      return operation.value === null ? name : `${name}: ${visible(String(operation.value))}`;
+      return `${name}${askedOf(operation)}${hasOwnResult(operation) ? ` → ${value(operation.result)}` : ''}`;
   }
+}
+
+function askedOf({ value: given }: Operation): string {
+  if (given === null) return '';
+  return `: ${typeof given === 'string' ? visible(given) : value(given)}`;
+}
+
+/** Whether an operation answered something other than its argument. */
+export function hasOwnResult({ outcome: ended, value: given, result }: Operation): boolean {
+  return ended === 'ok' && result !== null && JSON.stringify(result) !== JSON.stringify(given);
 }
 
 /** The outcome of an operation, in words. */

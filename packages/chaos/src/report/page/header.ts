@@ -1,4 +1,5 @@
-import type { FinalState, ExperimentRecord, Results } from '../../check/results.ts';
+import { describeCounts } from '../../check/all-checks.ts';
+import type { CheckReport, FinalState, ExperimentRecord } from '../../check/results.ts';
 import { h, verdictBadge } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
@@ -7,7 +8,7 @@ import type { Model } from './model.ts';
 export function makeHeader(model: Model): HTMLElement {
   const { experiment, results } = model.data;
   const [reason, ...rest] = results.reasons;
-  const others = rest.filter((line) => !isShownBelow(line, results));
+  const others = rest.filter((line) => !isShownBelow(line, model));
   return h(
     'header',
     { class: `masthead verdict-${results.verdict}` },
@@ -22,7 +23,7 @@ export function makeHeader(model: Model): HTMLElement {
       'div',
       { class: 'verdict', attributes: { role: 'status' } },
       verdictBadge(results.verdict),
-      h('p', { class: 'reason' }, format.visible(reason ?? plainReason(results))),
+      h('p', { class: 'reason' }, format.visible(reason ?? plainReason(model))),
     ),
     others.length > 0 &&
       h('ul', { class: 'reasons' }, ...others.map((line) => h('li', {}, format.visible(line)))),
@@ -32,23 +33,41 @@ export function makeHeader(model: Model): HTMLElement {
         { class: 'notice' },
         `${format.plural(model.data.unplaced, 'event')} of the history fit no operation.`,
       ),
+    model.data.overview !== undefined && h('p', { class: 'notice' }, excerptNotice(model)),
     tiles(model),
     facts(model),
   );
 }
 
 /** Anomalies and violations have a section of their own. */
-function isShownBelow(line: string, { linearizability, invariants }: Results): boolean {
-  const findings = [...linearizability.anomalies, ...invariants.violations];
+function isShownBelow(line: string, model: Model): boolean {
+  const findings = [
+    ...model.data.checks.flatMap(({ violations }) => violations),
+    ...model.data.results.invariants.violations,
+  ];
   return findings.some(({ sentence }) => sentence !== '' && line.includes(sentence));
 }
 
-function plainReason({ verdict, linearizability, invariants, faults }: Results): string {
-  const operations = format.plural(linearizability.operations, 'operation');
+function plainReason({ data: { results, checks } }: Model): string {
+  const { verdict, linearizability, invariants, faults } = results;
+  const isLinearizable = checks.some(({ model }) => model !== undefined);
+  const { ok, fail, info } = results.operations;
+  const operations = format.plural(
+    isLinearizable ? linearizability.operations : ok + fail + info,
+    'operation',
+  );
   if (verdict === 'invalid') return `${operations} were checked, and a violation was found.`;
   if (verdict === 'unknown') return linearizability.reason ?? 'The run is inconclusive.';
   const kept = invariants.verdict === 'valid' ? ', and no invariant was violated' : '';
-  return `All ${operations} are linearizable${kept} under ${format.plural(faults.installed, 'fault')}.`;
+  const passed = isLinearizable ? 'are linearizable' : 'passed every check';
+  return `All ${operations} ${passed}${kept} under ${format.plural(faults.installed, 'fault')}.`;
+}
+
+function excerptNotice({ data: { results }, count }: Model): string {
+  const { ok, fail, info } = results.operations;
+  const around =
+    results.verdict === 'invalid' ? ', at the end and around the first violations' : ' and at the end';
+  return `This run is too long to show whole. The timeline has ${format.count(count)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the lines of latency and rate cover all of it.`;
 }
 
 /** The environment's name, and what it says of itself if that does not begin with its name anyway. */
@@ -94,7 +113,8 @@ function tiles(model: Model): HTMLElement {
       format.count(installed),
       `${format.count(skipped)} skipped, ${format.count(indeterminate)} indeterminate`,
     ),
-    tile('Elections', format.count(results.elections), format.plural(results.terms, 'term')),
+    model.hasTerms &&
+      tile('Elections', format.count(results.elections), format.plural(results.terms, 'term')),
     tile(
       'Slowest recovery',
       slowest === undefined ? '–' : format.milliseconds(slowest.milliseconds!),
@@ -106,8 +126,10 @@ function tiles(model: Model): HTMLElement {
     ),
     tile(
       'Checked in',
-      format.milliseconds(results.linearizability.milliseconds),
-      `${format.plural(results.linearizability.operations, 'operation')}, model ${results.linearizability.model}`,
+      format.milliseconds(model.data.checks.reduce((sum, { milliseconds = 0 }) => sum + milliseconds, 0)),
+      results.linearizability.operations === 0
+        ? format.plural(model.data.checks.length, 'check')
+        : `${format.plural(results.linearizability.operations, 'operation')}, model ${results.linearizability.model}`,
     ),
   );
 }
@@ -137,24 +159,39 @@ function shares(counts: Readonly<Record<'ok' | 'fail' | 'info', number>>): HTMLE
   );
 }
 
+function describeCheck(check: CheckReport): string {
+  if (check.model !== undefined) return `linearizability ${check.verdict}`;
+  const counts = describeCounts(check);
+  return `${check.name} ${check.verdict}${counts === '' ? '' : ` (${counts})`}`;
+}
+
 function facts(model: Model): HTMLElement {
   const { experiment, results } = model.data;
+  const { firstViolationSeconds: first, memory } = results;
+  const stopped = experiment.stoppedAtSeconds === undefined ? '' : '; the run was stopped';
   const pairs: readonly (readonly [name: string, text: string, wide?: boolean])[] = [
     ['System', experiment.system],
     ['Environment', environment(experiment), true],
     ['Seed', String(experiment.seed)],
     ['Nodes', nodes(experiment)],
-    ['Workload', `${experiment.workload}, checked as ${experiment.model}`],
+    ['Workload', experiment.workload],
     ['Duration', `${format.duration(model.duration)} (limit ${experiment.timeLimitSeconds} s)`],
     [
       'Load',
       `${format.plural(experiment.concurrency, 'process', 'processes')}, ${format.count(experiment.ratePerSecond)}/s`,
     ],
-    [
-      'Checks',
-      `linearizability ${results.linearizability.verdict}, invariants ${results.invariants.verdict}`,
-      true,
-    ],
+    ['Checks', model.data.checks.map(describeCheck).join('; '), true],
+    ...(first === undefined
+      ? []
+      : [['First violation', `at ${format.moment(first * 1e9)}${stopped}`] as const]),
+    ...(memory === undefined
+      ? []
+      : [
+          [
+            'Memory of the runner',
+            `at most ${format.count(Math.round(memory.peakRssBytes / 1e6))} MB`,
+          ] as const,
+        ]),
     ...(experiment.ending === undefined ? [] : [['Final state', ending(experiment.ending), true] as const]),
     ['Nemeses', experiment.nemeses.length === 0 ? 'none' : experiment.nemeses.join(', '), true],
   ];

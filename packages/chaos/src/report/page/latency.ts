@@ -80,6 +80,7 @@ function latencyRange({ model }: Context): [number, number] {
     low = Math.min(low, ms);
     high = Math.max(high, ms);
   }
+  for (const { whole } of model.data.overview?.latencies ?? []) high = Math.max(high, whole[2] / 1e6);
   if (low > high) return [1, 1000];
   const bottom = 10 ** Math.floor(Math.log10(low));
   return [bottom, Math.max(10 ** Math.ceil(Math.log10(high)), bottom * 10)];

@@ -1,7 +1,9 @@
 import { h } from '@seaworthy/porcupine/page';
 import { outcomes } from '../data.ts';
+import { ownColour } from '../own-colour.ts';
 import type { Context } from './context.ts';
-import { chaosClass, chaosClasses, type ChaosClass } from './fault-class.ts';
+import { chaosClass, chaosClasses, faultMark, type ChaosClass } from './fault-class.ts';
+import { shadeOf } from './theme.ts';
 
 const outcomeWords = {
   ok: 'ok',
@@ -21,7 +23,12 @@ const faultWords: Readonly<Record<ChaosClass, string>> = {
 export function makeLegend({ model }: Context): HTMLElement {
   const item = (mark: string, text: string): HTMLElement =>
     h('span', {}, h('span', { class: `mark ${mark}` }), text);
-  const classes = new Set(model.faults.map((fault) => chaosClass(fault.kind)));
+  const plain = model.faults.filter((fault) => ownColour(fault) === undefined);
+  const classes = new Set(plain.map((fault) => chaosClass(fault.kind)));
+  const kinds = new Map<string, Set<string>>();
+  for (const fault of model.faults.filter((one) => ownColour(one) !== undefined))
+    kinds.set(faultMark(fault), (kinds.get(faultMark(fault)) ?? new Set<string>()).add(fault.kind));
+  const shades = new Set(model.data.operations.functions.map(shadeOf));
   return h(
     'p',
     { class: 'legend' },
@@ -29,16 +36,14 @@ export function makeLegend({ model }: Context): HTMLElement {
     h(
       'span',
       { class: 'shades' },
-      h('span', { class: 'mark shade-1' }),
-      'read',
-      h('span', { class: 'mark shade-2' }),
-      'write',
-      h('span', { class: 'mark shade-3' }),
-      'cas',
+      ...['read', 'write', 'cas'].flatMap((name, shade) =>
+        shades.has(shade) ? [h('span', { class: `mark shade-${shade + 1}` }), name] : [],
+      ),
     ),
     ...chaosClasses
       .filter((name) => classes.has(name))
       .map((name) => item(`fault-${name}`, faultWords[name])),
+    ...[...kinds].map(([mark, names]) => item(mark, [...names].join(', '))),
     model.nodes.some(({ absences }) => absences.length > 0) && item('mark-absent', 'not in the cluster'),
     model.data.results.clocks.length > 0 &&
       h(

@@ -2,7 +2,7 @@ import { Minimap } from '@seaworthy/porcupine/page';
 import type { MinimapContent } from '@seaworthy/porcupine/page';
 import type { Context } from './context.ts';
 import { gutter, padRight } from './lanes.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultColour } from './fault-class.ts';
 
 /** How much faults shade the strip. */
 const SHADE = 0.13;
@@ -17,10 +17,10 @@ export function makeMinimap(context: Context): Minimap {
 function contentOf({ theme, model, violationMarks: alarms, selection }: Context): MinimapContent {
   return {
     theme,
-    bands: model.faults.map(({ kind, from, to }) => ({
-      from,
-      to: to ?? model.duration,
-      colour: theme.faults[chaosClass(kind)],
+    bands: model.faults.map((fault) => ({
+      from: fault.from,
+      to: fault.to ?? model.duration,
+      colour: faultColour(theme, fault),
       alpha: SHADE,
     })),
     alarms: alarms.map(({ from, to }) => (from + to) / 2),

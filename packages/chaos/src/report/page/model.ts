@@ -1,5 +1,7 @@
 import { lowerBound } from '@seaworthy/porcupine/page';
-import type { ClockSample } from '../../check/results.ts';
+import { INVARIANTS } from '../../check/all-checks.ts';
+import type { CheckReport, ClockSample } from '../../check/results.ts';
+import type { CheckerViolation } from '../../checkers/checker.ts';
 import { type FaultWindow, type FunctionName, type Outcome, outcomes, type ReportData } from '../data.ts';
 import { type ClockLine, clockLines } from './clock-lines.ts';
 import { type Absence, absencesOf, everyNode } from './presence.ts';
@@ -24,6 +26,8 @@ export interface Operation {
   readonly value: OperationValue;
   readonly result: OperationValue;
   readonly current: OperationValue | undefined;
+  /** The workload's own words for it. */
+  readonly text?: string | undefined;
 }
 
 /** Columns as typed arrays, and what the whole page needs to know about the run. */
@@ -33,7 +37,7 @@ export interface Model {
   readonly start: Float64Array;
   readonly end: Float64Array;
   readonly process: Int32Array;
-  readonly f: Uint8Array;
+  readonly f: Uint16Array;
   readonly key: Int32Array;
   readonly outcome: Uint8Array;
   readonly index: Float64Array;
@@ -44,6 +48,9 @@ export interface Model {
   readonly clocks: readonly ClockLine[];
   readonly clockSamples: readonly ClockSample[];
   readonly duration: number;
+  readonly hasLeader: boolean;
+  /** Whether leaders have terms that mean something. */
+  readonly hasTerms: boolean;
 }
 
 /** Positions in {@link outcomes}. */
@@ -83,7 +90,7 @@ export function makeModel(data: ReportData): Model {
     end,
     index,
     process: Int32Array.from(columns.process),
-    f: Uint8Array.from(columns.f),
+    f: Uint16Array.from(columns.f),
     key: Int32Array.from(columns.key),
     outcome: Uint8Array.from(columns.outcome),
     faults,
@@ -91,6 +98,8 @@ export function makeModel(data: ReportData): Model {
     clocks,
     clockSamples: clocks.flatMap((line) => line.incarnations.flat()),
     duration: Math.max(data.duration, 1),
+    hasLeader: experiment.hasLeader !== false,
+    hasTerms: experiment.hasLeader !== false && (experiment.hasRaftLogs !== false || data.results.terms > 1),
   };
 }
 
@@ -115,6 +124,7 @@ export function operationAt(model: Model, number: number): Operation {
     value: columns.value[number]!,
     result: columns.result[number]!,
     current: columns.current[number],
+    text: columns.text?.[number],
   };
 }
 
@@ -132,4 +142,16 @@ export function operationsByIndex(model: Model, indices: readonly number[]): num
 /** Faults whose window touches this span. */
 export function faultsDuring(model: Model, from: number, to: number): readonly FaultWindow[] {
   return model.faults.filter((fault) => fault.from <= to && (fault.to ?? model.duration) >= from);
+}
+
+/** A violation that a check of the history found. */
+export interface Anomaly extends CheckerViolation {
+  readonly operations: readonly number[];
+  readonly check: CheckReport;
+}
+
+export function anomaliesOf({ data }: Model): Anomaly[] {
+  return data.checks
+    .filter(({ name, milliseconds }) => name !== INVARIANTS || milliseconds !== undefined)
+    .flatMap((check) => check.violations.map((one) => ({ ...one, operations: one.operations ?? [], check })));
 }

@@ -3,7 +3,7 @@ import { fade, ticks } from '@seaworthy/porcupine/page';
 import type { Context } from './context.ts';
 import { moment } from './format.ts';
 import { gutter, padRight } from './lanes.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultColour } from './fault-class.ts';
 
 /** uPlot stands in a script element of its own, before this one. */
 export const Plot = (globalThis as unknown as { uPlot: typeof uPlot }).uPlot;
@@ -129,7 +129,7 @@ function shadeFaults({ model, theme }: Context, plot: uPlot): void {
   for (const fault of model.faults) {
     const from = plot.valToPos(fault.from / 1e9, 'x', true);
     const to = plot.valToPos((fault.to ?? model.duration) / 1e9, 'x', true);
-    const colour = theme.faults[chaosClass(fault.kind)];
+    const colour = faultColour(theme, fault);
     ctx.fillStyle = fade(colour, 0.09);
     ctx.fillRect(from, bbox.top, to - from, bbox.height);
     ctx.fillStyle = colour;

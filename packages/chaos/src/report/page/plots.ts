@@ -13,7 +13,8 @@ export function makePlots(context: Context): { readonly element: HTMLElement; re
   const rateBox = plotBox('Completed operations per second over time');
   const latencyReadout = h('p', { class: 'readout' });
   const rateReadout = h('p', { class: 'readout' });
-  let mode: LatencyMode = 'points';
+  const isExcerpt = context.model.data.overview !== undefined;
+  let mode: LatencyMode = isExcerpt ? 'quantiles' : 'points';
   let redraw = (): void => undefined;
   const choices = (['points', 'quantiles'] as const).map((name) =>
     button(
@@ -36,7 +37,7 @@ export function makePlots(context: Context): { readonly element: HTMLElement; re
   const element = section(
     'plots',
     'Latency and rate',
-    'Faults are shaded. Drag across a plot to zoom all of them. Filters apply here, too.',
+    `Faults are shaded. Drag across a plot to zoom all of them. ${isExcerpt ? 'The lines cover the whole run, and no filter applies to them.' : 'Filters apply here, too.'}`,
     h(
       'div',
       { class: 'plot-head' },

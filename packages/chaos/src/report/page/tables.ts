@@ -1,20 +1,26 @@
-import type { FaultWindow } from '../data.ts';
+import type { LeaderTerm } from '../../check/results.ts';
+import { outcomes, type FaultWindow } from '../data.ts';
 import type { Context } from './context.ts';
 import { measured } from './describe.ts';
 import { button, h, section } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import { quantile } from './bins.ts';
-import { ok } from './model.ts';
+import { ok, type Model } from './model.ts';
 import { table } from './table.ts';
 import type { Timeline } from './timeline.ts';
 import { around } from './span.ts';
-import { chaosClass } from './fault-class.ts';
+import { faultMark } from './fault-class.ts';
 
 /** Everything that the pictures show, and what has no place on a time axis, in words and figures. */
 export function makeTables(context: Context, timeline: Timeline): HTMLElement[] {
   return [
     faults(context, timeline),
-    h('div', { class: 'columns' }, operations(context), leaderTerms(context, timeline)),
+    h(
+      'div',
+      { class: 'columns' },
+      operations(context),
+      context.model.hasLeader && leaderTerms(context, timeline),
+    ),
     ...clocks(context),
   ];
 }
@@ -34,7 +40,7 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
     {
       name: 'Kind',
       cell: (row: FaultWindow) =>
-        h('span', { class: 'kind' }, h('span', { class: `mark fault-${chaosClass(row.kind)}` }), row.kind),
+        h('span', { class: 'kind' }, h('span', { class: `mark ${faultMark(row)}` }), row.kind),
     },
     { name: 'Nodes', cell: (row: FaultWindow) => format.visible(row.nodes.join(', ')) },
     { name: 'Description', cell: (row: FaultWindow) => format.visible(row.description) },
@@ -84,21 +90,30 @@ function evidence({ status, reason, evidence: seen, measured: figures }: FaultWi
   );
 }
 
+/** The counts by outcome, and the median, 99th percentile and maximum of the latency. */
+function figuresOf(model: Model, name: string): { counts: number[]; took: readonly (number | null)[] } {
+  const { overview, results, operations: columns } = model.data;
+  if (overview !== undefined) {
+    const counts = outcomes.map((outcome) => results.operations.byFunction[name]?.[outcome] ?? 0);
+    return { counts, took: overview.latencies.find(({ f }) => f === name)?.whole ?? [] };
+  }
+  const counts = [0, 0, 0];
+  const took: number[] = [];
+  for (let i = 0; i < model.count; i++) {
+    if (columns.functions[model.f[i]!] !== name) continue;
+    counts[model.outcome[i]!]! += 1;
+    if (model.outcome[i] === ok) took.push(columns.duration[i]!);
+  }
+  took.sort((a, b) => a - b);
+  return { counts, took: [0.5, 0.99, 1].map((share) => quantile(took, share)) };
+}
+
 function operations({ model }: Context): HTMLElement {
-  const columns = model.data.operations;
-  const byFunction = columns.functions.map((name, f) => {
-    const counts = [0, 0, 0];
-    const took: number[] = [];
-    for (let i = 0; i < model.count; i++) {
-      if (model.f[i] !== f) continue;
-      counts[model.outcome[i]!]! += 1;
-      if (model.outcome[i] === ok) took.push(columns.duration[i]!);
-    }
-    took.sort((a, b) => a - b);
-    return { name, counts, took };
-  });
-  const at = (share: number) => (row: (typeof byFunction)[number]) => {
-    const found = quantile(row.took, share);
+  const { overview, results, operations: columns } = model.data;
+  const names = overview === undefined ? columns.functions : Object.keys(results.operations.byFunction);
+  const byFunction = names.map((name) => ({ name, ...figuresOf(model, name) }));
+  const at = (position: number) => (row: (typeof byFunction)[number]) => {
+    const found = row.took[position] ?? null;
     return found === null ? undefined : format.duration(found);
   };
   return section(
@@ -112,9 +127,9 @@ function operations({ model }: Context): HTMLElement {
         { name: 'ok', number: true, cell: (row) => format.count(row.counts[0]!) },
         { name: 'fail', number: true, cell: (row) => format.count(row.counts[1]!) },
         { name: 'info', number: true, cell: (row) => format.count(row.counts[2]!) },
-        { name: 'p50', number: true, cell: at(0.5) },
-        { name: 'p99', number: true, cell: at(0.99) },
-        { name: 'max', number: true, cell: at(1) },
+        { name: 'p50', number: true, cell: at(0) },
+        { name: 'p99', number: true, cell: at(1) },
+        { name: 'max', number: true, cell: at(2) },
       ],
       byFunction,
     ),
@@ -132,7 +147,9 @@ function leaderTerms({ model }: Context, timeline: Timeline): HTMLElement {
       : table(
           'Leaders',
           [
-            { name: 'Term', number: true, cell: (row) => format.count(row.term) },
+            ...(model.hasTerms
+              ? [{ name: 'Term', number: true, cell: (row: LeaderTerm) => format.count(row.term) }]
+              : []),
             { name: 'Leader', cell: (row) => format.visible(row.node) },
             { name: 'From', number: true, cell: (row) => link(timeline, row.from, row.to) },
             { name: 'Led for', number: true, cell: (row) => format.duration(row.to - row.from) },

@@ -1,0 +1,22 @@
+import type { ClockSample } from './results.ts';
+
+/** The samples of all nodes together that a run keeps. */
+const MAX_SAMPLES = 10_000;
+
+/** Appends a sample. A full list is halved: samples go that differ least from their neighbours, so jumps stay. */
+export function addClockSample(samples: ClockSample[], sample: ClockSample, most = MAX_SAMPLES): void {
+  if (samples.push(sample) <= most) return;
+  const nodes = new Set(samples.map(({ node }) => node));
+  const ranked = [...nodes].flatMap((node) => {
+    const own = samples.filter((other) => other.node === node);
+    return own.map((one, at) => ({ one, change: Math.max(gap(one, own[at - 1]), gap(one, own[at + 1])) }));
+  });
+  ranked.sort((a, b) => (a.change === b.change ? 0 : b.change - a.change));
+  const kept = ranked.slice(0, most / 2).map(({ one }) => one);
+  samples.splice(0, samples.length, ...kept.sort((a, b) => a.time - b.time));
+}
+
+function gap(a: ClockSample, b: ClockSample | undefined): number {
+  if (b === undefined) return Infinity;
+  return Math.abs(a.wallOffsetMs - b.wallOffsetMs) + Math.abs(a.monotonicOffsetMs - b.monotonicOffsetMs);
+}

@@ -1,0 +1,80 @@
+import { defineModel, ILLEGAL, kv, queue } from '@seaworthy/porcupine';
+import { describe, expect, it } from 'vitest';
+
+import type { HistoryEvent } from '../history/event.ts';
+import type { Check, CheckerResult } from './checker.ts';
+import { linearizable } from './linearizable.ts';
+
+/** Feeds a check with operations that do not overlap. */
+function performer(check: Check): (f: string, key: string, value: unknown, result?: unknown) => number {
+  let index = 0;
+  return (f, key, value, result = value) => {
+    const head = { process: 0, f, key };
+    check.observe({ ...head, index, time: index++, type: 'invoke', value } as HistoryEvent);
+    check.observe({ ...head, index, time: index++, type: 'ok', value: result } as HistoryEvent);
+    return index - 2;
+  };
+}
+
+describe('linearizable', () => {
+  it.each([200_000, 40])('finds and explains a stale read with a window of %i events', (windowEvents) => {
+    const check = linearizable(kv, { windowEvents }).start();
+    const perform = performer(check);
+    for (let n = 0; n < 100; n++) perform('put', `k${n}`, n);
+    const operations = [perform('put', 'k', 'old'), perform('put', 'k', 'new')];
+    expect(check.isViolated?.()).toBe(false);
+    operations.push(perform('get', 'k', null, 'old'));
+    expect(check.isViolated?.()).toBe(true);
+    for (let n = 0; n < 100; n++) perform('get', `k${n}`, null, n);
+    const { verdict, violations } = check.finish() as CheckerResult;
+    expect(verdict).toBe('invalid');
+    expect(violations).toMatchObject([{ key: 'k', operations, minimal: true }]);
+    expect(violations[0]?.sentence).not.toContain('no longer in memory');
+  });
+
+  it.each([
+    [0, 'valid'],
+    [null, 'invalid'],
+  ])('remembers the value of a key whose operations it has dropped: %s is %s', (read, verdict) => {
+    const check = linearizable(kv, { windowEvents: 40 }).start();
+    const perform = performer(check);
+    for (let n = 0; n < 400; n++) perform('put', `k${n}`, n);
+    perform('get', 'k0', null, read);
+    expect(check.finish()).toMatchObject({ verdict, counts: { operations: 401 } });
+  });
+
+  it('takes a model that does not know histories', () => {
+    const maximum = defineModel({
+      name: 'maximum',
+      init: () => 0,
+      step(state: number, { f, value }: { f: string; value: number }, output: number | undefined) {
+        if (f === 'raise') return Math.max(state, value);
+        return output === undefined || output === state ? state : ILLEGAL;
+      },
+    });
+    const verdicts = [5, 3].map((read) => {
+      const check = linearizable(maximum).start();
+      const perform = performer(check);
+      perform('raise', '', 5);
+      perform('raise', '', 3);
+      perform('read', '', null, read);
+      return (check.finish() as CheckerResult).verdict;
+    });
+    expect(verdicts).toEqual(['valid', 'invalid']);
+  });
+
+  it.each([
+    [10, 'valid'],
+    [200, 'unknown'],
+  ])('holds a history that cannot be streamed, as far as it fits: %i elements are %s', (count, verdict) => {
+    const check = linearizable(queue, { windowEvents: 20 }).start();
+    const perform = performer(check);
+    perform('drain', 'q', null, []);
+    for (let n = 0; n < count; n++) perform('enqueue', 'q', n);
+    expect(check.finish()).toMatchObject({ verdict });
+  });
+
+  it('refuses what is no model', () => {
+    expect(() => linearizable({} as never)).toThrow(/expected a model/);
+  });
+});

@@ -1,0 +1,85 @@
+import { allChecks } from '../check/all-checks.ts';
+import { concludeRun } from '../check/check-run.ts';
+import { findFirstViolation } from '../check/first-violation.ts';
+import type { HistoryCheck } from '../check/history-check.ts';
+import { readNodeLog } from '../check/node-log.ts';
+import type { ClockSample, ExperimentRecord, Results } from '../check/results.ts';
+import { findFaults } from '../check/timeline.ts';
+import { messageOf } from '../errors.ts';
+import { completedOperation } from '../history/completed-operation.ts';
+import type { HistoryEvent } from '../history/event.ts';
+import { excerptOf } from '../report/excerpt.ts';
+import { renderReport, type ReportInput } from '../report/render-report.ts';
+import { warn } from '../util/unknown-names.ts';
+import type { Workload } from '../workload/workload.ts';
+import type { RunFolder } from './run-folder.ts';
+
+export interface RunRecords {
+  readonly experiment: ExperimentRecord;
+  readonly workload: Workload | undefined;
+  /** It has observed the whole history. */
+  readonly check: HistoryCheck;
+  /** It is iterated several times. */
+  readonly history: Iterable<HistoryEvent>;
+  readonly clocks: readonly ClockSample[];
+}
+
+/** Finishes the check of a run, and writes `results.json` and the report. */
+export async function checkAndReport(folder: RunFolder, records: RunRecords): Promise<Results> {
+  const { experiment, workload, check, history, clocks } = records;
+  const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true, troubles = [] } = experiment;
+  const { ending, stoppedAtSeconds, memory } = experiment;
+  const { tally } = check;
+  const checks = await check.finish();
+  const allNodes = [...nodes, ...laterNodes];
+  const logs = await Promise.all(allNodes.map((node) => readNodeLog(node, folder.logFile(node))));
+  const concluded = concludeRun({
+    ...{ tally, checks, logs, clocks, hasRaftLogs, troubles, ending },
+    demands: { nemeses: demandedKinds(experiment, tally.nemesisEvents), minOperations },
+    keysHistory: check.hasOrderedKeys ? history : [],
+    wasStopped: stoppedAtSeconds !== undefined,
+  });
+  const violations = allChecks(experiment, concluded).flatMap((one) => one.violations);
+  const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
+  const first = findFirstViolation(history, violations) ?? (isStopped ? stoppedAtSeconds : undefined);
+  const results: Results = {
+    ...concluded,
+    ...(first === undefined ? {} : { firstViolationSeconds: first }),
+    ...(memory === undefined ? {} : { memory }),
+  };
+  await folder.writeJson('results', results);
+  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: tally.last }, violations);
+  const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
+  const describe = describerOf(workload);
+  await folder.writeReport(renderReport({ experiment, results, ...excerpt, logs: logPaths, describe }));
+  return results;
+}
+
+/**
+ * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
+ * injected kinds count, or all of them if none was injected.
+ */
+function demandedKinds(experiment: ExperimentRecord, history: readonly HistoryEvent[]): readonly string[] {
+  const { nemeses, demandsEveryKind = false } = experiment;
+  if (demandsEveryKind) return nemeses;
+  const { windows } = findFaults(history);
+  const injected = windows.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
+  return injected.length === 0 ? nemeses : injected;
+}
+
+/** A label has no say in the verdict, so a `describe` that fails costs a warning and not the report. */
+function describerOf(workload: Workload | undefined): ReportInput['describe'] {
+  if (workload?.describe === undefined) return undefined;
+  let hasWarned = false;
+  return ({ invoke, completion = invoke }) => {
+    try {
+      const text: unknown = workload.describe?.(completedOperation(invoke, completion));
+      if (typeof text === 'string') return text;
+      throw new TypeError('it returned no string');
+    } catch (error) {
+      if (!hasWarned) warn(`describe() of the workload ${workload.name} failed: ${messageOf(error)}`);
+      hasWarned = true;
+      return '';
+    }
+  };
+}

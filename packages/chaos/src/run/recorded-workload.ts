@@ -1,0 +1,49 @@
+import type { ExperimentRecord } from '../check/results.ts';
+import { ChaosError } from '../errors.ts';
+import { builtInWorkload } from '../workload/resolve-workload.ts';
+import { defineWorkload, type Workload } from '../workload/workload.ts';
+import { workloads } from '../workload/workloads.ts';
+
+type WorkloadFields = Pick<ExperimentRecord, 'model' | 'workloadOptions' | 'isOwnWorkload'>;
+
+/** What `experiment.json` says of a workload, so that {@link workloadOfRecord} finds it again. */
+export function recordOfWorkload(workload: Workload | undefined): WorkloadFields {
+  const model = workload?.storeModel ?? 'kv';
+  if (workload === undefined) return { model };
+  const { name, options } = workload;
+  // A test may spread a built-in workload and replace its checker.
+  const builtIn = options === undefined ? undefined : builtInWorkload(name, options);
+  if (
+    options === undefined ||
+    builtIn === undefined ||
+    sourceOfCheckers(builtIn) !== sourceOfCheckers(workload)
+  )
+    return { model, isOwnWorkload: true };
+  return { model, workloadOptions: options };
+}
+
+function sourceOfCheckers({ checker }: Workload): string {
+  const sources = [checker].flat().map((one) => {
+    return typeof one === 'function' ? String(one) : [one.name, one.model, String(Reflect.get(one, 'start'))];
+  });
+  return JSON.stringify(sources);
+}
+
+/** The workload whose checkers judge a stored run. Throws `bad_arguments` unless it is built in or `given`. */
+export function workloadOfRecord(record: ExperimentRecord, given: Workload | undefined): Workload {
+  const { workload: name, workloadOptions, isOwnWorkload, model } = record;
+  if (given !== undefined) {
+    if (defineWorkload(given).name === name) return given;
+    throw new ChaosError(
+      'bad_arguments',
+      `workload: expected ${name}, which this run used, found ${given.name}`,
+    );
+  }
+  if (isOwnWorkload !== true && workloadOptions === undefined) return workloads[model]();
+  const builtIn = isOwnWorkload === true ? undefined : builtInWorkload(name, workloadOptions);
+  if (builtIn !== undefined) return builtIn;
+  throw new ChaosError(
+    'bad_arguments',
+    `the workload ${name} is not built in, so this run cannot be checked from its folder alone; pass the workload, as in analyzeRun(folder, { workload })`,
+  );
+}
