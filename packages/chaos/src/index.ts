@@ -174,6 +174,7 @@ export {
   type LinearizabilityOptions,
   type ModelName,
 } from './check/linearizability.ts';
+export { linearizable, type LinearizableOptions } from './checkers/linearizable.ts';
 export { checkKeys, type KeysCheckInput, type KeysResults } from './check/revisions/check-keys.ts';
 export type { KeysCheck, KeysViolation } from './check/revisions/violation.ts';
 export { checkInvariants } from './check/invariants.ts';

@@ -123,14 +123,12 @@ describe('runExperiment', () => {
   it('checks a folder again and comes to the same verdict', async () => {
     const { folder, results } = await runExperiment(experiment({ workload: 'register' }), { store });
     const again = await analyzeRun(new RunFolder(folder.path));
-    const timeless = (linearizability: typeof results.linearizability) => ({
-      ...linearizability,
-      milliseconds: 0,
+    const timeless = (found: typeof results) => ({
+      ...found,
+      checks: found.checks?.map((check) => ({ ...check, milliseconds: 0 })),
+      linearizability: { ...found.linearizability, milliseconds: 0 },
     });
-    expect({ ...again.results, linearizability: timeless(again.results.linearizability) }).toEqual({
-      ...results,
-      linearizability: timeless(results.linearizability),
-    });
+    expect(timeless(again.results)).toEqual(timeless(results));
   });
 
   it('finds a client that reads what is no longer there', async () => {

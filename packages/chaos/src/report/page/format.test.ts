@@ -54,8 +54,9 @@ describe('format', () => {
       '7',
       '"7"',
       'nothing',
-      'nothing → "a"',
+      '[null,"a"]',
     ]);
+    expect(format.argument({ f: 'cas', value: [null, 'a'] } as unknown as Operation)).toBe('nothing → "a"');
   });
 
   it('says an operation in a few signs', () => {
