@@ -31,8 +31,13 @@ export type {
   PlanContext,
   TargetPlan,
 } from './nemesis/fault.ts';
-export { bitFlip } from './nemesis/faults/bit-flip.ts';
-export { truncate } from './nemesis/faults/truncate.ts';
+export * as faults from './nemesis/faults/factories.ts';
+export type { JitterOptions } from './nemesis/faults/jitter.ts';
+export type { LatencyOptions } from './nemesis/faults/latency.ts';
+export type { LossOptions } from './nemesis/faults/loss.ts';
+export type { NarrowOptions } from './nemesis/faults/narrow.ts';
+export type { TrafficFaultOptions } from './nemesis/traffic-fault.ts';
+export type { LinkShape, ShapedTraffic, TrafficControl } from './environment/network/traffic.ts';
 export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
 export type {
   DamagedFile,

@@ -107,7 +107,7 @@ export interface NodePool {
 }
 
 /** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
-export type Facility = 'traffic' | 'disk' | 'cpu' | 'clock';
+export type Facility = 'disk' | 'cpu' | 'clock';
 
 export interface EnvironmentOptions {
   readonly system: SystemUnderTest;

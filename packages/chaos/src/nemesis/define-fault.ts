@@ -35,7 +35,7 @@ const schema = z.strictObject({
     .regex(/^#([\da-f]{3}){1,2}$/i, 'expected a colour such as #c8401f')
     .optional(),
   minNodes: z.number().int().positive().optional(),
-  facilities: z.array(z.enum(['traffic', 'disk', 'cpu', 'clock'])).optional(),
+  facilities: z.array(z.enum(['disk', 'cpu', 'clock'])).optional(),
   occupies: z.array(z.string()).optional(),
   isSlow: z.boolean().optional(),
   timeoutMs: z.number().positive().optional(),

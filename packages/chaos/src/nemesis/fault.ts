@@ -51,8 +51,8 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   /** What the environment must set up before the nodes start. */
   readonly facilities?: readonly Facility[];
   /**
-   * What it occupies: `traffic`, `links`, `clock`, `cpu`, `disk`, `process`, or a word of its own. Faults that share one
-   * of these never overlap, and `*` overlaps with nothing. Default: its name.
+   * What it occupies: `traffic`, `loss`, `links`, `clock`, `cpu`, `disk`, `process`, or a word of its own. Faults that
+   * share one of these never overlap, and `*` overlaps with nothing. Default: its name.
    */
   readonly occupies?: readonly string[];
   /** Set if the system needs long to recover from it, as from a change of members: the schedule leaves more time. */

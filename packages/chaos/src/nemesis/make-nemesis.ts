@@ -60,7 +60,7 @@ export function nemesis(options: NemesisOptions = {}): Nemesis {
   );
   if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
   // What a default run sets up must not change how the nodes store data, get processor time or read clocks.
-  const facilities = facilitiesOf(faults).filter((facility) => !isDefault || facility === 'traffic');
+  const facilities = isDefault ? [] : facilitiesOf(faults);
   return followPlan({
     ...{ names: faults.map(({ name }) => name), facilities, faults, repeats: REPEATS, spreads: true },
     plan: async (environment, run) => {

@@ -8,6 +8,7 @@ import { jitter } from './faults/jitter.ts';
 import { latency } from './faults/latency.ts';
 import { loss } from './faults/loss.ts';
 import { narrow } from './faults/narrow.ts';
+import { mayOverlap } from './occupancy.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const IDLE = { packets: 0, bytes: 0, dropped: 0, delayed: 0, delayedMs: 0, throttled: 0, overflowed: 0 };
@@ -65,6 +66,14 @@ describe('a fault that shapes links', () => {
     });
     expect((await inject(fault, { packets: 9 })).evidence.status).toBe('indeterminate');
     expect((await inject(fault, counts)).evidence.status).toBe('indeterminate');
+  });
+
+  it('overlaps with another only if their evidence is separate', () => {
+    expect([loss(), jitter(), narrow()].map((other) => mayOverlap(latency(), other))).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 
   it('is unsupported where the environment shapes no packets', async () => {

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 
 import type { Environment, Link } from '../environment/environment.ts';
+import { needsQueue } from '../environment/network/link-shape.ts';
 import type { LinkShape, ShapedTraffic, TrafficControl } from '../environment/network/traffic.ts';
 import { ChaosError } from '../errors.ts';
 import type { Fault, FaultContext, FaultState, PlanContext } from './fault.ts';
@@ -70,7 +71,8 @@ export function trafficFault(kind: TrafficKind, options: TrafficFaultOptions): F
     name: options.name ?? kind.name,
     colour: kind.colour,
     minNodes: 2,
-    occupies: ['traffic'],
+    // Delays and rates share one queue, so their evidence could not be told apart; drops are counted separately.
+    occupies: [needsQueue(kind.sample) ? 'traffic' : 'loss'],
     unsupported: ({ traffic }) =>
       traffic === undefined ? NO_TRAFFIC_CONTROL : traffic.unsupported(kind.sample),
     plan: (context) => {

@@ -5,7 +5,8 @@ import type { DiskHost, NodeDisks } from '../disk/node-disks.ts';
 import { emptiedLine } from '../emptied.ts';
 import type { WipeResult, ProcessStatus, ProcessCount } from '../environment.ts';
 import type { PacketNetwork } from '../network/packet-network.ts';
-import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
+import { nodeActions } from '../node-actions.ts';
+import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../system.ts';
 import { Agent } from './agent.ts';
 import type { ClockFiles } from './clock-files.ts';
@@ -79,8 +80,7 @@ export class ContainerNode {
   }
 
   get actions(): NodeActions {
-    const shell = this.#shell(['-w', this.#plan.spec.dataDir]);
-    return { run: (argv, options) => runIn(shell, argv, { input: options?.input }) };
+    return nodeActions(this.#shell([]), this.#plan.spec.dataDir);
   }
 
   get diskHost(): DiskHost {

@@ -92,14 +92,20 @@ sub release {
 sub answer {
   my ($request, @words) = split ' ', shift;
   if ($request eq 'set') {
-    $_->{is_set} = 0 for values %links;
-    while (my ($source, $delay, $jitter, $rate) = splice @words, 0, 4) {
-      @{ $links{ inet_aton($source) } }{qw(is_set delay jitter rate)} = (1, $delay / 1000, $jitter / 1000, $rate);
+    my %asked;
+    while (my ($source, @shape) = splice @words, 0, 4) { $asked{ inet_aton($source) } = \@shape }
+    for my $source (keys %{ { %links, %asked } }) {
+      my ($delay, $jitter, $rate) = @{ $asked{$source} || [0, 0, 0] };
+      my $link = $links{$source} ||= {};
+      $link->{is_eased} = $delay / 1000 < $link->{delay} || $link->{rate} && (!$rate || $rate > $link->{rate});
+      $link->{free_at} = 0 if $link->{is_eased};
+      @$link{qw(is_set delay jitter rate)} = (exists $asked{$source}, $delay / 1000, $jitter / 1000, $rate);
     }
-    # A link that is whole again delivers what it holds at once, and in order.
-    my @freed = grep !$_->[2]{is_set}, @held;
-    $_->[0] = $_->[2]{free_at} = 0 for @freed;
-    @held = (@freed, grep $_->[2]{is_set}, @held);
+    # A link that has become faster delivers what it holds at once, and in order.
+    my @freed = grep $_->[2]{is_eased}, @held;
+    $_->[0] = 0 for @freed;
+    @held = (@freed, grep !$_->[2]{is_eased}, @held);
+    release(0);
   }
   while (my ($source, $link) = each %links) {
     printf "%s %d %.6f %d %d\n", inet_ntoa($source), @$link{qw(delayed seconds throttled overflowed)};

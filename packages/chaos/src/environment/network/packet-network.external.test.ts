@@ -153,8 +153,21 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await arrivals('n2', 1)).toHaveLength(1);
     const { method, delayed, delayedMs } = await network.traffic.measure('one');
     expect([method, delayedMs / delayed >= 100]).toEqual(['delay line', true]);
-    for (const id of ['both', 'one', 'long']) await network.traffic.unshape(id);
+    await network.traffic.unshape('long');
     expect((await arrivals('n2', 4)).map(({ number }) => number)).toEqual([0, 0, 1, 2]);
+  });
+
+  it('that one shape held back do not count for the next', async () => {
+    await network.traffic.shape('first', [N1_N2], { delayMs: 60_000 });
+    await cluster.send('n1', 'n2', 3);
+    await until(
+      'the datagrams to be held',
+      async () => (await network.traffic.measure('first')).packets === 3,
+    );
+    await network.traffic.unshape('first');
+    await arrivals('n2', 3);
+    await network.traffic.shape('second', [N1_N2], { delayMs: 10 });
+    expect(await network.traffic.measure('second')).toMatchObject({ packets: 0, delayed: 0 });
   });
 
   it('overtake each other under jitter, and are lost at random', async () => {

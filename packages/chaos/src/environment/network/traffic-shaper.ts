@@ -92,6 +92,21 @@ export class TrafficShaper {
 
   /** Keeps the counts of a node whose namespace is about to go. */
   async read(session: HostSession): Promise<void> {
+    await settleAll([this.#readKernel(session), this.#readDelayLine(session.id)]);
+  }
+
+  /** Called when the session of a node ends, and with it all that was in force there. */
+  async forget(id: string): Promise<void> {
+    this.#applied.delete(id);
+    for (const source of ['rules', 'netem']) this.#counters.carry(`${source} ${id}`);
+    await this.#closeDelayLine(id);
+  }
+
+  get #live(): HostSession[] {
+    return this.#sessions().filter(({ isLive }) => isLive);
+  }
+
+  async #readKernel(session: HostSession): Promise<void> {
     const { id } = session;
     const { incoming, outgoing } = this.#applied.get(id) ?? NOTHING;
     if (incoming.length + outgoing.length === 0) return;
@@ -108,6 +123,9 @@ export class TrafficShaper {
     });
     this.#counters.update(`rules ${id}`, filtered);
     this.#counters.update(`netem ${id}`, sent);
+  }
+
+  async #readDelayLine(id: string): Promise<void> {
     const held = await this.#delayLines
       .get(id)
       ?.count()
@@ -118,17 +136,6 @@ export class TrafficShaper {
       return readings(from && keyOf({ from, to: id }), counts);
     });
     this.#counters.update(`delay line ${id}`, delayed);
-  }
-
-  /** Called when the session of a node ends, and with it all that was in force there. */
-  async forget(id: string): Promise<void> {
-    this.#applied.delete(id);
-    for (const source of ['rules', 'netem']) this.#counters.carry(`${source} ${id}`);
-    await this.#closeDelayLine(id);
-  }
-
-  get #live(): HostSession[] {
-    return this.#sessions().filter(({ isLive }) => isLive);
   }
 
   async #applyTo(session: HostSession): Promise<void> {
