@@ -1,3 +1,4 @@
+import { leaveOut } from '../util/leave-out.ts';
 import type { Fault, Features, LinkQuality, Plan, RunResult, Violation } from './plan.ts';
 
 /** Runs a plan; resolves with null if the run gave no result. */
@@ -111,13 +112,11 @@ class Shrinker {
 
   /** Removes large groups of faults first, then smaller ones, down to single faults. */
   async leaveOutFaults(): Promise<void> {
-    if (await this.stillFails({ faults: [] })) return;
-    for (let size = Math.ceil(this.plan.faults.length / 2); size >= 1; size = Math.floor(size / 2)) {
-      for (let from = 0; from < this.plan.faults.length && !this.isExhausted;) {
-        const faults = this.plan.faults.filter((_, position) => position < from || position >= from + size);
-        if (!(await this.stillFails({ faults }))) from += size;
-      }
-    }
+    await leaveOut(
+      this.plan.faults,
+      (faults) => this.stillFails({ faults }),
+      () => this.isExhausted,
+    );
   }
 
   /** Leaves out events, the last first, and then features. */

@@ -1,0 +1,109 @@
+import { until } from '@seaworthy/test-support';
+import { describe, expect, it } from 'vitest';
+
+import type { Leadership } from '../../environment/system.ts';
+import type { FaultRecord } from '../../history/event.ts';
+import type { ScheduledFault } from '../fault-plan.ts';
+import { contextOf, LEADER, play } from '../play.test.support.ts';
+import type { RunnerOptions } from '../run-nemesis.ts';
+import { addressOf, ScriptedEnvironment } from '../scripted-environment.test.support.ts';
+import { partitionFlapping } from './partition-flapping.ts';
+import { partitionMajoritiesRing } from './partition-majorities-ring.ts';
+
+type Action = ScheduledFault['action'] & Record<string, unknown>;
+
+/** Injects each fault within the one before it; returns their last records, the outermost first. */
+async function nest(
+  environment: ScriptedEnvironment,
+  actions: readonly Action[],
+  more: Partial<RunnerOptions> = {},
+): Promise<FaultRecord[]> {
+  const plan = actions.map((action, at) => ({ id: `f${at}`, startMs: 1000 * at, stopMs: 9000 - 1000 * at, action }));
+  const { lines } = await play(environment, plan, undefined, undefined, undefined, more);
+  expect(environment.isWhole).toBe(true);
+  return lines.flatMap(({ f, value }) => (f === 'stop' ? [value as FaultRecord] : [])).reverse();
+}
+
+function withLeadership(leadership: Leadership): ScriptedEnvironment {
+  const environment = Object.assign(new ScriptedEnvironment(), { feels: false });
+  environment.system = { ...environment.system, leadership };
+  return environment;
+}
+
+describe('kill-all', () => {
+  it('counts only if no node survives', async () => {
+    const environment = new ScriptedEnvironment();
+    expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([{ status: 'installed', measured: { nodes: 5 } }]);
+    environment.kill = async (node) => void (node !== 'n4' && environment.down.add(node));
+    expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([{ reason: 'n4 still responds' }]);
+  });
+});
+
+describe('a partition', () => {
+  it('with a bridge leaves one follower all its links', async () => {
+    const bridge = { kind: 'partition-bridge', target: { prefer: 'follower', draw: 0.5 }, order: ['n3', 'n1'] };
+    expect(await nest(new ScriptedEnvironment(), [bridge])).toMatchObject([
+      { status: 'installed', description: 'n3, n1 separated from n2, n5; n4 reaches all', measured: { cutLinks: 8 } },
+    ]);
+  });
+
+  it('that flaps is no leak, and does not count before its first heal', async () => {
+    const flap = async (cutMs: number, heals: number): Promise<unknown> => {
+      const environment = new ScriptedEnvironment();
+      const context = contextOf(environment, 'n1');
+      const state = await partitionFlapping.prepare({ target: LEADER, cutMs, healedMs: 1 }, context);
+      await partitionFlapping.start(state, context);
+      await until('the cut to flap', () => state.heals >= heals);
+      const evidence = await partitionFlapping.evidence(state, context);
+      await partitionFlapping.stop(state, context);
+      expect(environment.isWhole).toBe(true);
+      return evidence;
+    };
+    expect(await flap(1, 2)).toMatchObject({ status: 'installed' });
+    expect(await flap(3_600_000, 0)).toMatchObject({ status: 'indeterminate', measured: { heals: 0 } });
+  });
+
+  it('in a ring of three cuts a link of the leader', async () => {
+    const environment = Object.assign(new ScriptedEnvironment(), { nodes: ['n1', 'n2', 'n3'].map(addressOf) });
+    environment.sends = ({ from, to }) => from === 'n3' || to === 'n3';
+    const plan = partitionMajoritiesRing.adapt?.({ order: ['n1', 'n3', 'n2'] }, environment);
+    expect(await nest(environment, [{ kind: 'partition-majorities-ring', ...plan }])).toMatchObject([{ status: 'installed' }]);
+  });
+
+  it('speaks of no leader in a system that has none', async () => {
+    const oneWay = { kind: 'partition-one-way', target: LEADER, way: 'mute' };
+    expect(await nest(withLeadership('none'), [oneWay])).toMatchObject([{ description: 'n3 can receive but not send' }]);
+  });
+
+  it('lets a fixed primary keep its role', async () => {
+    expect(await nest(withLeadership('fixed'), [{ kind: 'partition-leader' }])).toMatchObject([
+      { status: 'installed', description: 'the primary n3 separated from all others', measured: { keepsRole: true } },
+    ]);
+  });
+});
+
+describe('overlapping faults', () => {
+  const killN1 = { kind: 'kill', target: { prefer: 'anybody', draw: 0 } };
+
+  it('keep the losses that a killed node had counted', async () => {
+    const environment = new ScriptedEnvironment();
+    const kill = environment.kill.bind(environment);
+    environment.kill = (node) => {
+      environment.sends = ({ from, to }) => from !== node && to !== node;
+      return kill(node);
+    };
+    const records = await nest(environment, [{ ...killN1, kind: 'partition-one' }, killN1]);
+    expect(records).toMatchObject([{ nodes: ['n1'], status: 'installed' }, { nodes: ['n1'], status: 'installed' }]);
+  });
+
+  it('do not blame a cut for a leader that stays while another node is down', async () => {
+    const [cut] = await nest(withLeadership('elected'), [{ kind: 'partition-leader' }, killN1]);
+    expect(cut?.measured).not.toHaveProperty('leadsAsBefore');
+  });
+
+  it('hit different nodes', async () => {
+    const jump = { kind: 'clock-jump', target: LEADER, setting: { offsetMs: 9000, rate: 1, clocks: 'wall' } };
+    const records = await nest(new ScriptedEnvironment(), [jump, { kind: 'kill', target: LEADER }], { spreads: true });
+    expect(records.map(({ nodes }) => nodes)).toEqual([['n3'], ['n4']]);
+  });
+});

@@ -1,0 +1,106 @@
+import { describe, expect, it } from 'vitest';
+
+import type { Environment } from '../environment/environment.ts';
+import type { FaultPlan } from './fault-plan.ts';
+import { nemesis, type NemesisOptions } from './make-nemesis.ts';
+import { FAULT_KINDS, planFaults } from './schedule.ts';
+import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
+import { ScriptedMembers } from './scripted-members.test.support.ts';
+
+async function planOf(
+  options: NemesisOptions,
+  environment: Environment = new ScriptedEnvironment(),
+  timeLimitSeconds = 90,
+  seed = 1,
+): Promise<FaultPlan & { required: readonly string[] }> {
+  const made = nemesis(options);
+  const plan = (await made.planIn?.(environment, { seed, timeLimitSeconds })) as FaultPlan;
+  return { ...plan, required: (await made.namesIn?.(environment)) ?? [] };
+}
+
+const kindsOf = ({ faults }: FaultPlan): Set<string> => new Set(faults.map(({ action }) => action.kind));
+const shaping = (): Environment =>
+  Object.assign(new ScriptedMembers(), { traffic: { unsupported: async () => undefined } }) as unknown as Environment;
+
+/** The kinds in force at the start of each fault. */
+function together({ faults }: FaultPlan): string[][] {
+  return faults.map(({ startMs: atMs }) =>
+    faults.filter(({ startMs, stopMs }) => startMs <= atMs && atMs < stopMs).map(({ action }) => action.kind),
+  );
+}
+
+describe('nemesis()', () => {
+  it('plans named faults as planFaults does', async () => {
+    const { faults, nodes } = await planOf({ faults: ['pause', 'kill'] });
+    expect(faults).toEqual(planFaults({ seed: 1, nodes, durationMs: 90_000, kinds: ['kill', 'pause'] }));
+  });
+
+  it.each([1, 2, 3])('has all of FAULT_KINDS, latency and overlaps in 90 s: seed %i', async (seed) => {
+    const plan = await planOf({ overlap: 2 }, shaping(), 90, seed);
+    expect([...kindsOf(plan)]).toEqual(expect.arrayContaining([...FAULT_KINDS, 'latency']));
+    expect(together(plan).filter((kinds) => kinds.length === 2).length).toBeGreaterThanOrEqual(4);
+    for (const { startMs, stopMs } of plan.faults) expect(stopMs - startMs).toBeGreaterThan(2300);
+    expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(88_000);
+  });
+
+  it('leaves out by default what does not fit, says why, and requires the rest', async () => {
+    const environment = new ScriptedEnvironment();
+    environment.nodes = ['n1', 'n2'].map(addressOf);
+    environment.system = { ...environment.system, leadership: 'none' };
+    const plan = await planOf({}, environment, 20);
+    expect(Object.fromEntries(plan.leftOut.map(({ kind, reason }) => [kind, reason]))).toMatchObject({
+      'partition-leader': 'scripted has no leader',
+      'partition-bridge': 'it needs at least 3 nodes',
+      'member-add': 'the environment local cannot add or remove nodes',
+      latency: expect.stringContaining('cannot be delayed') as string,
+      'clock-drift': expect.stringContaining('the time limit is too short') as string,
+    });
+    expect(new Set(plan.required)).toEqual(kindsOf(plan));
+  });
+
+  it('requires a named fault that does not fit', async () => {
+    const plan = await planOf({ faults: ['kill', 'latency'] });
+    expect([[...kindsOf(plan)], plan.required, plan.leftOut]).toEqual([['kill'], ['kill', 'latency'], []]);
+  });
+
+  it('sets up disks and clocks, and kills all nodes, only on request', () => {
+    expect(nemesis().facilities).toEqual([]);
+    expect(nemesis().names.filter((name) => /all|disk|power|cpu|flip|truncate/.test(name))).toEqual([]);
+    expect(nemesis({ faults: ['disk', 'clock'] }).facilities?.toSorted()).toEqual(['clock', 'disk']);
+    expect(nemesis({ faults: ['clock'], except: ['clock-drift'] }).names).not.toContain('clock-drift');
+  });
+
+  it('overlaps only faults that occupy different things, the kill innermost', async () => {
+    const faults = ['partition-one', 'partition-halves', 'latency', 'kill', 'pause', 'kill-all', 'member-add'];
+    const seen = together(await planOf({ faults, overlap: 4 }, shaping(), 300)).map((kinds) => kinds.join(' '));
+    expect(seen).toContainEqual(expect.stringMatching(/^latency partition-\w+ kill$/));
+    for (const kinds of seen) expect(kinds).toMatch(/^(\S+|latency partition-\w+( kill| pause)?)$/);
+  });
+
+  it('makes faults longer on request, and for a system that is slow to elect', async () => {
+    const environment = new ScriptedEnvironment();
+    const shortest = ({ faults }: FaultPlan): number => Math.min(...faults.map(({ startMs, stopMs }) => stopMs - startMs));
+    expect(shortest(await planOf({ faults: ['kill'], intervalMs: 12_000 }, environment, 600))).toBeGreaterThan(9000);
+    environment.system = { ...environment.system, electionTimeoutMs: 4000 };
+    expect(shortest(await planOf({ faults: ['kill'] }, environment, 600))).toBeGreaterThan(9000);
+  });
+
+  it('plans six hours, and follows a stored plan', async () => {
+    const { required, ...plan } = await planOf({ overlap: 2 }, shaping(), 6 * 3600);
+    expect(plan.leftOut).toEqual([]);
+    expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(6 * 3600_000 - 20_000);
+    const again = await planOf({ plan: JSON.parse(JSON.stringify(plan)) as FaultPlan }, shaping(), 1, 99);
+    expect([JSON.stringify(again.faults), again.required]).toEqual([JSON.stringify(plan.faults), required]);
+  });
+
+  it.each([
+    [{ faults: ['kil'] }, 'the nearest known one is "kill"'],
+    [{ faults: 'kill' }, 'nemesis.faults: expected a list'],
+    [{ faults: [{ name: 'mine' }] }, 'fault.start: expected a function'],
+    [{ overlap: 0 }, 'nemesis.overlap'],
+    [{ fault: [] }, 'unknown field "fault"'],
+    [{ plan: { faults: [] } }, 'nemesis.plan.seed'],
+  ])('refuses %j', (options, text) => {
+    expect(() => nemesis(options as NemesisOptions)).toThrow(text);
+  });
+});
