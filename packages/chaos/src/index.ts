@@ -48,6 +48,13 @@ export type {
   PowerLoss,
 } from './environment/disk/disks.ts';
 export type { FaultPlan, LeftOutFault, ScheduledFault } from './nemesis/fault-plan.ts';
+export { readFaultPlan } from './run/read-fault-plan.ts';
+export {
+  shrinkFaults,
+  type RunAgain,
+  type ShrinkFaultsOptions,
+  type ShrunkFaults,
+} from './run/shrink-faults.ts';
 export type { Evidence, Measured } from './nemesis/injection.ts';
 export { analyzeRun, type AnalyzeOptions } from './run/analyze.ts';
 export { defaultStore, listRuns, RUN_FILES, RunFolder } from './run/run-folder.ts';

@@ -1,7 +1,8 @@
 import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { EXIT, FAULT_GROUPS, FAULT_KINDS, RUN_FILES, WORKLOAD_NAMES } from '../index.ts';
+import { EXIT, RUN_FILES, WORKLOAD_NAMES } from '../index.ts';
+import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
 import { runCli } from './program.ts';
 
 /** What `--help` lists in a column, sorted: subcommands or flags. */
@@ -29,7 +30,7 @@ describe('the manual', async () => {
   });
 
   it.each([
-    ['faults', 'chaos-faults.md', 'Kinds', [...FAULT_KINDS, ...Object.keys(FAULT_GROUPS)]],
+    ['faults', 'chaos-faults.md', 'Kinds', NEMESIS_NAMES],
     ['workloads', 'chaos-workloads.md', 'Kinds', WORKLOAD_NAMES],
     ['files of a run', 'chaos-runs.md', 'Files', Object.values(RUN_FILES)],
   ])('lists the %s', (_what, file, heading, names) => {

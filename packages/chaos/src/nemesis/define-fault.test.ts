@@ -16,7 +16,9 @@ const throws = (): never => {
 async function inject(changes: object): Promise<{ records: FaultRecord[]; outcome: unknown }> {
   const faults = [defineFault({ ...MINE, ...changes })];
   const plan = schedule(faults, { seed: 1, nodes: ['n1'], durationMs: 15_000 });
-  const { lines, outcome } = await play(new ScriptedEnvironment(), plan, undefined, undefined, undefined, { faults });
+  const { lines, outcome } = await play(new ScriptedEnvironment(), plan, undefined, undefined, undefined, {
+    faults,
+  });
   return { records: lines.filter(({ f }) => f === 'stop').map(({ value }) => value as FaultRecord), outcome };
 }
 
@@ -26,14 +28,23 @@ describe('a fault that a test defines', () => {
     const { records } = await inject({ colour: '#c41', plan: () => ({ bytes: 5 }), start });
     const node = records[0]?.nodes[0];
     expect(start.mock.calls[0]?.[0]).toMatchObject({ node, bytes: 5 });
-    expect(records[0]).toMatchObject({ kind: 'mine', status: 'installed', evidence: 'it limped', colour: '#cc4411' });
+    expect(records[0]).toMatchObject({
+      kind: 'mine',
+      status: 'installed',
+      evidence: 'it limped',
+      colour: '#cc4411',
+    });
     expect(records[0]?.description).toMatch(`mine on ${node}`);
   });
 
   it.each([
     [{ evidence: () => false }, 'indeterminate', 'no effect was observed'],
     [{ evidence: () => undefined }, 'indeterminate', 'evidence() returned undefined'],
-    [{ evidence: () => ({ status: 'installed', measured: { a: {} } }) }, 'indeterminate', 'evidence() returned'],
+    [
+      { evidence: () => ({ status: 'installed', measured: { a: {} } }) },
+      'indeterminate',
+      'evidence() returned',
+    ],
     [{ evidence: throws }, 'indeterminate', 'oops'],
     [{ start: throws }, 'indeterminate', 'oops'],
     [{ prepare: throws }, 'skipped', 'oops'],

@@ -2,12 +2,14 @@ import { inspect } from 'node:util';
 
 import { z } from 'zod';
 
+import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
 import { functionSchema, parseDefinition } from '../util/parse-definition.ts';
 import type { Fault, FaultContext, FaultState, PlanContext, TargetPlan } from './fault.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 
-/** The state of a fault without `prepare`: its plan, and the node that the seed chose. */
-export type NodeFaultState<Plan extends object = object> = Plan & FaultState & { readonly node: string };
+/** The state of a fault without `prepare`: its plan, the node that the seed chose, and where clients reach it. */
+export type NodeFaultState<Plan extends object = object> = Plan &
+  FaultState & { readonly node: string; readonly endpoint: Endpoint };
 
 /** A sentence that says what was seen at the system if it felt the fault, and `false` if it did not. */
 export type ShortEvidence = Evidence | string | false;
@@ -83,7 +85,8 @@ export function defineFault<Plan extends object = object, State extends FaultSta
     prepare: async (plan, context) => {
       if (own.prepare !== undefined) return await own.prepare(plan, context);
       const { node, note } = await context.choose(plan.target);
-      return { description: `${name} on ${node}${note}`, ...plan, node, nodes: [node] };
+      const endpoint = context.environment.nodes.map(endpointOf).find(({ id }) => id === node);
+      return { description: `${name} on ${node}${note}`, ...plan, node, endpoint, nodes: [node] };
     },
     start: async (state, context) => void (await own.start(state, context)),
     evidence: async (state, context) => readEvidence(await own.evidence(state, context)),

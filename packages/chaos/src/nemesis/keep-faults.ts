@@ -10,7 +10,12 @@ const WITHOUT_FAULTS_SECONDS = 30;
  */
 export function keepFaults(plan: FaultPlan, kept: readonly ScheduledFault[]): FaultPlan {
   if (kept.length === 0)
-    return { ...plan, faults: [], leftOut: [], timeLimitSeconds: Math.min(plan.timeLimitSeconds, WITHOUT_FAULTS_SECONDS) };
+    return {
+      ...plan,
+      faults: [],
+      leftOut: [],
+      timeLimitSeconds: Math.min(plan.timeLimitSeconds, WITHOUT_FAULTS_SECONDS),
+    };
   const isKept = new Set(kept);
   const faults: ScheduledFault[] = [];
   /** On the old time axis: the end of all faults so far, and of those that were kept. */
@@ -25,6 +30,9 @@ export function keepFaults(plan: FaultPlan, kept: readonly ScheduledFault[]): Fa
     endMs.kept = Math.max(endMs.kept, fault.stopMs);
     faults.push({ ...fault, startMs: fault.startMs - savedMs, stopMs: fault.stopMs - savedMs });
   }
-  const timeLimitSeconds = Math.min(plan.timeLimitSeconds, Math.ceil((endMs.kept - savedMs + TAIL_MS) / 1000));
+  const timeLimitSeconds = Math.min(
+    plan.timeLimitSeconds,
+    Math.ceil((endMs.kept - savedMs + TAIL_MS) / 1000),
+  );
   return { ...plan, faults, leftOut: [], timeLimitSeconds };
 }

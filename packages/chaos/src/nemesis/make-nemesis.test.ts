@@ -20,7 +20,9 @@ async function planOf(
 
 const kindsOf = ({ faults }: FaultPlan): Set<string> => new Set(faults.map(({ action }) => action.kind));
 const shaping = (): Environment =>
-  Object.assign(new ScriptedMembers(), { traffic: { unsupported: async () => undefined } }) as unknown as Environment;
+  Object.assign(new ScriptedMembers(), {
+    traffic: { unsupported: async () => undefined },
+  }) as unknown as Environment;
 
 /** The kinds in force at the start of each fault. */
 function together({ faults }: FaultPlan): string[][] {
@@ -71,16 +73,29 @@ describe('nemesis()', () => {
   });
 
   it('overlaps only faults that occupy different things, the kill innermost', async () => {
-    const faults = ['partition-one', 'partition-halves', 'latency', 'kill', 'pause', 'kill-all', 'member-add'];
-    const seen = together(await planOf({ faults, overlap: 4 }, shaping(), 300)).map((kinds) => kinds.join(' '));
+    const faults = [
+      'partition-one',
+      'partition-halves',
+      'latency',
+      'kill',
+      'pause',
+      'kill-all',
+      'member-add',
+    ];
+    const seen = together(await planOf({ faults, overlap: 4 }, shaping(), 300)).map((kinds) =>
+      kinds.join(' '),
+    );
     expect(seen).toContainEqual(expect.stringMatching(/^latency partition-\w+ kill$/));
     for (const kinds of seen) expect(kinds).toMatch(/^(\S+|latency partition-\w+( kill| pause)?)$/);
   });
 
   it('makes faults longer on request, and for a system that is slow to elect', async () => {
     const environment = new ScriptedEnvironment();
-    const shortest = ({ faults }: FaultPlan): number => Math.min(...faults.map(({ startMs, stopMs }) => stopMs - startMs));
-    expect(shortest(await planOf({ faults: ['kill'], intervalMs: 12_000 }, environment, 600))).toBeGreaterThan(9000);
+    const shortest = ({ faults }: FaultPlan): number =>
+      Math.min(...faults.map(({ startMs, stopMs }) => stopMs - startMs));
+    expect(
+      shortest(await planOf({ faults: ['kill'], intervalMs: 12_000 }, environment, 600)),
+    ).toBeGreaterThan(9000);
     environment.system = { ...environment.system, electionTimeoutMs: 4000 };
     expect(shortest(await planOf({ faults: ['kill'] }, environment, 600))).toBeGreaterThan(9000);
   });

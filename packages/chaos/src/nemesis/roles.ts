@@ -66,8 +66,8 @@ export async function chooseNode(
 }
 
 /** The end of a fault would start the node again, and so hide that it had crashed. */
-export async function refuseIfEnded({ pool }: Environment, node: string): Promise<void> {
-  if ((await pool?.fate(node))?.runs === false)
+export async function refuseIfEnded(environment: Environment, node: string): Promise<void> {
+  if ((await (environment.pool ?? environment).fate?.(node))?.runs === false)
     throw new ChaosError('fault_refused', `${node} is not running`);
 }
 

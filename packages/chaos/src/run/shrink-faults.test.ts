@@ -35,7 +35,10 @@ function needing(ids: readonly string[], period = 1): RunAgain {
   let chances = 0;
   return async (plan) => {
     const shows = ids.every((id) => idsOf(plan).includes(id)) && ++chances % period === 0;
-    return { folder: new RunFolder(idsOf(plan).join('+')), results: { verdict: shows ? 'invalid' : 'unknown' } };
+    return {
+      folder: new RunFolder(idsOf(plan).join('+')),
+      results: { verdict: shows ? 'invalid' : 'unknown' },
+    };
   };
 }
 
@@ -53,7 +56,10 @@ describe('shrinking a failed run', () => {
   });
 
   it('finds that a bug needs no fault', async () => {
-    expect(await shrinkFaults(await storedRun(), needing([]))).toMatchObject({ runs: 1, plan: { faults: [] } });
+    expect(await shrinkFaults(await storedRun(), needing([]))).toMatchObject({
+      runs: 1,
+      plan: { faults: [] },
+    });
   });
 
   it('drops the faults that the run never reached', async () => {
@@ -64,8 +70,15 @@ describe('shrinking a failed run', () => {
   it('keeps the plan if no other fails, and ends when its runs are used up or it is aborted', async () => {
     const folder = await storedRun();
     const never = needing(['f13']);
-    expect(await shrinkFaults(folder, never, { maxRuns: 5 })).toMatchObject({ plan: PLAN, runs: 5, complete: false });
-    expect(await shrinkFaults(folder, never, { signal: AbortSignal.abort() })).toMatchObject({ runs: 0, complete: false });
+    expect(await shrinkFaults(folder, never, { maxRuns: 5 })).toMatchObject({
+      plan: PLAN,
+      runs: 5,
+      complete: false,
+    });
+    expect(await shrinkFaults(folder, never, { signal: AbortSignal.abort() })).toMatchObject({
+      runs: 0,
+      complete: false,
+    });
   });
 
   it('refuses a run that is not invalid, and a plan that is damaged', async () => {

@@ -90,14 +90,17 @@ export async function shrinkFaults(
   };
   await failed.writeJson('shrunkPlan', original);
   // Leaving out one fault can make another needless that was tried before it.
-  for (let before = Infinity; faults.length > 0 && faults.length < before && complete; ) {
+  for (let before = Infinity; faults.length > 0 && faults.length < before && complete;) {
     before = faults.length;
     faults = await leaveOut(faults, stillFails, () => !complete);
   }
   // Even if all faults that were injected are needed, the time after them may not be.
   if (best.plan === original && faults.length < original.faults.length) await stillFails(faults);
   const file = failed.file('shrunkPlan');
-  const outcome = best.plan === original ? `No shorter plan failed in ${runs} runs` : `Shrunk in ${runs} runs to ${describe(best.plan)}`;
+  const outcome =
+    best.plan === original
+      ? `No shorter plan failed in ${runs} runs`
+      : `Shrunk in ${runs} runs to ${describe(best.plan)}`;
   print(`${outcome}${complete ? '' : '; the search was not finished'}.`);
   print(`Plan:       ${file}\nReport:     ${best.folder.file('report')}`);
   return { ...best, file, runs, complete };
@@ -112,7 +115,10 @@ async function injectedFaults(folder: RunFolder, plan: FaultPlan): Promise<reado
     throw new ChaosError('bad_run_folder', `${folder.path} has no results: ${messageOf(cause)}`, { cause });
   }
   if (results.verdict !== 'invalid')
-    throw new ChaosError('bad_arguments', `only an invalid run can be shrunk; ${folder.path} is ${results.verdict}`);
+    throw new ChaosError(
+      'bad_arguments',
+      `only an invalid run can be shrunk; ${folder.path} is ${results.verdict}`,
+    );
   const ids = results.faults.windows.filter(({ status }) => status !== 'skipped').map(({ id }) => id);
   // The second attempt of the fault `f3` is `f3.2`.
   const injected = new Set(ids.flatMap((id) => [id, id.replace(/\.\d+$/, '')]));
@@ -120,6 +126,7 @@ async function injectedFaults(folder: RunFolder, plan: FaultPlan): Promise<reado
 }
 
 function describe({ faults, timeLimitSeconds }: FaultPlan): string {
-  const kinds = faults.length > 4 ? `${faults.length} faults` : faults.map(({ action }) => action.kind).join(', ');
+  const kinds =
+    faults.length > 4 ? `${faults.length} faults` : faults.map(({ action }) => action.kind).join(', ');
   return `${kinds || 'no fault'} in ${timeLimitSeconds} s`;
 }

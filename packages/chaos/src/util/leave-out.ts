@@ -10,7 +10,7 @@ export async function leaveOut<Item>(
   if (await stillFails([])) return [];
   let kept = items;
   for (let size = Math.ceil(kept.length / 2); size >= 1; size = Math.floor(size / 2)) {
-    for (let from = 0; from < kept.length && !isExhausted(); ) {
+    for (let from = 0; from < kept.length && !isExhausted();) {
       const rest = kept.filter((_, position) => position < from || position >= from + size);
       if (await stillFails(rest)) kept = rest;
       else from += size;

@@ -18,7 +18,12 @@ async function nest(
   actions: readonly Action[],
   more: Partial<RunnerOptions> = {},
 ): Promise<FaultRecord[]> {
-  const plan = actions.map((action, at) => ({ id: `f${at}`, startMs: 1000 * at, stopMs: 9000 - 1000 * at, action }));
+  const plan = actions.map((action, at) => ({
+    id: `f${at}`,
+    startMs: 1000 * at,
+    stopMs: 9000 - 1000 * at,
+    action,
+  }));
   const { lines } = await play(environment, plan, undefined, undefined, undefined, more);
   expect(environment.isWhole).toBe(true);
   return lines.flatMap(({ f, value }) => (f === 'stop' ? [value as FaultRecord] : [])).reverse();
@@ -33,7 +38,9 @@ function withLeadership(leadership: Leadership): ScriptedEnvironment {
 describe('kill-all', () => {
   it('counts only if no node survives', async () => {
     const environment = new ScriptedEnvironment();
-    expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([{ status: 'installed', measured: { nodes: 5 } }]);
+    expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([
+      { status: 'installed', measured: { nodes: 5 } },
+    ]);
     environment.kill = async (node) => void (node !== 'n4' && environment.down.add(node));
     expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([{ reason: 'n4 still responds' }]);
   });
@@ -41,9 +48,17 @@ describe('kill-all', () => {
 
 describe('a partition', () => {
   it('with a bridge leaves one follower all its links', async () => {
-    const bridge = { kind: 'partition-bridge', target: { prefer: 'follower', draw: 0.5 }, order: ['n3', 'n1'] };
+    const bridge = {
+      kind: 'partition-bridge',
+      target: { prefer: 'follower', draw: 0.5 },
+      order: ['n3', 'n1'],
+    };
     expect(await nest(new ScriptedEnvironment(), [bridge])).toMatchObject([
-      { status: 'installed', description: 'n3, n1 separated from n2, n5; n4 reaches all', measured: { cutLinks: 8 } },
+      {
+        status: 'installed',
+        description: 'n3, n1 separated from n2, n5; n4 reaches all',
+        measured: { cutLinks: 8 },
+      },
     ]);
   });
 
@@ -64,20 +79,30 @@ describe('a partition', () => {
   });
 
   it('in a ring of three cuts a link of the leader', async () => {
-    const environment = Object.assign(new ScriptedEnvironment(), { nodes: ['n1', 'n2', 'n3'].map(addressOf) });
+    const environment = Object.assign(new ScriptedEnvironment(), {
+      nodes: ['n1', 'n2', 'n3'].map(addressOf),
+    });
     environment.sends = ({ from, to }) => from === 'n3' || to === 'n3';
     const plan = partitionMajoritiesRing.adapt?.({ order: ['n1', 'n3', 'n2'] }, environment);
-    expect(await nest(environment, [{ kind: 'partition-majorities-ring', ...plan }])).toMatchObject([{ status: 'installed' }]);
+    expect(await nest(environment, [{ kind: 'partition-majorities-ring', ...plan }])).toMatchObject([
+      { status: 'installed' },
+    ]);
   });
 
   it('speaks of no leader in a system that has none', async () => {
     const oneWay = { kind: 'partition-one-way', target: LEADER, way: 'mute' };
-    expect(await nest(withLeadership('none'), [oneWay])).toMatchObject([{ description: 'n3 can receive but not send' }]);
+    expect(await nest(withLeadership('none'), [oneWay])).toMatchObject([
+      { description: 'n3 can receive but not send' },
+    ]);
   });
 
   it('lets a fixed primary keep its role', async () => {
     expect(await nest(withLeadership('fixed'), [{ kind: 'partition-leader' }])).toMatchObject([
-      { status: 'installed', description: 'the primary n3 separated from all others', measured: { keepsRole: true } },
+      {
+        status: 'installed',
+        description: 'the primary n3 separated from all others',
+        measured: { keepsRole: true },
+      },
     ]);
   });
 });
@@ -93,7 +118,10 @@ describe('overlapping faults', () => {
       return kill(node);
     };
     const records = await nest(environment, [{ ...killN1, kind: 'partition-one' }, killN1]);
-    expect(records).toMatchObject([{ nodes: ['n1'], status: 'installed' }, { nodes: ['n1'], status: 'installed' }]);
+    expect(records).toMatchObject([
+      { nodes: ['n1'], status: 'installed' },
+      { nodes: ['n1'], status: 'installed' },
+    ]);
   });
 
   it('do not blame a cut for a leader that stays while another node is down', async () => {
@@ -103,7 +131,9 @@ describe('overlapping faults', () => {
 
   it('hit different nodes', async () => {
     const jump = { kind: 'clock-jump', target: LEADER, setting: { offsetMs: 9000, rate: 1, clocks: 'wall' } };
-    const records = await nest(new ScriptedEnvironment(), [jump, { kind: 'kill', target: LEADER }], { spreads: true });
+    const records = await nest(new ScriptedEnvironment(), [jump, { kind: 'kill', target: LEADER }], {
+      spreads: true,
+    });
     expect(records.map(({ nodes }) => nodes)).toEqual([['n3'], ['n4']]);
   });
 });
