@@ -7,10 +7,12 @@ import { play } from './play.test.support.ts';
 import { ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
 const MINE: FaultDefinition = { name: 'mine', start: () => 1, evidence: () => 'it limped', stop: () => 1 };
-const never = (): Promise<never> => new Promise(() => undefined);
-const throws = (): never => {
+function hangs(): Promise<void> {
+  return new Promise(() => undefined);
+}
+function throws(): void {
   throw new Error('oops');
-};
+}
 
 /** Injects the fault twice. */
 async function inject(changes: object): Promise<{ records: FaultRecord[]; outcome: unknown }> {
@@ -50,7 +52,7 @@ describe('a fault that a test defines', () => {
     [{ prepare: throws }, 'skipped', 'oops'],
     [{ prepare: () => undefined }, 'skipped', 'must return { nodes, description }'],
     [{ unsupported: () => 'no such tool' }, 'skipped', 'no such tool'],
-    [{ unsupported: never, timeoutMs: 5 }, 'skipped', 'unsupported() did not return'],
+    [{ unsupported: hangs, timeoutMs: 5 }, 'skipped', 'unsupported() did not return'],
   ])('does not count if it goes wrong (%#)', async (changes, status, reason) => {
     const stop = vi.fn();
     const { records } = await inject({ ...changes, stop });
@@ -59,7 +61,7 @@ describe('a fault that a test defines', () => {
   });
 
   it.each(['prepare', 'start', 'evidence', 'stop'])('fails the nemesis if %s hangs', async (name) => {
-    const { records, outcome } = await inject({ [name]: never, timeoutMs: 5 });
+    const { records, outcome } = await inject({ [name]: hangs, timeoutMs: 5 });
     expect(String(outcome)).toContain(`the fault mine: ${name}() did not return`);
     expect(records.filter(({ status }) => status === 'installed')).toEqual([]);
   });
