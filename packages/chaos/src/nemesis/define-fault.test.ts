@@ -39,7 +39,7 @@ describe('a fault that a test defines', () => {
     expect(records[0]?.description).toMatch(`mine on ${node}`);
   });
 
-  it.each([
+  it.each<[object, string, string]>([
     [{ evidence: () => false }, 'indeterminate', 'no effect was observed'],
     [{ evidence: () => undefined }, 'indeterminate', 'evidence() returned undefined'],
     [
