@@ -25,7 +25,11 @@ function doubts(...faults: readonly (Partial<Window> & { kind: string })[]): str
       windows: faults.map((fault) => ({ ...usual, ...fault })),
     },
   };
-  return findInconclusiveReasons(results, { nemeses: faults.map(({ kind }) => kind), minOperations: 0 }, []);
+  return findInconclusiveReasons(
+    results,
+    { nemeses: faults.map(({ kind }) => kind), minOperations: 0 },
+    () => undefined,
+  );
 }
 
 describe('the efficacy of faults', () => {
