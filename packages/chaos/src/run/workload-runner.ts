@@ -63,6 +63,7 @@ export class WorkloadRunner {
   readonly #readyTimeoutMs: number;
   #nodes = 0;
   #isLimited = false;
+  #hasSucceeded = false;
 
   constructor(options: WorkloadRunnerOptions) {
     const { workload, client, concurrency, operationTimeoutMs, readyTimeoutMs = 30_000, seed } = options;
@@ -108,7 +109,7 @@ export class WorkloadRunner {
     this.misuse.throwIfAborted();
     await this.#clients.open(nodes, now);
     for (const operation of this.#workload.initial()) {
-      const outcome = await this.#retry(0, operation, false, performance.now() + this.#readyTimeoutMs, now);
+      const outcome = await this.#retry(0, operation, false, this.#readyTimeoutMs, now);
       this.misuse.throwIfAborted();
       if (outcome.type !== 'ok' && !now.aborted)
         throw new ChaosError(
@@ -131,27 +132,22 @@ export class WorkloadRunner {
   /** Performs the final operations, spread over all processes; returns the number of those that did not succeed. */
   async finalReads(now: AbortSignal): Promise<number> {
     const end = performance.now() + this.#workload.timeMs + FINAL_MS;
-    let lastSuccess = performance.now();
+    // A client that never worked will not begin to.
+    const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs : 0;
     let unread = 0;
     const run = async (process: number): Promise<void> => {
       while (!now.aborted && !this.misuse.aborted) {
         const next = this.#workload.nextFinal(process);
         if (next === null) return;
         if (performance.now() > end) return this.#misuse.abort(this.#workload.endlessFinal());
-        if (isWait(next)) {
-          await pauseFor(Math.min(next.waitMs, FINAL_MS), now);
-          lastSuccess = performance.now();
-        } else if (
-          (await this.#retry(process, next, true, lastSuccess + this.#readyTimeoutMs, now)).type === 'ok'
-        ) {
-          lastSuccess = performance.now();
-          // A client that answers at once would keep timers and signals from being handled.
-          await new Promise(setImmediate);
-        } else {
-          // The other processes may wait for this one, and the run is inconclusive already.
+        if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), now);
+        else if ((await this.#retry(process, next, true, patienceMs, now)).type !== 'ok') {
+          // The generator might give the same operation for ever, and the run is inconclusive already.
           unread++;
           this.#workload.abandonFinal();
         }
+        // A client that answers at once would keep timers and signals from being handled.
+        await new Promise(setImmediate);
       }
     };
     await Promise.all(Array.from({ length: this.#options.concurrency }, (_, process) => run(process)));
@@ -202,14 +198,15 @@ export class WorkloadRunner {
     }
   }
 
-  /** Repeats an operation until it succeeds: on every node, and at least until `end`. */
+  /** Repeats an operation until it succeeds: on every node, and for at least `patienceMs`. */
   async #retry(
     process: number,
     operation: Operation,
     isFinal: boolean,
-    end: number,
+    patienceMs: number,
     now: AbortSignal,
   ): Promise<CompletedOperation> {
+    const end = performance.now() + patienceMs;
     for (let attempt = 1; ; attempt++) {
       const outcome = await this.#perform(process, operation, isFinal, now);
       if (outcome.type === 'ok' || (attempt > this.#nodes && performance.now() > end)) return outcome;
@@ -239,6 +236,7 @@ export class WorkloadRunner {
     );
     const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
     const completed = completedOperation(invoked, ended);
+    this.#hasSucceeded ||= completed.type === 'ok';
     this.#workload.observe(completed);
     return completed;
   }

@@ -97,7 +97,7 @@ export class LibraryClient implements TestClient {
   }
 }
 
-function failureOf(error: unknown): { type: 'fail' | 'info'; error: string; since?: number } {
+export function failureOf(error: unknown): { type: 'fail' | 'info'; error: string; since?: number } {
   if (!isSeaworthyError(error)) throw error;
   const { code, outcome, since } = error;
   return {
@@ -107,7 +107,7 @@ function failureOf(error: unknown): { type: 'fail' | 'info'; error: string; sinc
   };
 }
 
-function nodeOf({ leader }: Client): { node?: string } {
+export function nodeOf({ leader }: Client): { node?: string } {
   return leader === null ? {} : { node: nameOfMember(leader) };
 }
 
