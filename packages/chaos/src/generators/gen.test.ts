@@ -20,7 +20,13 @@ function drive(generator: OperationGenerator, untilMs = 10_000, seed = 1): Compl
     if (time >= untilMs) return all;
     for (const operation of state.pending.splice(0)) source.observe(operation);
     const previous = all.findLast((operation) => operation.process === process);
-    const next = source.next({ process, random: randoms.of(process), unique: () => ++count, timeMs: time, previous });
+    const next = source.next({
+      process,
+      random: randoms.of(process),
+      unique: () => ++count,
+      timeMs: time,
+      previous,
+    });
     state.due += next === null ? Infinity : isWait(next) ? next.waitMs : 10;
     if (next === null || isWait(next)) continue;
     const index = all.length;
@@ -61,7 +67,12 @@ describe('gen', () => {
 
   it('reserves processes, and gives each its own copy', () => {
     const operations = drive(gen.reserve(1, gen.limit(3, A), gen.eachProcess([B, B])));
-    expect(operations.map(({ process, f }) => `${process}${f}`).sort().join('')).toBe('0a0a0a1b1b2b2b');
+    expect(
+      operations
+        .map(({ process, f }) => `${process}${f}`)
+        .sort()
+        .join(''),
+    ).toBe('0a0a0a1b1b2b2b');
     expect(() => drive(gen.reserve(3, A, B))).toThrow(/raise the concurrency/);
   });
 
@@ -71,7 +82,8 @@ describe('gen', () => {
       [gen.perKey([A, B], { keys: 2 }), 'ab'],
     ] as const) {
       const operations = drive(generator, 300);
-      for (const key of ['k0_0', 'k0_1']) expect(text(operations.filter((one) => one.key === key))).toBe(expected);
+      for (const key of ['k0_0', 'k0_1'])
+        expect(text(operations.filter((one) => one.key === key))).toBe(expected);
     }
   });
 

@@ -55,7 +55,10 @@ function collect(): { output: Output; text: () => string } {
 
 describe('runExperiment', () => {
   it.each([
-    [{ workload: 'kvs' }, /workload: expected one of kv, register, txn, watch, lease, lock, found kvs/],
+    [
+      { workload: 'kvs' },
+      /workload: expected one of kv, register, txn, watch, lease, lock, set, .*, or a workload, found kvs/,
+    ],
     [{ nodes: ['n1', 'n1'] }, /nodes: expected ids, each once/],
     [{ concurrency: 0 }, /concurrency: expected a number above 0, found 0/],
   ])('refuses what it cannot carry out before anything starts: %o', async (wrong, message) => {

@@ -65,7 +65,10 @@ describe.concurrent('the connections of a client', () => {
     [() => ({ invoke: ok, setup: refuse }), failure('environment_failed', /setup\(\) failed .*refused/)],
     [() => ({}) as never, failure('bad_client', /the method invoke/)],
     [() => ({ invoke: () => 'ok' as never }), failure('bad_client', /result of write: expected an object/)],
-    [() => ({ invoke: () => Promise.reject(new ChaosError('bad_client', 'garbage')) }), failure('bad_client', /garbage/)],
+    [
+      () => ({ invoke: () => Promise.reject(new ChaosError('bad_client', 'garbage')) }),
+      failure('bad_client', /garbage/),
+    ],
   ])('end the run with a typed error: %#', async (client, error) => {
     await expect(runWorkload(OWN, client, 5, { readyTimeoutMs: 0 })).rejects.toMatchObject(error);
   });
@@ -73,8 +76,14 @@ describe.concurrent('the connections of a client', () => {
 
 describe.concurrent('an own workload', () => {
   it('has any function and any JSON, which the reader takes', async () => {
-    const generator = [{ f: 'txn', value: [['r', 1, null]] }, { f: 'lock', key: 'l' }, { f: 'cas', value: { a: true } }];
-    const client: Client = () => ({ invoke: () => ({ type: 'ok', value: new Set([1n, Buffer.from('b')]) as never }) });
+    const generator = [
+      { f: 'txn', value: [['r', 1, null]] },
+      { f: 'lock', key: 'l' },
+      { f: 'cas', value: { a: true } },
+    ];
+    const client: Client = () => ({
+      invoke: () => ({ type: 'ok', value: new Set([1n, Buffer.from('b')]) as never }),
+    });
     const { events } = await runWorkload({ ...OWN, generator }, client, 3, ALONE);
     expect(events[1]).toMatchObject({ f: 'txn', key: '', value: [1, 'b'] });
     expect(events.some(isOfKeys)).toBe(false);
@@ -87,7 +96,9 @@ describe.concurrent('an own workload', () => {
     [{ generator: () => ({ f: 'pay', amount: 3 }) }, /put amount of pay into its value/],
     [{ final: refuse }, /refused/],
   ])('ends the run with bad_test if its generator fails: %#', async (change, message) => {
-    await expect(runWorkload({ ...OWN, ...change }, OK, 3)).rejects.toMatchObject(failure('bad_test', message));
+    await expect(runWorkload({ ...OWN, ...change }, OK, 3)).rejects.toMatchObject(
+      failure('bad_test', message),
+    );
   });
 
   it('is judged by functions over its operations, but not without its final reads', async () => {
@@ -97,7 +108,8 @@ describe.concurrent('an own workload', () => {
       final: ({ keys }) => keys.map((key) => ({ f: 'read', key })),
       checker: [
         () => [],
-        (operations) => operations.map((one) => ({ sentence: `${one.f} ${one.key} ${one.final}`, operations: [one] })),
+        (operations) =>
+          operations.map((one) => ({ sentence: `${one.f} ${one.key} ${one.final}`, operations: [one] })),
       ],
     });
     const { events } = await runWorkload(workload, OK, 1);
@@ -105,16 +117,27 @@ describe.concurrent('an own workload', () => {
       { sentence: 'add k false', operations: [0] },
       { sentence: 'read k true', operations: [2] },
     ];
-    expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid' }, { verdict: 'invalid', violations }]);
-    expect(await judge(workload, events.slice(0, -1))).toMatchObject([{ verdict: 'unknown' }, { verdict: 'unknown' }]);
+    expect(await judge(workload, events)).toMatchObject([
+      { verdict: 'valid' },
+      { verdict: 'invalid', violations },
+    ]);
+    expect(await judge(workload, events.slice(0, -1))).toMatchObject([
+      { verdict: 'unknown' },
+      { verdict: 'unknown' },
+    ]);
   });
 
-  it.each([refuse, () => undefined, () => true, () => [3], () => ({ verdict: 'valid', violations: ['lost'] })])(
-    'gets no verdict from a checker that throws or returns nonsense: %#',
-    async (checker) => {
-      await expect(judge({ ...OWN, checker: checker as never }, [])).rejects.toMatchObject(failure('bad_test', /checker/));
-    },
-  );
+  it.each([
+    refuse,
+    () => undefined,
+    () => true,
+    () => [3],
+    () => ({ verdict: 'valid', violations: ['lost'] }),
+  ])('gets no verdict from a checker that throws or returns nonsense: %#', async (checker) => {
+    await expect(judge({ ...OWN, checker: checker as never }, [])).rejects.toMatchObject(
+      failure('bad_test', /checker/),
+    );
+  });
 
   it('is refused with a line for each mistake', () => {
     expect(() => defineWorkload({ name: 'a b', generator: 3, checkers: [] } as never)).toThrow(

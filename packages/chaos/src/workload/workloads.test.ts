@@ -120,7 +120,7 @@ function clientOf(system: MemorySystem, doubt: number): Client {
 
 const FEW = { keys: 2, operationsPerKey: 30 };
 const EVENTUAL = { ...FEW, convergenceMs: 0 };
-const LINEARIZABLE = { ...FEW, consistency: 'linearizable' } as const;
+const LINEARIZABLE = { keys: 4, operationsPerKey: 12, consistency: 'linearizable' } as const;
 const ALL = {
   kv: workloads.kv(FEW),
   register: workloads.register(FEW),
@@ -179,11 +179,14 @@ describe.concurrent('a built-in workload', () => {
     if (sentence.source !== '.') expect(isEarly).toBe(true);
   });
 
-  it.each(['set', 'queue', 'counter', 'log', 'bank'] as const)('%s is unknown without its final reads', async (name) => {
-    const { events } = await run(ALL[name]);
-    const cut = events.filter(({ final }) => final !== true);
-    expect(await judge(ALL[name], cut)).toMatchObject([{ verdict: 'unknown' }]);
-  });
+  it.each(['set', 'queue', 'counter', 'log', 'bank'] as const)(
+    '%s is unknown without its final reads',
+    async (name) => {
+      const { events } = await run(ALL[name]);
+      const cut = events.filter(({ final }) => final !== true);
+      expect(await judge(ALL[name], cut)).toMatchObject([{ verdict: 'unknown' }]);
+    },
+  );
 
   it('waits for a replica that lags, and reports no loss if the run ends meanwhile', async () => {
     const workload = workloads.set({ keys: 1, convergenceMs: 600_000 });
