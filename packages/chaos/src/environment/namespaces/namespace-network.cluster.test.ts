@@ -1,7 +1,11 @@
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
+import { programArgs } from '@seaworthy/test-support';
 import { afterAll, describe, expect, it } from 'vitest';
 
 import { chooseEnvironment } from '../choose-environment.ts';
@@ -29,4 +33,15 @@ it.runIf(HAS_NAMESPACES)('after SIGKILL of the runner, no process holds a namesp
   process.kill(runner.pid, 'SIGKILL');
   await runner.ended();
   expect(runner.folders()).toEqual(['kept', 'logs']);
+});
+
+const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
+const AS_USER = { ...USER, env: { PATH: '/usr/bin:/bin' } };
+const CAN_READ = spawnSync(process.execPath, ['-e', 'fs.accessSync(process.argv[1])', fileURLToPath(import.meta.url)], AS_USER).status === 0;
+
+it.runIf(CAN_READ && hasNamespaces(USER))('a user without root gets namespaces, and stays that user in them', async () => {
+  const runner = programArgs(new URL('unprivileged.test.support.ts', import.meta.url));
+  const { stdout } = await promisify(execFile)(process.execPath, runner, AS_USER);
+  const uid = USER.uid ?? process.getuid?.();
+  expect(JSON.parse(stdout)).toEqual({ uid, setUp: `${uid};` });
 });

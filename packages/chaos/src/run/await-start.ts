@@ -1,0 +1,56 @@
+import { open } from 'node:fs/promises';
+import { stripVTControlCharacters } from 'node:util';
+
+import type { Environment } from '../environment/environment.ts';
+import { ChaosError } from '../errors.ts';
+import { pauseFor } from '../util/pause-for.ts';
+import { awaitNodes, findEnded, type AbsentNode } from './await-nodes.ts';
+
+const POLL_MS = 100;
+const LOG_BYTES = 1500;
+const LOG_LINES = 8;
+
+/**
+ * Waits until all nodes of a system that declares `ports` are up. A node that exits or stays silent before any fault
+ * shows a mistake in the description, so this throws `environment_failed` with the end of its log.
+ */
+export async function awaitStart(environment: Environment, withinMs: number, signal: AbortSignal): Promise<void> {
+  if (environment.system.ports === undefined || environment.pool === undefined || signal.aborted) return;
+  const done = new AbortController();
+  signal.addEventListener('abort', () => done.abort(), { signal: done.signal });
+  const [absent] = await Promise.race([
+    awaitNodes(environment, withinMs, done.signal),
+    awaitEnded(environment, done.signal),
+  ]).finally(() => done.abort());
+  if (absent === undefined || signal.aborted) return;
+  const log = environment.logFile(absent.node);
+  const lines = await lastLines(log).catch(() => []);
+  const output = lines.length === 0 ? `${log} is empty` : [`${log} ends with:`, ...lines].join('\n  ');
+  throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}; ${output}`);
+}
+
+async function awaitEnded(environment: Environment, signal: AbortSignal): Promise<readonly AbsentNode[]> {
+  let before: readonly string[] = [];
+  while (!signal.aborted) {
+    const ended = await findEnded(environment);
+    // One listing of the processes may miss a daemon while it forks.
+    const confirmed = ended.filter(({ node }) => before.includes(node));
+    if (confirmed.length > 0) return confirmed;
+    before = ended.map(({ node }) => node);
+    await pauseFor(POLL_MS, signal);
+  }
+  return [];
+}
+
+async function lastLines(path: string): Promise<readonly string[]> {
+  const file = await open(path);
+  try {
+    const position = Math.max(0, (await file.stat()).size - LOG_BYTES);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(LOG_BYTES), 0, LOG_BYTES, position);
+    const lines = stripVTControlCharacters(buffer.toString('utf8', 0, bytesRead)).split(/[\r\n]+/);
+    // The frames of a stack trace would hide its message.
+    return lines.filter((line) => !/^\s*$|^\s+at /.test(line)).slice(-LOG_LINES);
+  } finally {
+    await file.close();
+  }
+}
