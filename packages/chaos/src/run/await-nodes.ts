@@ -1,5 +1,5 @@
 import { askStatus } from '../environment/ask-status.ts';
-import type { Environment, NodeAddress } from '../environment/environment.ts';
+import type { Environment, NodeAddress, ProcessStatus } from '../environment/environment.ts';
 import { messageOf } from '../errors.ts';
 import { withDeadline } from '../util/deadline.ts';
 import { pauseFor } from '../util/pause-for.ts';
@@ -17,7 +17,7 @@ export interface AbsentNode {
  * `withinMs`.
  */
 export async function awaitNodes(
-  environment: Pick<Environment, 'nodes' | 'system' | 'pool' | 'listens'>,
+  environment: Pick<Environment, 'nodes' | 'system' | 'pool' | 'fate' | 'listens'>,
   withinMs: number,
   signal: AbortSignal,
 ): Promise<AbsentNode[]> {
@@ -30,7 +30,7 @@ export async function awaitNodes(
         break;
       } catch (error) {
         if (signal.aborted) break;
-        const { runs = true, exitCode } = (await environment.pool?.fate(node).catch(() => undefined)) ?? {};
+        const { runs = true, exitCode } = (await fateOf(environment, node)) ?? {};
         const ended = describeEnd(exitCode);
         // A launcher that exits with 0 may have left a server that is still starting.
         if (!runs && exitCode !== 0) return [{ node, why: ended }];
@@ -45,13 +45,22 @@ export async function awaitNodes(
 }
 
 /** The nodes whose process has ended. */
-export async function findEnded({ nodes, pool }: Pick<Environment, 'nodes' | 'pool'>): Promise<AbsentNode[]> {
+export async function findEnded(
+  environment: Pick<Environment, 'nodes' | 'pool' | 'fate'>,
+): Promise<AbsentNode[]> {
   const statuses = await Promise.all(
-    nodes.map(async ({ id }) => ({ node: id, ...(await pool?.fate(id).catch(() => undefined)) })),
+    environment.nodes.map(async ({ id }) => ({ node: id, ...(await fateOf(environment, id)) })),
   );
   return statuses
     .filter(({ runs }) => runs === false)
     .map(({ node, exitCode }) => ({ node, why: describeEnd(exitCode) }));
+}
+
+async function fateOf(
+  environment: Pick<Environment, 'pool' | 'fate'>,
+  node: string,
+): Promise<ProcessStatus | undefined> {
+  return await (environment.pool ?? environment).fate?.(node).catch(() => undefined);
 }
 
 function describeEnd(exitCode: number | undefined): string {

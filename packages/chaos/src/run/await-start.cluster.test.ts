@@ -29,8 +29,11 @@ async function run(script: string, leaderTimeoutMs: number): Promise<unknown> {
 }
 
 it.each([
-  ['echo unknown flag >&2; exit 2', /^n2 did not come up: .* exit code 2; .*n2\.log ends with:\n {2}unknown flag$/],
-  ['true', /^n2 did not come up: .* exit code 0; .*n2\.log is empty$/],
+  [
+    'echo unknown flag >&2; exit 2',
+    /^n2 did not come up: .* exit code 2; .*n2\.log ends with:\n {2}unknown flag$/,
+  ],
+  ['true', /^n2 did not come up: .* exit code 0; see .*n2\.log$/],
 ])('a node that runs `%s` ends the run without a wait for the others', async (script, message) => {
   expect(await run(script, 3_600_000)).toMatchObject({
     code: 'environment_failed',

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { open } from 'node:fs/promises';
 import { stripVTControlCharacters } from 'node:util';
 
@@ -12,20 +13,28 @@ const LOG_LINES = 8;
 
 /**
  * Waits until all nodes of a system that declares `ports` are up. A node that exits or stays silent before any fault
- * shows a mistake in the description, so this throws `environment_failed` with the end of its log.
+ * shows a mistake in the description, so this throws `environment_failed` with the end of its log. Any of `signals` ends the wait.
  */
-export async function awaitStart(environment: Environment, withinMs: number, signal: AbortSignal): Promise<void> {
-  if (environment.system.ports === undefined || environment.pool === undefined || signal.aborted) return;
+export async function awaitStart(
+  environment: Environment,
+  withinMs: number,
+  signals: readonly AbortSignal[],
+): Promise<void> {
+  const isAborted = (): boolean => signals.some(({ aborted }) => aborted);
+  if (environment.system.ports === undefined || isAborted()) return;
   const done = new AbortController();
-  signal.addEventListener('abort', () => done.abort(), { signal: done.signal });
+  // Each node's wait listens to it.
+  setMaxListeners(0, done.signal);
+  for (const signal of signals) signal.addEventListener('abort', () => done.abort(), { signal: done.signal });
   const [absent] = await Promise.race([
     awaitNodes(environment, withinMs, done.signal),
     awaitEnded(environment, done.signal),
   ]).finally(() => done.abort());
-  if (absent === undefined || signal.aborted) return;
+  if (absent === undefined || isAborted()) return;
   const log = environment.logFile(absent.node);
   const lines = await lastLines(log).catch(() => []);
-  const output = lines.length === 0 ? `${log} is empty` : [`${log} ends with:`, ...lines].join('\n  ');
+  // Some environments fetch the logs only when they stop.
+  const output = lines.length === 0 ? `see ${log}` : [`${log} ends with:`, ...lines].join('\n  ');
   throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}; ${output}`);
 }
 

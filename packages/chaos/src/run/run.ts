@@ -10,6 +10,7 @@ import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { warn } from '../util/unknown-names.ts';
 import { awaitNodes, findEnded } from './await-nodes.ts';
+import { awaitStart } from './await-start.ts';
 import { CallGuard } from './call-guard.ts';
 import { ClusterMonitor, type Leader } from './cluster-monitor.ts';
 import { awaitConvergence } from './convergence.ts';
@@ -181,6 +182,8 @@ export class Run {
     this.monitor.start();
     if (this.#observer !== undefined)
       this.#stopObserver = this.#observer(environment, this.recorder, this.#folder);
+    await awaitStart(environment, leaderTimeoutMs, [this.#interrupted, this.#guard.misuse]);
+    this.#guard.misuse.throwIfAborted();
     if (this.#interrupted.aborted) return;
     const hasLeader = environment.system.leadership !== 'none';
     const leader = hasLeader ? await this.#awaitLeader(leaderTimeoutMs) : undefined;
@@ -304,11 +307,12 @@ export class Run {
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
   async #awaitRecovery(): Promise<void> {
     const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
-    const { system, pool, nodes, listens } = this.#environment;
+    const { system, pool, nodes, fate, listens } = this.#environment;
     const awaited = {
       system,
       nodes: nodes.filter(({ id }) => !this.#neverUp.has(id)),
       ...(pool && { pool }),
+      ...(fate && { fate }),
       ...(listens && { listens }),
     };
     for (const { node, why } of await awaitNodes(awaited, leaderTimeoutMs, this.#interrupted))

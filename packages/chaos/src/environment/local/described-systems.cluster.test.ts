@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -161,4 +163,18 @@ it.runIf(HAS_NAMESPACES)('a node that listens on its own loopback is told where 
   });
   const { environment } = await create('namespaces', system);
   await expect(start(environment)).rejects.toThrow(/must listen at its host, 10\.77\.0\.1/);
+});
+
+it.runIf(HAS_NAMESPACES)('a run fails if another program took the port of a node', async () => {
+  const { environment, port } = await create('namespaces', gossip({ ports: { only: 7000 } }));
+  const other = createServer().listen(port(1, 'only'), '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  await environment.start();
+  let failures = 0;
+  await until('several attempts', async () => {
+    await environment.listens?.('n1').catch(() => (failures += 1));
+    return failures >= 5;
+  });
+  await expect(environment.stop()).rejects.toThrow(/another program took a port of n1/);
 });

@@ -53,6 +53,8 @@ const CLOCK_MS = 1000;
 /** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
 const LISTEN_MS = 10_000;
 const LISTEN_POLL_MS = 50;
+/** For each node, since they are set up one after the other. */
+const SET_UP_MS = 60_000 + LISTEN_MS;
 
 /** Processes of this computer, in network namespaces or behind proxies. Call {@link Environment.start} next. */
 export async function createLocalEnvironment(
@@ -102,6 +104,7 @@ class LocalEnvironment implements Environment, NodePool {
   readonly monotonic = new TimeNamespaces((node) => this.#node(node).host, process.geteuid?.() === 0);
   /** Undefined for a Node.js program, whose clocks a preloaded module sets. */
   readonly #nativeClocks: NativeClocks | undefined;
+  readonly startTimeoutMs?: number;
   readonly #cluster: LocalCluster;
   readonly #network: LocalNetwork;
   readonly #nodes: Map<string, LocalNode>;
@@ -116,6 +119,7 @@ class LocalEnvironment implements Environment, NodePool {
     this.system = system;
     this.#network = parts.network;
     if (parts.network.traffic !== undefined) this.traffic = parts.network.traffic;
+    if (system.setUp !== undefined) this.startTimeoutMs = peers.length * SET_UP_MS;
     this.#nodes = nodes;
     this.disks = new NodeDisks(options, (node) => this.#node(node).diskHost);
     const access: ClockAccess = {
@@ -290,9 +294,10 @@ class LocalEnvironment implements Environment, NodePool {
       await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
       for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
     } finally {
-      await this.#network.stop().finally(() => this.disks.remove());
+      await this.#network
+        .stop()
+        .finally(() => this.disks.remove().then(() => this.#cluster.folders.remove()));
     }
-    await this.#cluster.folders.remove();
   }
 
   async #awaitListening(node: string): Promise<void> {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 
+import { readProcFile } from '../processes/process-table.ts';
 import type { PortSpec } from '../system.ts';
 
 /** A row of a socket table in `/proc/net`; see proc_net(5). */
@@ -50,4 +51,10 @@ export function findListeners(ports: readonly PortSpec[], pid?: number): SocketR
     found.push(...rows.filter((row) => row.remotePort === 0 && numbers.includes(row.localPort)));
   }
   return found;
+}
+
+/** Whether a process's network namespace has a TCP or UDP socket. Much cheaper than a TCP table, which scans all namespaces. */
+export function hasSockets(pid: number): boolean {
+  const counts = ['sockstat', 'sockstat6'].map((name) => readProcFile(pid, `net/${name}`)).join('');
+  return /^(?:TCP|UDP)6?: inuse [1-9]/m.test(counts);
 }

@@ -37,11 +37,19 @@ it.runIf(HAS_NAMESPACES)('after SIGKILL of the runner, no process holds a namesp
 
 const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 const AS_USER = { ...USER, env: { PATH: '/usr/bin:/bin' } };
-const CAN_READ = spawnSync(process.execPath, ['-e', 'fs.accessSync(process.argv[1])', fileURLToPath(import.meta.url)], AS_USER).status === 0;
+const CAN_READ =
+  spawnSync(
+    process.execPath,
+    ['-e', 'fs.accessSync(process.argv[1])', fileURLToPath(import.meta.url)],
+    AS_USER,
+  ).status === 0;
 
-it.runIf(CAN_READ && hasNamespaces(USER))('a user without root gets namespaces, and stays that user in them', async () => {
-  const runner = programArgs(new URL('unprivileged.test.support.ts', import.meta.url));
-  const { stdout } = await promisify(execFile)(process.execPath, runner, AS_USER);
-  const uid = USER.uid ?? process.getuid?.();
-  expect(JSON.parse(stdout)).toEqual({ uid, setUp: `${uid};` });
-});
+it.runIf(CAN_READ && hasNamespaces(USER))(
+  'a user without root gets namespaces, and stays that user in them',
+  async () => {
+    const runner = programArgs(new URL('unprivileged.test.support.ts', import.meta.url));
+    const { stdout } = await promisify(execFile)(process.execPath, runner, AS_USER);
+    const uid = USER.uid ?? process.getuid?.();
+    expect(JSON.parse(stdout)).toEqual({ uid, setUp: `${uid};` });
+  },
+);

@@ -5,7 +5,7 @@ import { checkRequirements } from '../check-requirements.ts';
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
 import { freePorts } from '../free-ports.ts';
 import type { LocalNetwork, LocalNetworkOptions } from '../local/local-network.ts';
-import { findListeners } from '../local/socket-table.ts';
+import { findListeners, hasSockets } from '../local/socket-table.ts';
 import { PacketNetwork } from '../network/packet-network.ts';
 import type { TrafficControl } from '../network/traffic.ts';
 import { locationAt, portsOf } from '../node-context.ts';
@@ -155,6 +155,7 @@ export class NamespaceNetwork implements LocalNetwork {
     return await this.#packets.probe(link);
   }
 
+  /** Throws afterwards if a port was lost to another program, so that the run gets no verdict. */
   async stop(): Promise<void> {
     const nodes = [...this.#nodes.values()];
     try {
@@ -163,6 +164,7 @@ export class NamespaceNetwork implements LocalNetwork {
     } finally {
       await Promise.all([this.#relay, ...nodes].map(({ holder }) => holder.stop()));
     }
+    for (const { published } of nodes) if (published.conflict !== undefined) throw published.conflict;
   }
 
   async #createBridge(): Promise<void> {
@@ -194,7 +196,8 @@ export class NamespaceNetwork implements LocalNetwork {
       ...{ name, protocol, port: free[index] as number },
       target: { host, port },
     }));
-    const listens = (): boolean => findListeners(specs, holder.pid)?.some((row) => !row.isLoopback) === true;
+    const listens = (): boolean =>
+      hasSockets(holder.pid) && findListeners(specs, holder.pid)?.some((row) => !row.isLoopback) === true;
     this.#nodes.set(id, {
       holder,
       location: locationAt(system, id, host),

@@ -1,7 +1,10 @@
+import { ChaosError, messageOf } from '../../errors.ts';
 import type { Forwarding, Relay } from './relay.ts';
 
 const FIRST_POLL_MS = 20;
 const SLOWEST_POLL_MS = 200;
+/** A search for free ports takes each of them for a moment. */
+const MAX_FAILURES = 5;
 
 /**
  * The ports of this computer that lead to one node. They are open only while the node listens: a refused connection
@@ -17,6 +20,8 @@ export class PublishedPorts {
   #last: Promise<unknown> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
   #pollMs = FIRST_POLL_MS;
+  #failures = 0;
+  #conflict: ChaosError | undefined;
 
   constructor(
     node: string,
@@ -28,6 +33,11 @@ export class PublishedPorts {
     this.#forwardings = forwardings;
     this.#relay = relay;
     this.#listens = listens;
+  }
+
+  /** Set if another program took one of the ports: clients may have reached that program instead of the node. */
+  get conflict(): ChaosError | undefined {
+    return this.#conflict;
   }
 
   async setRunning(isRunning: boolean): Promise<void> {
@@ -49,7 +59,7 @@ export class PublishedPorts {
     if (!this.#isRunning) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      // Another program may hold a port for a moment; the next poll tries again.
+      // After a failure, the next poll tries again.
       this.update().catch(() => undefined);
     }, this.#pollMs).unref();
     this.#pollMs = Math.min(1.1 * this.#pollMs, SLOWEST_POLL_MS);
@@ -70,7 +80,13 @@ export class PublishedPorts {
     try {
       // The clients' port last: a client that reaches it expects the others too.
       for (const forwarding of this.#forwardings.toReversed()) await this.#relay.open(this.#node, forwarding);
+      this.#failures = 0;
     } catch (error) {
+      this.#failures += 1;
+      if (this.#failures >= MAX_FAILURES && (error as NodeJS.ErrnoException).code === 'EADDRINUSE') {
+        const text = `another program took a port of ${this.#node}: ${messageOf(error)}`;
+        this.#conflict = new ChaosError('environment_failed', text, { cause: error });
+      }
       await this.#relay.close(this.#node);
       throw error;
     }
