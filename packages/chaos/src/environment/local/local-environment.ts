@@ -305,7 +305,8 @@ class LocalEnvironment implements Environment, NodePool {
     const { process } = this.#node(node);
     const deadline = performance.now() + LISTEN_MS;
     while (process.running && performance.now() < deadline && !signal.aborted) {
-      if (await this.#network.listens(node, 'any port').catch(() => false)) return;
+      // A node that listens at the wrong address is reported by the run.
+      if (await this.#network.listens(node, 'any port').catch(() => true)) return;
       await pauseFor(LISTEN_POLL_MS, signal);
     }
   }
