@@ -1,0 +1,38 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+import { HAS_DISKS } from '../../environment/disk/has-disks.test.support.ts';
+import { createDockerEnvironment } from '../../environment/docker/docker-environment.ts';
+import { HttpClient } from '../../systems/seaworthy/http-client.ts';
+import { runExperiment } from '../../systems/seaworthy/run-experiment.ts';
+import { seaworthyServer } from '../../systems/seaworthy/server.ts';
+import { nemesis } from '../make-nemesis.ts';
+
+describe.runIf(HAS_DISKS && process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
+  'a power loss on all containers',
+  () => {
+    it.each([
+      ['group', 'valid'],
+      ['none', 'invalid'],
+    ])('with --sync %s is %s', { timeout: 600_000 }, async (sync, verdict) => {
+      const store = await mkdtemp(join(tmpdir(), 'seaworthy-power-'));
+      onTestFinished(() => rm(store, { recursive: true }));
+      const system = seaworthyServer({ flags: ['--sync', sync] });
+      const { results } = await runExperiment(
+        {
+          ...{ name: 'power', nodes: ['n1', 'n2', 'n3'], workload: 'kv', seed: 1, timeLimitSeconds: 8 },
+          ...{ concurrency: 3, ratePerSecond: 40, minOperations: 1, quietMs: 1000 },
+          makeEnvironment: (options) => createDockerEnvironment({ ...options, system }),
+          makeClient: (context) => new HttpClient(context),
+          nemesis: nemesis({ faults: ['power-loss-all'], seed: 1, timeLimitSeconds: 8 }),
+        },
+        { store },
+      );
+      expect(results.faults.installed).toBeGreaterThan(0);
+      expect(results.verdict, results.reasons.join('\n')).toBe(verdict);
+    });
+  },
+);
