@@ -66,6 +66,19 @@ sub await_release {
   return 0;
 }
 
+# Two filesystems on one image would corrupt it. If an unrelated mount namespace has inherited the old one, that keeps
+# the old file. A mount in this namespace is a volume, which the engine would hand to the node again.
+sub take_image_back {
+  for (1 .. 15) {
+    return if await_release(2);
+    my @numbers = map { slurp("$_/dev") =~ /(.*)/ } devices();
+    next if grep { slurp('/proc/self/mountinfo') =~ /^\d+ \d+ $_ /m } @numbers;
+    run('cp', '--sparse=always', $image, "$image.new");
+    return rename("$image.new", $image) || die "$image: $!\n";
+  }
+  die "a container other than the node still uses $mount\n";
+}
+
 # The regular files below the current directory. Links and other filesystems are not followed.
 sub files {
   my ($directory, $device) = @_ ? @_ : ('.', (stat '.')[0]);
@@ -198,8 +211,7 @@ my %commands = (
     ioctl($root, SHUTDOWN, my $flags = pack('L', NOLOGFLUSH)) or die "the shutdown of $mount failed: $!\n";
     close $root;
     unmount_image();
-    # Two filesystems on one image would corrupt it.
-    await_release(30) or die "a process outside of the node still uses $mount\n";
+    take_image_back();
     mount_image();
     enter_data();
     my ($after, $lost_files, $lost_bytes) = (inventory(), 0, 0);

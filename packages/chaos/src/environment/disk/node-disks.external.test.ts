@@ -1,7 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -91,6 +91,16 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
       for (const name of ['log', 'table'])
         expect(readFileSync(file(name), 'utf8').slice(0, acknowledged.length)).toBe(acknowledged);
     }
+  });
+
+  it('comes back while another program holds on to the old filesystem', async () => {
+    const { disks, file } = await makeDisk();
+    writeFileSync(file('a'), 'synced');
+    await disks.sync();
+    const held = openSync(file('a'), 'r');
+    await disks.powerCycle('n1').finally(() => closeSync(held));
+    appendFileSync(file('a'), ' and more');
+    expect(readFileSync(file('a'), 'utf8')).toBe('synced and more');
   });
 
   it('is full for root too, until it is freed', async () => {
