@@ -26,8 +26,8 @@ describe.runIf(HAS_DISKS && process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
           ...{ name: 'power', nodes: ['n1', 'n2', 'n3'], workload: 'kv', seed: 1, timeLimitSeconds: 8 },
           ...{ concurrency: 3, ratePerSecond: 40, minOperations: 1, quietMs: 1000 },
           makeEnvironment: (options) => createDockerEnvironment({ ...options, system }),
-          makeClient: (context) => new HttpClient(context),
-          nemesis: nemesis({ faults: ['power-loss-all'], seed: 1, timeLimitSeconds: 8 }),
+          makeClient: () => new HttpClient(),
+          nemesis: nemesis({ faults: ['power-loss-all'] }),
         },
         { store },
       );
