@@ -158,7 +158,11 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
       const end = new AbortController();
       const hasLasted = async (): Promise<boolean> => {
         const start = recorder.events.find(
-          ({ f, value }) => f === 'start' && 'id' in value && value.id === fault.id,
+          (event) =>
+            event.process === 'nemesis' &&
+            event.f === 'start' &&
+            'id' in event.value &&
+            event.value.id === fault.id,
         );
         if (start === undefined || recorder.now() - start.time < FAULT_MS * 1e6) return false;
         // Operations that end show that the nodes and the runner have had time on a processor.

@@ -1,6 +1,5 @@
 import { z } from 'zod';
 
-import { ChaosError, messageOf } from '../errors.ts';
 import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
 import { isOfKeys } from '../history/event.ts';
 import { showValue } from '../util/show-value.ts';
@@ -14,7 +13,7 @@ export type ReportedViolation =
       readonly operations?: readonly (CompletedOperation | number)[];
     });
 
-type Report = readonly ReportedViolation[] | CheckerResult;
+type Report = readonly ReportedViolation[] | (Pick<CheckerResult, 'verdict'> & Partial<CheckerResult>);
 
 /** Judges all operations, in the order of their invocations, after the run. An empty list means valid. */
 export type CheckerFunction = (operations: readonly CompletedOperation[]) => Report | Promise<Report>;
@@ -34,28 +33,17 @@ const violation = z.union([
     sentence: z.string(),
     operations: z.array(index).optional(),
     key: z.string().optional(),
-    minimal: z.boolean().optional(),
   }),
 ]);
-const result = z
-  .looseObject({
-    verdict: z.enum(['valid', 'invalid', 'unknown']),
-    violations: z.array(violation).default([]),
-    reason: z.string().optional(),
-    counts: z.record(z.string(), z.number()).optional(),
-  })
-  .refine(({ verdict, violations }) => verdict === 'invalid' || violations.length === 0);
 
-/** The checkers of a workload in one form. They throw `bad_test` if the test's code throws or returns no result. */
+/** The checkers of a workload in one form. */
 export function checkersOf({ name, checker, final }: Checked): Checker[] {
   const all = [checker].flat();
   return all.map((one, position) => {
-    if (typeof one !== 'function') return guard(one);
+    if (typeof one !== 'function') return one;
     const fallback = all.length === 1 ? name : `${name} ${position + 1}`;
     // A function that is written in place is named after the field.
-    return guard(
-      fromFunction(['', 'checker'].includes(one.name) ? fallback : one.name, one, final !== undefined),
-    );
+    return fromFunction(['', 'checker'].includes(one.name) ? fallback : one.name, one, final !== undefined);
   });
 }
 
@@ -70,12 +58,12 @@ function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): 
           const operation = isOfKeys(event) ? undefined : pairing.add(event);
           if (operation !== undefined) completed.push(operation);
         },
-        finish() {
+        async finish() {
           const operations = [...completed, ...pairing.unfinished()].sort((a, b) => a.index - b.index);
           // Without its final reads, a checker would take everything for lost.
           if (hasFinal && !haveFinalsSucceeded(operations))
             return { verdict: 'unknown', violations: [], reason: 'the final operations did not succeed' };
-          return judge(operations) as CheckerResult;
+          return resultOf(await judge(operations));
         },
       };
     },
@@ -88,41 +76,15 @@ function haveFinalsSucceeded(operations: readonly CompletedOperation[]): boolean
   return last.size > 0 && [...last.values()].every((type) => type === 'ok');
 }
 
-function guard(checker: Checker): Checker {
-  const fail = (cause: unknown): never => {
-    if (cause instanceof ChaosError) throw cause;
-    throw new ChaosError('bad_test', `the checker ${checker.name} threw: ${messageOf(cause)}`, { cause });
-  };
-  const attempt = <Result>(act: () => Result): Result => {
-    try {
-      return act();
-    } catch (cause) {
-      return fail(cause);
-    }
-  };
-  return {
-    ...checker,
-    name: checker.name,
-    start(...options) {
-      const check = attempt(() => checker.start(...options));
-      return {
-        observe: (event) => attempt(() => check.observe(event)),
-        isViolated: () => attempt(() => check.isViolated?.() === true),
-        finish: async () =>
-          resultOf(checker.name, await Promise.resolve(attempt(() => check.finish())).catch(fail)),
-      };
-    },
-  };
-}
-
-function resultOf(name: string, returned: unknown): CheckerResult {
-  const parsed = (Array.isArray(returned) ? z.array(violation) : result).safeParse(returned);
+/** A whole result is passed on as it is; the runner validates that of every checker. */
+function resultOf(report: Report): CheckerResult {
+  if (typeof report === 'object' && report !== null && 'verdict' in report)
+    return { violations: [], ...report };
+  const parsed = z.array(violation).safeParse(report);
   if (!parsed.success)
-    throw new ChaosError(
-      'bad_test',
-      `the checker ${name} returned ${showValue(returned)}; expected a list of violations, each a sentence or { sentence, operations }, or { verdict, violations }`,
+    throw new TypeError(
+      `expected a list of violations, each a sentence or { sentence, operations }, found ${showValue(report)}`,
     );
-  if (!Array.isArray(parsed.data)) return parsed.data as CheckerResult;
   const findings = new Findings();
   for (const one of parsed.data) findings.violation('violations', one as CheckerViolation);
   return findings.result();

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { Recorder, type Invocation, type KeysInvocation } from '../history/recorder.ts';
 import { readShape } from '../history/schema.ts';
-import { makeWorkload } from '../workload/make-workload.ts';
+import { makeStoreGenerator } from '../workload/make-store-generator.ts';
 import { CompletionValidator } from './completion-validator.ts';
 
 const READ: Invocation = { f: 'read', key: 'r', value: null };
@@ -16,7 +16,7 @@ const LOCK: KeysInvocation = {
 };
 
 const validator = (name: 'kv' | 'register' = 'register'): CompletionValidator =>
-  new CompletionValidator(makeWorkload(name, { seed: 1 }));
+  new CompletionValidator(makeStoreGenerator(name, { seed: 1 }));
 
 const mistake = (message: RegExp): unknown =>
   expect.objectContaining({ code: 'bad_client', message: expect.stringMatching(message) as string });

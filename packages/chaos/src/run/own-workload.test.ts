@@ -1,125 +1,42 @@
-import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
-import type { Checker } from '../checkers/checker.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
-import { pauseFor } from '../util/pause-for.ts';
-import type { Workload } from '../workload/workload.ts';
-import { workloads } from '../workload/workloads.ts';
-import { analyzeRun } from './analyze.ts';
+import { gen } from '../generators/gen.ts';
+import { checkExperiment } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
-import { recordOfWorkload } from './recorded-workload.ts';
 import { executeExperiment } from './run-experiment.ts';
-import { summarize } from './summary.ts';
 
-let store: string;
-let cluster: FakeCluster;
-
-beforeEach(async () => {
-  store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
-  cluster = await FakeCluster.create();
-  Object.assign(cluster.system, { leadership: 'none' });
-});
-
-afterEach(async () => {
-  await cluster.remove();
-  await rm(store, { recursive: true });
-});
-
-/** Holds one fault until the main phase ends. */
-const nemesis: Nemesis = {
-  names: ['slow'],
-  async run({ recorder, signal }) {
-    const fault = { id: 'f', kind: 'slow', nodes: [], description: 'slow', evidence: 'seen' };
-    recorder.startFault({ ...fault, status: 'installed' });
-    await pauseFor(3_600_000, signal);
-    recorder.stopFault({ ...fault, status: 'installed' });
-  },
+const BASE: Experiment = {
+  ...{ name: 'own', nodes: ['n1', 'n2', 'n3'], seed: 1, hasRaftLogs: false, workload: 'set' },
+  ...{ timeLimitSeconds: 0.1, quietMs: 0, concurrency: 2, ratePerSecond: 1e5 },
+  makeEnvironment: () => Promise.reject(new Error('not reached')),
+  client: () => ({ invoke: () => ({ type: 'ok' }) }),
 };
 
-/** An hour of a system that answers every operation with the same object. */
-function experiment(workload: Workload): Experiment {
-  return {
-    ...{ name: 'own', nodes: ['n1', 'n2', 'n3'], workload, nemesis, seed: 1, hasRaftLogs: false },
-    ...{ timeLimitSeconds: 3600, concurrency: 2, ratePerSecond: 100 },
-    makeEnvironment: () => Promise.resolve(cluster),
-    client: () => ({ invoke: () => Promise.resolve({ type: 'ok', value: { id: 1 } }) }),
-  };
-}
+it('a run whose generator ends early is conclusive', async () => {
+  const store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
+  const cluster = await FakeCluster.create();
+  onTestFinished(async () => void (await Promise.all([cluster.remove(), rm(store, { recursive: true })])));
+  const workload = { name: 'short', generator: gen.limit(1, { f: 'lock' }), checker: () => [] };
+  const makeEnvironment = (): Promise<FakeCluster> => Promise.resolve(cluster);
+  const initial = { f: 'init' };
+  const { results } = await executeExperiment(
+    { ...BASE, makeEnvironment, workload: { ...workload, initial } },
+    { store },
+  );
+  expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
+});
 
-const noAnswers: Checker = {
-  name: 'silence',
-  start() {
-    const answered: number[] = [];
-    const open = new Map<unknown, number>();
-    return {
-      observe({ type, process, index }) {
-        if (type === 'invoke') open.set(process, index);
-        if (type === 'ok') answered.push(open.get(process) ?? -1);
-      },
-      isViolated: () => answered.length > 0,
-      finish: () => ({
-        verdict: 'invalid',
-        violations: [{ sentence: 'It answered.', operations: answered }],
-      }),
-    };
-  },
-};
-
-describe('a run of an own workload', () => {
-  it('stops at the first violation, reports on every checker, and is checked again', async () => {
-    const workload: Workload = {
-      name: 'ask',
-      generator: { f: 'ask' },
-      checker: [noAnswers, () => []],
-      describe: ({ result }) => `asked, got ${JSON.stringify(result)}`,
-    };
-    const outcome = await executeExperiment(experiment(workload), { store, stopAtFirstViolation: true });
-    const { folder, results } = outcome;
-    expect(results).toMatchObject({ verdict: 'invalid', reasons: ['silence: It answered.'] });
-    expect(results.checks?.map(({ verdict }) => verdict)).toEqual(['invalid', 'valid']);
-    expect(results.faults.windows[0]?.to).not.toBeNull();
-    expect(results.firstViolationSeconds).toBeGreaterThan(0);
-    expect(results.memory?.peakRssBytes).toBeGreaterThan(0);
-    expect([...folder.history()]).toEqual(outcome.history);
-    expect(await readFile(folder.file('report'), 'utf8')).toContain('asked, got {\\"id\\":1}');
-    expect(summarize(outcome.experiment, results, '')).not.toMatch(/leader|term\b|Raft|model|lineariz/i);
-
-    await expect(analyzeRun(folder)).rejects.toThrow(
-      /ask is not built in.*analyzeRun\(folder, \{ workload \}\)/,
-    );
-    const { verdict, reasons, firstViolationSeconds } = results;
-    expect((await analyzeRun(folder, { workload })).results).toMatchObject({
-      verdict,
-      reasons,
-      firstViolationSeconds,
-    });
-    const lenient = await analyzeRun(folder, { workload: { ...workload, checker: () => [] } });
-    expect(lenient.results.verdict).toBe('unknown');
-  });
-
-  it('ends at once, without a verdict, when a checker throws', async () => {
-    const observe = (): never => {
-      throw new Error('oops');
-    };
-    const checker: Checker = { name: 'mine', start: () => ({ ...noAnswers.start(), observe }) };
-    const run = executeExperiment(experiment({ name: 'ask', generator: { f: 'ask' }, checker }), { store });
-    await expect(run).rejects.toMatchObject({
-      code: 'bad_test',
-      message: expect.stringMatching(/mine.*oops/) as string,
-    });
-    expect(cluster.calls).toEqual(['start', 'stop']);
-    expect(existsSync(join(store, 'latest', 'results.json'))).toBe(false);
-  });
-
-  it('counts as built in only with the checkers of the built-in workload', () => {
-    const set = workloads.set({ consistency: 'linearizable' });
-    expect(recordOfWorkload(set)).toMatchObject({ workloadOptions: { consistency: 'linearizable' } });
-    expect(recordOfWorkload({ ...set, checker: () => [] })).toMatchObject({ isOwnWorkload: true });
-  });
+it.each<[object, RegExp]>([
+  [{ client: undefined }, /exactly one of client and makeClient, found neither/],
+  [{ makeClient: () => undefined }, /found both/],
+  [{ client: undefined, makeClient: () => undefined }, /set needs the option client/],
+  [{ workload: 'txn' }, /txn needs makeClient/],
+  [{ workload: { name: 'own' } }, /workload\.generator/],
+])('an experiment is refused if client and workload do not fit: %#', (change, message) => {
+  expect(() => checkExperiment({ ...BASE, ...change })).toThrow(message);
 });

@@ -108,6 +108,7 @@ export async function executeExperiment(
   const final: ExperimentRecord = {
     ...record,
     nemeses,
+    ...(run.isLimitedByGenerator ? { minOperations: experiment.minOperations ?? 1 } : {}),
     ...(troubles.length === 0 ? {} : { troubles }),
     ...(laterNodes.length === 0 ? {} : { laterNodes }),
     ...(ending === undefined ? {} : { ending }),
@@ -142,7 +143,7 @@ function describe(
 ): Omit<ExperimentRecord, 'model'> {
   const { timeLimitSeconds, ratePerSecond, besides } = experiment;
   const { keys } = planWorkload(experiment);
-  const share = experiment.workload === 'lock' ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
+  const share = experiment.workload === 'lock' && keys !== undefined ? MIN_SHARE_OF_LOCKS : MIN_SHARE;
   const allPerSecond = ratePerSecond + (besides === undefined ? 0 : (keys?.ratePerSecond ?? 0));
   return {
     name: experiment.name,

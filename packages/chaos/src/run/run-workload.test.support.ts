@@ -1,3 +1,4 @@
+import { GuardedCheck } from '../check/guarded-check.ts';
 import type { CheckerResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import type { Client } from '../clients/connection.ts';
@@ -47,9 +48,9 @@ export function judge(
 ): Promise<(CheckerResult & { readonly isEarly: boolean })[]> {
   return Promise.all(
     checkersOf(workload).map(async (checker) => {
-      const check = checker.start();
-      for (const event of events) check.observe(event);
-      const isEarly = check.isViolated?.() === true;
+      const check = new GuardedCheck(checker, {});
+      check.observe(events);
+      const isEarly = check.isViolated();
       return { ...(await check.finish()), isEarly };
     }),
   );

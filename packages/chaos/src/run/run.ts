@@ -121,6 +121,11 @@ export class Run {
     setMaxListeners(0, this.#interrupted);
   }
 
+  /** Whether the workload's generator, and not the rate, decided how many operations there were. */
+  get isLimitedByGenerator(): boolean {
+    return this.#clients.isLimitedByGenerator;
+  }
+
   async perform(): Promise<void> {
     this.#progress.start();
     await this.#setUp();

@@ -12,7 +12,7 @@ import type { Completion, Invocation, KeysInvocation, Recorder } from '../histor
 import { pauseFor } from '../util/pause-for.ts';
 import { completionOf } from '../workload/keys/keys-generator.ts';
 import type { KeysWorkload } from '../workload/keys/keys-workload.ts';
-import { makeWorkload } from '../workload/make-workload.ts';
+import { makeStoreGenerator } from '../workload/make-store-generator.ts';
 import { RunningWorkload } from '../workload/running-workload.ts';
 import { Stagger } from '../workload/stagger.ts';
 import type { Workload } from '../workload/workload.ts';
@@ -70,7 +70,7 @@ export class WorkloadRunner {
     const onMisuse = (error: unknown): void => this.#misuse.abort(error);
     this.#options = options;
     this.#readyTimeoutMs = readyTimeoutMs;
-    this.#validator = new CompletionValidator(makeWorkload(workload.storeModel ?? 'kv', { seed }));
+    this.#validator = new CompletionValidator(makeStoreGenerator(workload.storeModel ?? 'kv', { seed }));
     const processes = Array.from({ length: concurrency }, (_, process) => process);
     this.#workload = new RunningWorkload(workload, { seed, processes, keys: options.keyCount }, onMisuse);
     this.#clients =

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { linearizable } from '../checkers/linearizable.ts';
 import type { OperationSource } from '../generators/generator.ts';
 import type { Completion, Invocation } from '../history/recorder.ts';
-import { makeWorkload } from './make-workload.ts';
+import { makeStoreGenerator } from './make-store-generator.ts';
 import { KEY_OPTIONS, parseOptions, type KeyOptions } from './options.ts';
 import type { StoreGeneratorOptions } from './store-generator.ts';
 import type { KeyWorkloadName, Workload } from './workload.ts';
@@ -26,7 +26,7 @@ export function storeWorkload(name: KeyWorkloadName, given?: KeyOptions): Worklo
 }
 
 export function storeSource(name: KeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
-  const generator = makeWorkload(name, options);
+  const generator = makeStoreGenerator(name, options);
   return {
     next({ process }) {
       const { value, ...rest } = generator.next(process);

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { toCompletion, toStoreOperation } from '../clients/client.ts';
-import { makeWorkload, KEY_WORKLOAD_NAMES } from './make-workload.ts';
+import { makeStoreGenerator } from './make-store-generator.ts';
+import { KEY_WORKLOAD_NAMES } from './make-workload.ts';
 import { Stagger } from './stagger.ts';
 
 const values = (count: number, next: () => { value: unknown }) => Array.from({ length: count }, next);
@@ -9,7 +10,7 @@ const values = (count: number, next: () => { value: unknown }) => Array.from({ l
 describe.each(KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
   it('is determined by its seed', () => {
     const take = (seed: number) => {
-      const workload = makeWorkload(name, { seed });
+      const workload = makeStoreGenerator(name, { seed });
       return Array.from({ length: 200 }, (_, i) => workload.next(i % 5));
     };
     expect(take(1)).toEqual(take(1));
@@ -17,7 +18,7 @@ describe.each(KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
   });
 
   it('uses every function that its model has', () => {
-    const workload = makeWorkload(name, { seed: 3 });
+    const workload = makeStoreGenerator(name, { seed: 3 });
     const functions = new Set(Array.from({ length: 500 }, () => workload.next(0).f));
     expect([...functions].sort()).toEqual(
       name === 'kv' ? ['append', 'cas', 'delete', 'get', 'put'] : ['cas', 'read', 'write'],
@@ -25,7 +26,7 @@ describe.each(KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
   });
 
   it('leaves a key for a fresh one after a while, and reads all of them in the end', () => {
-    const workload = makeWorkload(name, { seed: 3, keys: 2, operationsPerKey: 10 });
+    const workload = makeStoreGenerator(name, { seed: 3, keys: 2, operationsPerKey: 10 });
     const used = new Map<string, number>();
     for (let i = 0; i < 200; i++) {
       const { key } = workload.next(i % 3);
@@ -41,7 +42,7 @@ describe.each(KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
 
 describe('kv', () => {
   it('never writes the same value twice', () => {
-    const workload = makeWorkload('kv', { seed: 5 });
+    const workload = makeStoreGenerator('kv', { seed: 5 });
     const written = values(1000, () => workload.next(0))
       .map(({ value }) => (Array.isArray(value) ? (value[1] as unknown) : value))
       .filter((value) => value !== null);
@@ -49,7 +50,7 @@ describe('kv', () => {
   });
 
   it('expects in a cas what the process saw last', () => {
-    const workload = makeWorkload('kv', { seed: 5, keys: 1 });
+    const workload = makeStoreGenerator('kv', { seed: 5, keys: 1 });
     const key = 'k0.0';
     workload.observe(1, { f: 'get', key, value: null }, { type: 'ok', value: 'seen' });
     workload.observe(2, { f: 'get', key, value: null }, { type: 'fail', error: 'timeout' });
@@ -65,7 +66,7 @@ describe('kv', () => {
 
 describe('between the workload and the store', () => {
   it('numbers travel as text and come back as numbers', () => {
-    const workload = makeWorkload('register', { seed: 1 });
+    const workload = makeStoreGenerator('register', { seed: 1 });
     const decode = (stored: string | null) => workload.decode(stored);
     expect(toStoreOperation({ f: 'write', key: 'r', value: 3 })).toEqual({ f: 'put', key: 'r', value: '3' });
     expect(toStoreOperation({ f: 'cas', key: 'r', value: [null, 0] })).toEqual({

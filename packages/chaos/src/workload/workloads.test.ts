@@ -8,7 +8,8 @@ import { isOfKeys } from '../history/event.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import { parseHistory } from '../history/reader.ts';
 import { judge, runWorkload } from '../run/run-workload.test.support.ts';
-import { makeWorkload, WORKLOAD_NAMES } from './make-workload.ts';
+import { makeStoreGenerator } from './make-store-generator.ts';
+import { WORKLOAD_NAMES } from './make-workload.ts';
 import type { Workload } from './workload.ts';
 import { workloads } from './workloads.ts';
 
@@ -236,7 +237,7 @@ describe.concurrent('a built-in workload', () => {
   it('register gives the operations of its generator class for a seed', async () => {
     const client = clientOf(new MemorySystem('register'), 0);
     const { events } = await runWorkload(workloads.register(), client, 20);
-    const expected = makeWorkload('register', { seed: 3 });
+    const expected = makeStoreGenerator('register', { seed: 3 });
     for (const event of events.filter(({ type, final }) => type === 'invoke' && final !== true))
       expect(event).toMatchObject(expected.next(event.process));
   });
