@@ -97,7 +97,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
     const reason = `the nodes never used ${nameLinks(cut)}; choose a partition that separates nodes that communicate`;
     return { reason };
   }
-  const reason = `the nodes sent nothing over any link, so they communicate another way or not at all; ${USE_PEERS}`;
+  const reason = `the nodes sent nothing over any link, so they communicate another way or not at all; if they run behind proxies, ${USE_PEERS}`;
   return { reason, flags: { goesPast: true, noTraffic: true } };
 }
 

@@ -21,7 +21,7 @@ interface FlappingState extends PartitionState, Rhythm {
 export const partitionFlapping: Fault<TargetPlan & Rhythm, FlappingState> = {
   ...PARTITION,
   name: 'partition-flapping',
-  // The packet filter of a paused or killed container cannot be changed.
+  // The restart of a node applies the cuts again, which must not race with the flapping.
   occupies: ['links', 'process'],
   plan: (context) => ({
     target: context.target(0.5),
