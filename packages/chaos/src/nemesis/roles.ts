@@ -5,7 +5,8 @@ import type { FaultContext, Target } from './fault.ts';
 
 const RESPONSE_TIMEOUT_MS = 400;
 const LEADER_POLLS = 20;
-const LEADER_POLL_MS = 250;
+const RESTART_POLLS = 60;
+const POLL_MS = 250;
 
 /**
  * Queries the status of all nodes at once; returns the leader of the highest term and the nodes that
@@ -76,9 +77,22 @@ export async function awaitLeader(context: FaultContext): Promise<string> {
   for (let attempt = 0; attempt < LEADER_POLLS && !context.signal.aborted; attempt++) {
     const { leader } = await findRoles(context.environment);
     if (leader !== undefined) return leader;
-    await context.wait(LEADER_POLL_MS);
+    await context.wait(POLL_MS);
   }
   throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
+}
+
+/** Waits until all nodes answer, so that the next fault finds a cluster. Otherwise says which ones do not. */
+export async function awaitAnswers(context: FaultContext): Promise<string | undefined> {
+  const { environment, signal } = context;
+  for (let attempt = 1; !signal.aborted; attempt++) {
+    const { answering } = await findRoles(environment);
+    const silent = idsOf(environment).filter((node) => !answering.includes(node));
+    if (silent.length === 0) break;
+    if (attempt === RESTART_POLLS) return `no answer yet from ${silent.join(', ')}`;
+    await context.wait(POLL_MS);
+  }
+  return undefined;
 }
 
 export function idsOf({ nodes }: Environment): string[] {

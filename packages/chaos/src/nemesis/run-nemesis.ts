@@ -255,9 +255,9 @@ class NemesisRunner {
     const undoMs = Math.round(performance.now() - begin);
     if (seen.status === 'installed') this.#settledKinds.add(head.kind);
     sink.stopFault({ ...head, ...seen, measured: { ...seen.measured, injectMs, undoMs } });
-    const leftOver = await this.#call(fault, 'leftOver', () => fault.leftOver?.(state, context)).catch(
-      messageOf,
-    );
+    const leftOver = await callFault(fault, 'leftOver', this.#options.callTimeoutMs, () =>
+      fault.leftOver?.(state, context),
+    ).catch(messageOf);
     if (leftOver === undefined) return;
     sink.note({ kind: 'phase', description: `after the end of ${head.kind}: ${leftOver}` });
   }

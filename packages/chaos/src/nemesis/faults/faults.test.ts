@@ -36,6 +36,21 @@ function withLeadership(leadership: Leadership): ScriptedEnvironment {
 }
 
 describe('kill-all', () => {
+  it('is followed by no fault until the nodes answer again', async () => {
+    const environment = new ScriptedEnvironment();
+    environment.restart = () => Promise.resolve();
+    const plan = [
+      { id: 'f1', startMs: 0, stopMs: 3000, action: { kind: 'kill-all' } },
+      { id: 'f2', startMs: 5000, stopMs: 8000, action: { kind: 'pause', target: LEADER } },
+    ];
+    const { lines } = await play(
+      environment,
+      plan,
+      (nowMs) => void (nowMs === 9000 && environment.down.clear()),
+    );
+    expect(lines.at(-1)?.value).toMatchObject({ id: 'f2', status: 'installed' });
+  });
+
   it('counts only if no node survives', async () => {
     const environment = new ScriptedEnvironment();
     expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([

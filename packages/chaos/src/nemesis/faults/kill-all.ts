@@ -1,7 +1,7 @@
 import type { Fault, FaultState } from '../fault.ts';
 import { lacking } from '../lacking.ts';
 import { ProcessWatch } from '../process-fault.ts';
-import { idsOf, refuseIfEnded } from '../roles.ts';
+import { awaitAnswers, idsOf, refuseIfEnded } from '../roles.ts';
 
 interface KillAllState extends FaultState {
   readonly watches: readonly ProcessWatch[];
@@ -37,6 +37,7 @@ export const killAll: Fault<object, KillAllState> = {
     for (const watch of watches) watch.close();
     await forAll(nodes, (node) => environment.restart(node));
   },
+  leftOver: (_, context) => awaitAnswers(context),
 };
 
 /** Unlike `Promise.all`, waits for every node, so that no kill is still under way when the restarts begin. */

@@ -1,5 +1,6 @@
 import { POWER_CUT, type PowerCutState } from '../disk/power-cut.ts';
 import type { Fault } from '../fault.ts';
+import { awaitAnswers } from '../roles.ts';
 
 /** All nodes lose power at the same moment: only what was synced somewhere survives. */
 export const powerLossAll: Fault<object, PowerCutState> = {
@@ -13,4 +14,5 @@ export const powerLossAll: Fault<object, PowerCutState> = {
     nodes: environment.nodes.map(({ id }) => id),
     description: 'all nodes lose power',
   }),
+  leftOver: (_, context) => awaitAnswers(context),
 };
