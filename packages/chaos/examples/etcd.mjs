@@ -1,119 +1,54 @@
-// Tests three nodes of etcd as local processes: node etcd.mjs
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pipeline } from 'node:stream';
+// etcd, through its JSON gateway: seaworthy-chaos run --system etcd [--variant serializable]
+import { defineTest } from '@seaworthy/chaos';
 
-import {
-  chooseEnvironment,
-  exitCodeOf,
-  planFaults,
-  plannedNemesis,
-  runExperiment,
-  summarize,
-} from '@seaworthy/chaos';
+const url = ({ host, ports }, name) => `http://${host}:${ports[name]}`;
+const encode = (value) => btoa(String(value));
 
-if (spawnSync('etcd', ['--version']).error) {
-  console.error('etcd is missing. On Debian: apt-get install etcd-server');
-  process.exit(255);
-}
-
-// All members of etcd must know a member by the same URL, but the runner gives each link an address of its own. So the URLs
-// name Unix sockets in the working directory, and the sockets in each node's directory lead to the addresses of its links.
-const sockets = mkdtempSync(join(tmpdir(), 'etcd-'));
-const urlOf = (id) => `unix://${id}:2380`;
-
-function socketFolder(id, peers) {
-  const folder = join(sockets, id);
-  if (mkdirSync(folder, { recursive: true }) === undefined) return folder;
-  for (const [peer, address] of peers) {
-    const [host, port] = address.split(':');
-    createServer((socket) => pipeline(socket, connect({ host, port, noDelay: true }), socket, () => {}))
-      .listen(join(folder, `${peer}:2380`))
-      .unref();
-  }
-  return folder;
-}
-
-/** Calls etcd's JSON gateway. */
-async function call(clientUrl, path, request, signal) {
-  const options = { method: 'POST', body: JSON.stringify(request), signal };
-  const response = await fetch(`${clientUrl}/v3/${path}`, options);
+async function call(node, path, request, signal) {
+  const response = await fetch(`${node.url}/v3/${path}`, {
+    method: 'POST',
+    body: JSON.stringify(request),
+    signal,
+  });
   if (!response.ok) throw new Error(await response.text());
   return await response.json();
 }
 
 const system = {
   name: 'etcd',
-  electionTimeoutMs: 500,
-  runtime: 'native',
-  command: ({ id, clientUrl, listenPeers, peers, dataDir }) => ({
-    argv: [
-      ...['sh', '-c', 'cd "$0" && exec "$@"', socketFolder(id, peers)],
-      ...['etcd', '--name', id, '--data-dir', dataDir, '--logger', 'zap'],
-      ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-      ...['--listen-peer-urls', `http://${listenPeers}`, '--initial-advertise-peer-urls', urlOf(id)],
-      ...['--initial-cluster', [...peers.keys()].map((peer) => `${peer}=${urlOf(peer)}`).join(',')],
-      ...['--election-timeout', '500', '--heartbeat-interval', '50', '--pre-vote'],
-    ],
-  }),
-  async status(clientUrl, signal) {
-    const { header, leader, raftTerm } = await call(clientUrl, 'maintenance/status', {}, signal);
-    const role = leader === header.member_id ? 'leader' : 'follower';
-    return { node: header.member_id, role, term: Number(raftTerm) };
+  requires: { etcd: 'apt-get install etcd-server' },
+  ports: { client: 2379, peer: 2380 },
+  command: (node) => [
+    ...['etcd', '--name', node.id, '--data-dir', node.dataDir, '--pre-vote'],
+    ...['--listen-client-urls', url(node, 'client'), '--advertise-client-urls', url(node, 'client')],
+    ...['--listen-peer-urls', url(node, 'peer'), '--initial-advertise-peer-urls', url(node, 'peer')],
+    ...['--initial-cluster', node.nodes.map((peer) => `${peer.id}=${url(peer, 'peer')}`).join(',')],
+    ...['--election-timeout', '500', '--heartbeat-interval', '50'],
+  ],
+  async status(node, signal) {
+    const { header, leader, raftTerm } = await call(node, 'maintenance/status', {}, signal);
+    return { isLeader: leader === header.member_id, term: Number(raftTerm) };
   },
 };
 
-const encode = (text) => Buffer.from(text).toString('base64');
-
-class Client {
-  async open({ nodes, timeoutMs }) {
-    this.url = nodes[0].clientUrl;
-    this.timeoutMs = timeoutMs;
-  }
-
-  // The runner records a rejection as `info`, or as `fail` if the operation is a read.
-  async invoke({ f, key: name, value, expected }) {
-    const kv = (path, request) => call(this.url, `kv/${path}`, request, AbortSignal.timeout(this.timeoutMs));
+const client = (serializable) => (node) => ({
+  async invoke({ f, key: name, value }, signal) {
     const key = encode(name);
-    if (f === 'get') {
-      const { kvs } = await kv('range', { key });
-      return { type: 'ok', value: kvs ? Buffer.from(kvs[0].value, 'base64').toString() : null };
+    if (f === 'read') {
+      const { kvs } = await call(node, 'kv/range', { key, serializable }, signal);
+      return { type: 'ok', value: kvs ? Number(atob(kvs[0].value)) : null };
     }
-    const compare = f === 'cas' ? [{ key, target: 'VALUE', value: encode(expected) }] : [];
-    const success = [{ requestPut: { key, value: encode(value) } }];
-    const { succeeded = false } = await kv('txn', { compare, success });
+    const compare = f === 'cas' ? [{ key, target: 'VALUE', value: encode(value[0]) }] : [];
+    const success = [{ requestPut: { key, value: encode(f === 'cas' ? value[1] : value) } }];
+    const { succeeded = false } = await call(node, 'kv/txn', { compare, success }, signal);
     return f === 'cas' ? { type: 'ok', value: succeeded } : { type: 'ok' };
-  }
-
-  async setup() {}
-  async teardown() {}
-  async close() {}
-}
-
-const nodes = ['n1', 'n2', 'n3'];
-const seed = 1;
-const timeLimitSeconds = 40;
-const partitions = ['leader', 'one', 'halves', 'one-way', 'majorities-ring'].map((how) => `partition-${how}`);
-const kinds = [...partitions, 'kill', 'pause'];
-const { experiment, results, folder } = await runExperiment(
-  {
-    name: 'etcd',
-    nodes,
-    makeEnvironment: (options) => chooseEnvironment('local', { ...options, system }),
-    makeClient: () => new Client(),
-    workload: 'register',
-    nemesis: plannedNemesis(planFaults({ seed, nodes, durationMs: 1000 * timeLimitSeconds, kinds })),
-    seed,
-    timeLimitSeconds,
-    concurrency: 6,
-    ratePerSecond: 30,
-    minOperations: 50,
-    hasRaftLogs: false,
   },
-  { store: 'store' },
-).finally(() => rmSync(sockets, { recursive: true }));
-console.log(summarize(experiment, results, folder.file('report')));
-process.exitCode = exitCodeOf(results.verdict);
+});
+
+const test = { system, workload: 'register', nemesis: ['partition-leader', 'kill', 'pause'], timeLimit: 20 };
+
+/** VALID: reads are linearizable by default. */
+export default defineTest({ ...test, client: client(false) });
+
+/** INVALID: a member that is cut off answers serializable reads with old values. */
+export const serializable = defineTest({ ...test, client: client(true) });

@@ -4,11 +4,15 @@
  *
  * @packageDocumentation
  */
+export { defineTest, type ChaosTest } from './test-file/define-test.ts';
+export type { Duration, TestDefinition } from './test-file/test-definition.ts';
+export { connectLines, type LineConnection } from './clients/connect-lines.ts';
 export type { RunOptions, RunOutcome } from './run/run-experiment.ts';
 export { runExperiment } from './systems/seaworthy/run-experiment.ts';
 export type { Experiment } from './run/experiment.ts';
 export {
   defineSystem,
+  type SetUpActions,
   type SystemDefinition,
   type SystemNode,
   type SystemStatus,

@@ -1,10 +1,27 @@
+import { existsSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import { ChaosError, messageOf } from '../errors.ts';
 
 /** The directory in which the user typed the command; task runners change the working directory. */
 export function startFolder(): string {
   return process.env['INIT_CWD'] ?? process.cwd();
+}
+
+/** The path as it is, unless it exists only relative to {@link startFolder}. */
+export function findPath(path: string): string {
+  const typed = resolve(startFolder(), path);
+  return !existsSync(path) && existsSync(typed) ? typed : path;
+}
+
+export function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile();
+}
+
+export function examplePath(name: string): string {
+  return fileURLToPath(new URL(`../../examples/${name}`, import.meta.url));
 }
 
 /** Throws `bad_arguments`. `shown` is the path as the user typed it; `unreadable` begins the message if the file cannot be read. */

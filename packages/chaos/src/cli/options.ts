@@ -2,38 +2,16 @@ import { z } from 'zod';
 
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError } from '../errors.ts';
-import { parseDuration } from '../util/temporal.ts';
-import { describeUnknown } from '../util/unknown-names.ts';
+import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
+import { list, SETTINGS, whole } from '../run/settings.ts';
+import { describeUnknown, nearestName } from '../util/unknown-names.ts';
 import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 
-export const SYSTEM_NAMES = ['seaworthy', 'naive'] as const;
+/** Each is a test file in `examples`. */
+export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres'] as const;
+export const SYSTEM_NAMES = ['seaworthy', 'naive', ...EXAMPLE_SYSTEMS] as const;
 export const API_NAMES = ['own', 'etcd'] as const;
-
-export function whole(least: number, most: number): z.ZodType<number> {
-  const message = `expected a whole number from ${least} to ${most}`;
-  return z.coerce.number(message).int(message).min(least, message).max(most, message);
-}
-
-const seconds = z.union([z.string(), z.number()]).transform((given, context) => {
-  try {
-    const milliseconds = parseDuration(String(given));
-    if (milliseconds >= 1000 && milliseconds <= 86_400_000) return milliseconds / 1000;
-    context.addIssue({ code: 'custom', message: 'expected a duration from 1 s to 24 h' });
-  } catch (error) {
-    if (!(error instanceof ChaosError)) throw error;
-    context.addIssue({ code: 'custom', message: error.message });
-  }
-  return z.NEVER;
-});
-
-const list = z
-  .union([z.string(), z.array(z.string())])
-  .transform((given) =>
-    (typeof given === 'string' ? given.split(',') : given)
-      .map((name) => name.trim())
-      .filter((name) => name !== ''),
-  );
 
 function oneOf<const Names extends readonly [string, ...string[]]>(
   names: Names,
@@ -43,18 +21,11 @@ function oneOf<const Names extends readonly [string, ...string[]]>(
   });
 }
 
-/** The name of a run, which is also the name of its folder. */
-export const runName = z
-  .string()
-  .regex(
-    /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/,
-    'expected letters, digits, dots, dashes and underscores, at most 64',
-  )
-  .refine((name) => name !== 'latest', '"latest" is reserved');
+const file = z.string().min(1, 'expected a file');
 
 /** The settings of a run: fields of an experiment file and, with the same names, flags. */
 const fields = {
-  name: runName,
+  name: SETTINGS.name,
   env: z.enum(ENVIRONMENT_CHOICES, {
     error: ({ input }) =>
       input === 'sim'
@@ -63,24 +34,42 @@ const fields = {
   }),
   system: oneOf(SYSTEM_NAMES),
   api: oneOf(API_NAMES),
-  nodes: whole(1, 9),
-  timeLimit: seconds,
-  concurrency: whole(1, 1000),
-  rate: z.coerce
-    .number('expected operations per second')
-    .positive('expected operations per second, above 0')
-    .max(100_000, 'expected at most 100000 operations per second'),
+  nodes: SETTINGS.nodes,
+  timeLimit: SETTINGS.timeLimit,
+  concurrency: SETTINGS.concurrency,
+  rate: SETTINGS.rate,
   workload: oneOf(WORKLOAD_NAMES as readonly [WorkloadName, ...WorkloadName[]]),
   nemesis: list,
-  seed: whole(0, 4_294_967_295),
+  seed: SETTINGS.seed,
   keep: z.boolean(),
   store: z.string().min(1, 'expected a folder'),
-  server: z.string().min(1, 'expected a file'),
+  server: file,
   operators: z.boolean(),
-  from: z.string().min(1, 'expected a file'),
+  from: file,
   image: z.string().min(1, 'expected an image'),
-  keys: whole(1, 1000),
-  minOperations: whole(0, 1_000_000_000),
+  sync: oneOf(['group', 'each', 'none']),
+  keys: SETTINGS.keys,
+  minOperations: SETTINGS.minOperations,
+  variant: SETTINGS.name,
+  client: z.string().min(1, 'expected a program'),
+  consistency: oneOf(['eventual', 'linearizable']),
+  interval: SETTINGS.interval,
+  overlap: SETTINGS.overlap,
+  diskSize: SETTINGS.diskSize,
+  compose: list,
+  port: SETTINGS.port,
+  ssh: list,
+  sshUser: z.string(),
+  sshPort: SETTINGS.port,
+  sshIdentity: file,
+  sshConfig: file,
+  testCount: whole(1, 1_000_000),
+  stopAtFirstViolation: z.boolean(),
+  junit: file,
+  markdown: file,
+  shrink: z.boolean(),
+  shrinkRuns: whole(1, 100_000),
+  plan: file,
 };
 
 /** `door` is the deprecated name of `api`, which wins if both are given. */
@@ -106,6 +95,33 @@ export function readSettings(given: unknown, source: string): RunSettings {
   throw new ChaosError('bad_arguments', lines.map((line) => `${source}: ${line}`).join('\n'));
 }
 
+/** Throws `bad_arguments` if one of these settings was given, since it would have no effect. */
+export function refuseSettings(
+  settings: RunSettings,
+  names: readonly (keyof RunSettings)[],
+  why: string,
+): void {
+  const given = names.find((name) => settings[name] !== undefined && settings[name] !== false);
+  if (given !== undefined) throw new ChaosError('bad_arguments', `${flagOf(given)}: ${why}`);
+}
+
+/** The names in `--nemesis`, if it was given; `none` stands for no fault. `own` are further valid names. */
+export function faultsOf(
+  { nemesis: names }: RunSettings,
+  own: readonly string[] = [],
+): readonly string[] | undefined {
+  if (names === undefined) return undefined;
+  if (names.length === 1 && names[0] === 'none') return [];
+  const known = [...NEMESIS_NAMES, ...own];
+  const unknown = names.filter((name) => !known.includes(name));
+  if (names.length > 0 && unknown.length === 0) return names;
+  const found = unknown.map((name) => `${name} (the nearest is ${nearestName(name, known)})`);
+  throw new ChaosError(
+    'bad_arguments',
+    `--nemesis: expected a list of ${known.join(', ')}, or none; found ${found.join(', ') || 'nothing'}`,
+  );
+}
+
 function nameOf(setting: string, source: string): string {
   return source === FLAGS ? flagOf(setting) : setting;
 }
@@ -115,16 +131,18 @@ export function flagOf(name: string): string {
 }
 
 /** The shell command that gives a run these settings. */
-export function commandOf(settings: RunSettings): string {
+export function commandOf(settings: RunSettings, testFile?: string): string {
   const flags = Object.entries(settings).flatMap(([setting, value]) => {
     if (value === undefined || value === false) return [];
     const flag = flagOf(setting);
     return value === true ? [flag] : [flag, quoteForShell(String(value))];
   });
-  return ['seaworthy-chaos run', ...flags].join(' ');
+  return ['seaworthy-chaos run', ...(testFile === undefined ? [] : [quoteForShell(testFile)]), ...flags].join(
+    ' ',
+  );
 }
 
-function quoteForShell(word: string): string {
+export function quoteForShell(word: string): string {
   return /^[\w.,:/=@%+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 

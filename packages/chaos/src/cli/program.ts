@@ -8,22 +8,24 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import { analyzeRun } from '../run/analyze.ts';
-import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
 import { EXIT, exitCodeOf } from '../run/exit-codes.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import type { Output } from '../run/progress.ts';
 import { defaultStore, RunFolder } from '../run/run-folder.ts';
 import { summarize } from '../run/summary.ts';
+import { loadTest } from '../test-file/load-test.ts';
+import { workloadOf } from '../test-file/to-experiment.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
-import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
 import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-command.ts';
 import { featuresCommand, type FeaturesFlags } from './features-command.ts';
-import { startFolder } from './files.ts';
+import { findPath, startFolder } from './files.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
+import { initCommand } from './init-command.ts';
 import { liveCommand, type LiveOptions } from './live-command.ts';
-import { API_NAMES, flagOf, SYSTEM_NAMES } from './options.ts';
+import { flagOf } from './options.ts';
 import { runCommand } from './run-command.ts';
+import { addRun } from './run-flags.ts';
 import { createStoreServer } from './serve-command.ts';
 import { simCommand } from './sim-command.ts';
 import { SIM_FLAGS } from './sim-options.ts';
@@ -81,7 +83,14 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     })
     .showHelpAfterError('(see --help)')
     .addHelpText('after', EXIT_HELP);
-  addRun(program, { output, printError }, exit);
+  addRun(program).action(async (file: string | undefined, flags: Record<string, unknown>) => {
+    exit(await runIn(file, flags, { output, printError }));
+  });
+  program
+    .command('init')
+    .description('Writes a test file that runs as it is, to start from.')
+    .argument('[folder]', 'where to write it', 'chaos')
+    .action((folder: string) => initCommand(folder, print));
   program
     .command('features')
     .description(
@@ -122,9 +131,14 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .command('analyze')
     .description('Checks a stored run again and updates its results and report.')
     .argument('<run>', 'directory of the run')
-    .action(async (path: string) => {
+    .option('--test <file>', 'test file of the run, if it has a workload of its own')
+    .option('--variant <name>', 'with --test: a test that the file exports by name')
+    .action(async (path: string, { test, variant }: { test?: string; variant?: string }) => {
+      if (test === undefined && variant !== undefined)
+        throw new ChaosError('bad_arguments', '--variant: requires --test');
       const folder = new RunFolder(resolve(path));
-      const { experiment, results } = await analyzeRun(folder);
+      const workload = test === undefined ? undefined : workloadOf(await loadTest(findPath(test), variant));
+      const { experiment, results } = await analyzeRun(folder, { workload });
       print(summarize(experiment, results, folder.file('report')));
       exit(exitCodeOf(results.verdict));
     });
@@ -175,64 +189,6 @@ async function checkUntilInterrupted(
   } finally {
     interrupt.dispose();
   }
-}
-
-function addRun(program: Command, io: CliIo, exit: (code: number) => void): void {
-  program
-    .command('run')
-    .description(
-      'Runs an experiment: starts a cluster, sends operations, injects faults and checks the history.',
-    )
-    .argument(
-      '[experiment]',
-      'JSON file with options as fields (timeLimit for --time-limit); flags override it',
-    )
-    .option(
-      '--env <where>',
-      `${ENVIRONMENT_CHOICES.join(', ')}; auto uses docker if available, sim simulates many clusters (default: auto)`,
-    )
-    .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
-    .option('--door <name>', 'deprecated alias of --api')
-    .option('--system <name>', `${SYSTEM_NAMES.join(', ')} (default: seaworthy)`)
-    .option('--nodes <number>', 'number of nodes (default: 5)')
-    .option('--time-limit <duration>', 'duration of the faults, such as 60, 90s or 2m (default: 90)')
-    .option('--concurrency <number>', 'number of client processes (default: three per node)')
-    .option('--rate <number>', 'operations per second, in total (default: 200)')
-    .option(
-      '--workload <name>',
-      `${WORKLOAD_NAMES.join(', ')} (default: kv with a few clients of the last four)`,
-    )
-    .option(
-      '--nemesis <list>',
-      `faults to inject: ${NEMESIS_NAMES.join(', ')}; or none (default: all that fit)`,
-    )
-    .option('--seed <number>', 'seed for operations and faults (default: random)')
-    .option('--keys <number>', 'number of keys in use at a time (default: 8)')
-    .option('--min-operations <number>', 'with fewer successful operations the verdict is unknown')
-    .option('--keep', 'keep the data of the nodes in the directory of the run')
-    .option(
-      '--store <folder>',
-      'directory for results (default: store, in the root of the nx workspace or here)',
-    )
-    .option('--name <name>', 'name of the experiment (default: system-workload)')
-    .option('--server <file>', 'server program to test (with --env local)')
-    .option('--image <name>', 'image to test (with --env docker)')
-    .option(
-      '--operators',
-      'meanwhile, replace all nodes, turn on TLS and access control, renew certificates and change users',
-    )
-    .option('--from <file>', 'with --operators: server program of an older release to begin with')
-    .option('--seeds <range>', 'sim: seeds, such as 7 or 1..1000 (default: 1..100)')
-    .option('--steer <number>', 'sim: of every so many seeds, run the most promising one (default: 1)')
-    .option('--duration <duration>', 'sim: virtual time of each run (default: 60s)')
-    .option('--workers <number>', 'sim: number of parallel runs (default: one per core)')
-    .option('--json', 'sim: print the results as JSON')
-    .option('--plan <file>', 'sim: run a stored plan, such as that of a failed run')
-    .option('--trace <file>', 'sim: write the trace of a single run to a file, or - for standard output')
-    .option('--shrink-runs <number>', 'sim: number of runs for minimizing a failing schedule (default: 200)')
-    .action(async (file: string | undefined, flags: Record<string, unknown>) => {
-      exit(await runIn(file, flags, io));
-    });
 }
 
 async function runIn(

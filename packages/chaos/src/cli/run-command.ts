@@ -1,211 +1,145 @@
 import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
-import { existsSync } from 'node:fs';
 
-import { EtcdClient } from '../clients/etcd-client.ts';
-import { chooseEnvironment } from '../environment/choose-environment.ts';
-import type { SystemUnderTest } from '../environment/system.ts';
+import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
-import { faultsNamed, NEMESIS_NAMES } from '../nemesis/faults/index.ts';
-import { nemesis } from '../nemesis/make-nemesis.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
+import type { FaultPlan } from '../nemesis/fault-plan.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import type { Experiment } from '../run/experiment.ts';
 import { listenForInterrupts } from '../run/interrupt.ts';
 import type { Output } from '../run/progress.ts';
-import { defaultStore } from '../run/run-folder.ts';
+import { readFaultPlan } from '../run/read-fault-plan.ts';
+import { repeatTest } from '../run/repeat-test.ts';
+import type { RunOptions, RunOutcome } from '../run/run-experiment.ts';
+import { defaultStore, RunFolder } from '../run/run-folder.ts';
+import { shrinkFaults } from '../run/shrink-faults.ts';
 import { summarize } from '../run/summary.ts';
-import { Operators } from '../scenarios/operators/operators.ts';
-import { TlsUpgradeConnector } from '../scenarios/operators/tls-upgrade-connector.ts';
-import { naiveSystem } from '../systems/naive/naive-system.ts';
-import { HttpClient } from '../systems/seaworthy/http-client.ts';
 import { runExperiment } from '../systems/seaworthy/run-experiment.ts';
-import { SeaworthyClient } from '../systems/seaworthy/seaworthy-client.ts';
-import { seaworthyNemesis } from '../systems/seaworthy/seaworthy-nemesis.ts';
-import { seaworthyServer } from '../systems/seaworthy/server.ts';
-import { pauseFor } from '../util/pause-for.ts';
-import { nearestName } from '../util/unknown-names.ts';
-import { KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
-import { readJsonFile, startFolder } from './files.ts';
-import { commandOf, FLAGS, readSettings, type RunSettings } from './options.ts';
+import { isTestFile } from '../test-file/load-test.ts';
+import { toExperiment } from '../test-file/to-experiment.ts';
+import { findPath, readJsonFile, startFolder } from './files.ts';
+import { commandOf, FLAGS, readSettings, refuseSettings, type RunSettings } from './options.ts';
+import { seaworthyExperiment } from './seaworthy-experiment.ts';
+import { testOfSettings } from './test-of-settings.ts';
 
-/** In seconds. */
-const TIME_LIMIT = 90;
-/** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
-const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
-/** With `--operators`, a request that is retried for this long must succeed. */
-const OPERATION_TIMEOUT_MS = 60_000;
-
-/** Runs an experiment from a file, from flags, or from both (flags win); returns the exit code. */
+/** Runs a test from a file, from flags, or from both (flags win); returns the exit code. */
 export async function runCommand(
   file: string | undefined,
   flags: Readonly<Record<string, unknown>>,
   output: Output,
 ): Promise<number> {
+  const testFile = file !== undefined && isTestFile(file) ? file : undefined;
   const settings = {
-    ...(file === undefined ? {} : await readExperimentFile(file)),
+    ...(file === undefined || testFile !== undefined ? {} : await readExperimentFile(file)),
     ...readSettings(flags, FLAGS),
   };
-  const experiment = toExperiment(settings, output);
-  const store = resolve(settings.store ?? defaultStore(startFolder()));
+  const stored = await planOf(settings);
+  const test = await testOfSettings(testFile, settings);
+  const experimentOf = (seed: number, plan = stored): Experiment => {
+    const experiment =
+      test === undefined ? seaworthyExperiment(settings, seed, plan) : toExperiment(test, seed, plan);
+    return plan === undefined ? experiment : following(plan, experiment);
+  };
+  const {
+    testCount: count = 1,
+    junit,
+    markdown,
+    seed: first = Number(test?.seed ?? randomInt(0, 2 ** 32)),
+  } = settings;
+  // Mistakes are reported before anything is printed or written.
+  experimentOf(first);
+
   const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
-  try {
-    const outcome = await runExperiment(experiment, {
-      store,
-      output,
-      signal: interrupt.signal,
+  const { signal } = interrupt;
+  const run = (experiment: Experiment, options: Partial<RunOptions>): Promise<RunOutcome> =>
+    runExperiment(experiment, {
+      store: resolve(settings.store ?? defaultStore(startFolder())),
       keepData: settings.keep ?? false,
-      command: ({ name }) =>
-        commandOf({ ...settings, env: name === 'docker' ? name : 'local', seed: experiment.seed }),
+      ...{ signal, ...options },
     });
-    output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
-    return exitCodeOf(outcome.results.verdict);
+  try {
+    const { verdict, runs } = await repeatTest(
+      { count, seed: first, signal, junit, markdown },
+      async (seed, number) => {
+        const experiment = experimentOf(seed);
+        output.write(`${count > 1 ? `Run ${number} of ${count}. ` : ''}Seed ${experiment.seed}.\n`);
+        const outcome = await run(announced(experiment, output), {
+          output,
+          stopAtFirstViolation: settings.stopAtFirstViolation ?? false,
+          command: (environment) => commandOf(repeating(settings, experiment, environment), testFile),
+        });
+        output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
+        return outcome;
+      },
+    );
+    if (count > 1) output.write(`${verdict.toUpperCase()} after ${runs.length} of ${count} runs.\n`);
+    const failed = verdict === 'invalid' ? runs.at(-1) : undefined;
+    if (failed !== undefined && settings.shrink === true) {
+      const again = (plan: FaultPlan): Promise<RunOutcome> =>
+        run(experimentOf(plan.seed, plan), { stopAtFirstViolation: true });
+      const { file: plan } = await shrinkFaults(new RunFolder(failed.folder.path), again, {
+        maxRuns: settings.shrinkRuns,
+        signal,
+        output,
+      });
+      output.write(
+        `Run again:  ${commandOf({ ...omit(settings, [...OF_SERIES, ...OF_PLAN]), plan }, testFile)}\n`,
+      );
+    }
+    return exitCodeOf(verdict);
   } finally {
     interrupt.dispose();
   }
 }
 
+/** The settings that concern a series of runs, not a single one. */
+const OF_SERIES = ['testCount', 'junit', 'markdown', 'shrink', 'shrinkRuns'] as const;
+/** The settings that a stored plan replaces. */
+const OF_PLAN = ['seed', 'timeLimit', 'nemesis', 'interval', 'overlap'] as const;
+
 async function readExperimentFile(path: string): Promise<RunSettings> {
   return readSettings(await readJsonFile(path, { unreadable: 'cannot read the experiment' }), path);
 }
 
-function toExperiment(settings: RunSettings, output: Output): Experiment {
-  const {
-    env = 'auto',
-    nodes: count = 5,
-    timeLimit = TIME_LIMIT,
-    workload,
-    seed = randomInt(0, 2 ** 32),
-    rate = 200,
-    system: systemName = 'seaworthy',
-  } = settings;
-  if (systemName === 'naive' && KEYS_WORKLOAD_NAMES.some((name) => name === workload))
-    throw new ChaosError('bad_arguments', `--workload: the system naive has no ${workload}`);
-  const isEtcd = settings.api === 'etcd';
-  if (isEtcd && (systemName === 'naive' || KEYS_WORKLOAD_NAMES.some((name) => name === workload)))
-    throw new ChaosError(
-      'bad_arguments',
-      '--api etcd: works with the system seaworthy and the workloads kv and register',
-    );
-  const hasAll = workload === undefined && systemName !== 'naive' && !isEtcd && settings.operators !== true;
-  const besides = hasAll ? { besides: KEYS_WORKLOAD_NAMES } : {};
-  const nodes = Array.from({ length: count }, (_, i) => `n${i + 1}`);
-  const connector = new TlsUpgradeConnector();
-  const system = systemName === 'naive' ? naiveSystem() : seaworthyOf(settings, connector);
-  const operators = operatorsOf(settings, system, connector);
-  const kinds = requestedKinds(settings.nemesis);
-  // The operators have certificates only for the initial nodes.
-  const except = operators === null ? [] : ['membership'];
-  if (faultsNamed(kinds ?? []).some((fault) => faultsNamed(except).includes(fault)))
-    throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
-  const makeNemesis = systemName === 'seaworthy' && operators === null ? seaworthyNemesis : nemesis;
-  const faults = makeNemesis({ faults: kinds, except, seed, timeLimitSeconds: timeLimit });
-  output.write(`Seed ${seed}.\n`);
+async function planOf(settings: RunSettings): Promise<FaultPlan | undefined> {
+  if (settings.shrink !== true) refuseSettings(settings, ['shrinkRuns'], 'requires --shrink or --env sim');
+  if (settings.plan === undefined) return undefined;
+  refuseSettings(settings, OF_PLAN, 'this is part of the plan');
+  return await readFaultPlan(findPath(settings.plan));
+}
+
+function following({ seed, timeLimitSeconds, nodes }: FaultPlan, experiment: Experiment): Experiment {
+  if (nodes.join() === experiment.nodes.join()) return { ...experiment, seed, timeLimitSeconds };
+  const found = experiment.nodes.join(', ');
+  throw new ChaosError(
+    'bad_arguments',
+    `--plan: it is for the nodes ${nodes.join(', ')}, not ${found}; set --nodes`,
+  );
+}
+
+function announced(experiment: Experiment, output: Output): Experiment {
   return {
-    name: settings.name ?? `${systemName}-${workload ?? 'kv'}`,
-    nodes,
+    ...experiment,
     makeEnvironment: async (options) => {
-      const prepared = (await operators?.prepare(options.directory, nodes)) ?? system;
-      const environment = await chooseEnvironment(env, { ...options, system: prepared });
+      const environment = await experiment.makeEnvironment(options);
       output.write(`Environment: ${environment.description}.\n`);
       return environment;
     },
-    makeClient:
-      operators?.makeClient ??
-      (() => (systemName === 'naive' ? new HttpClient() : isEtcd ? new EtcdClient() : new SeaworthyClient())),
-    hasRaftLogs: systemName !== 'naive',
-    workload: workload ?? 'kv',
-    ...besides,
-    nemesis: operators === null ? faults : withOperators(faults, operators),
-    ...(operators === null
-      ? {}
-      : { operationTimeoutMs: OPERATION_TIMEOUT_MS, windUp: () => operators.tearDown() }),
-    seed,
-    timeLimitSeconds: timeLimit,
-    concurrency: settings.concurrency ?? 3 * count,
-    ratePerSecond: rate,
-    ...(settings.keys === undefined ? {} : { keys: settings.keys }),
-    ...(settings.minOperations === undefined ? {} : { minOperations: settings.minOperations }),
   };
 }
 
-/** Null without `--operators`. */
-function operatorsOf(
-  settings: RunSettings,
-  system: SystemUnderTest,
-  connector: TlsUpgradeConnector,
-): Operators | null {
-  const {
-    operators = false,
-    from,
-    api,
-    workload,
-    system: name = 'seaworthy',
-    timeLimit = TIME_LIMIT,
-  } = settings;
-  if (!operators) {
-    if (from === undefined) return null;
-    throw new ChaosError('bad_arguments', '--from: requires --operators');
-  }
-  if (api === 'etcd' || name !== 'seaworthy' || KEYS_WORKLOAD_NAMES.some((each) => each === workload))
-    throw new ChaosError(
-      'bad_arguments',
-      '--operators: works with the system seaworthy, its own API, and the workloads kv and register',
-    );
-  if (from !== undefined && !existsSync(from))
-    throw new ChaosError('bad_arguments', `--from: file not found: ${resolve(from)}`);
-  return new Operators({ system, connector, older: from, timeLimitMs: 1000 * timeLimit });
-}
-
-/**
- * The operators run until their signal is aborted, so it fires at the time limit, without the nemesis'
- * overtime.
- */
-function withOperators(faults: Nemesis, operators: Operators): Nemesis {
+/** The settings that repeat this one run, in the kind of environment that `auto` chose. */
+function repeating(settings: RunSettings, { seed }: Experiment, { name }: Environment): RunSettings {
+  const isAuto = (settings.env ?? 'auto') === 'auto' && (name === 'docker' || name === 'local');
   return {
-    ...faults,
-    names: [...faults.names, ...operators.names],
-    namesIn: async (environment) => [
-      ...((await faults.namesIn?.(environment)) ?? faults.names),
-      ...operators.names,
-    ],
-    run: async (context) => {
-      const timeIsUp = new AbortController();
-      await Promise.all([
-        faults.run(context),
-        operators.run({ ...context, signal: timeIsUp.signal }),
-        // A timer may fire a little early, which the operators would take for an interruption.
-        pauseFor((context.timeLimitMs ?? 0) + 10, context.signal).then(() => timeIsUp.abort()),
-      ]);
-    },
+    ...omit(settings, OF_SERIES),
+    ...(isAuto ? { env: name } : {}),
+    ...(settings.plan === undefined ? { seed } : {}),
   };
 }
 
-function seaworthyOf(
-  { server, image, operators }: RunSettings,
-  connector: TlsUpgradeConnector,
-): SystemUnderTest {
-  if (server !== undefined && !existsSync(server))
-    throw new ChaosError('bad_arguments', `--server: file not found: ${resolve(server)}`);
-  const system = seaworthyServer({
-    ...(server === undefined ? {} : { program: resolve(server) }),
-    ...(operators === true ? { reach: connector, ...TIMING_WITH_OPERATORS } : {}),
-  });
-  if (image === undefined) return system;
-  if (system.container === undefined)
-    throw new ChaosError('bad_arguments', '--image: this installation cannot run containers');
-  return { ...system, container: { ...system.container, image: { name: image } } };
-}
-
-/** Undefined if `--nemesis` was not given; `none` means a run without faults. */
-function requestedKinds(names: readonly string[] | undefined): readonly string[] | undefined {
-  if (names === undefined) return undefined;
-  if (names.length === 1 && names[0] === 'none') return [];
-  const unknown = names.filter((name) => !NEMESIS_NAMES.includes(name));
-  if (names.length > 0 && unknown.length === 0) return names;
-  const found = unknown.map((name) => `${name} (the nearest is ${nearestName(name, NEMESIS_NAMES)})`);
-  throw new ChaosError(
-    'bad_arguments',
-    `--nemesis: expected a list of ${NEMESIS_NAMES.join(', ')}, or none; found ${found.join(', ') || 'nothing'}`,
+function omit(settings: RunSettings, names: readonly (keyof RunSettings)[]): RunSettings {
+  return Object.fromEntries(
+    Object.entries(settings).filter(([name]) => !names.some((each) => each === name)),
   );
 }

@@ -1,24 +1,16 @@
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
+import { runName, whole } from '../run/settings.ts';
 import { parseSeeds, type SeedRange } from '../sim/seed-range.ts';
 import { parseDuration } from '../util/temporal.ts';
-import { flagOf, runName, whole } from './options.ts';
+import { flagOf } from './options.ts';
 
 /** Flags that only the simulation has. */
-export const SIM_FLAGS = [
-  'seeds',
-  'duration',
-  'workers',
-  'json',
-  'plan',
-  'trace',
-  'shrinkRuns',
-  'steer',
-] as const;
+export const SIM_FLAGS = ['seeds', 'duration', 'workers', 'json', 'trace', 'steer'] as const;
 
 /** Flags of `run` that the simulation shares with other environments. */
-const SHARED = ['env', 'nodes', 'seed', 'store', 'name'] as const;
+const SHARED = ['env', 'nodes', 'seed', 'store', 'name', 'plan', 'shrinkRuns'] as const;
 
 const DEFAULT_SEEDS: SeedRange = { first: 1, last: 100 };
 

@@ -27,6 +27,11 @@ export interface SystemNode<Port extends string = string> extends NodeLocation<P
   readonly nodes: readonly NodeLocation<Port>[];
 }
 
+export interface SetUpActions extends NodeActions {
+  /** Writes a file; a relative path starts at the node's `dataDir`. */
+  write(path: string, text: string): Promise<void>;
+}
+
 /** What a node says about itself. */
 export interface SystemStatus {
   readonly isLeader?: boolean;
@@ -43,7 +48,7 @@ export interface SystemDefinition<Port extends string = string> {
   /** The command that runs a node. Not needed with a compose file. */
   command?(node: SystemNode<Port>): readonly string[] | NodeCommand;
   /** Called before the first start of a node. Earlier nodes are already running. */
-  setUp?(node: SystemNode<Port> & NodeActions): unknown;
+  setUp?(node: SystemNode<Port> & SetUpActions): unknown;
   /** Asks a node; rejects if it does not answer. Default: a node is up while it listens on its first port. */
   status?(node: Endpoint<Port>, signal: AbortSignal): Promise<SystemStatus | void>;
   /** Default: `elected` with `status`, else `none`. With `fixed` and no `status`, the first node is the primary. */
@@ -97,7 +102,12 @@ export function defineSystem<Port extends string>(definition: SystemDefinition<P
       'system: the leadership `elected` needs `status`, to find the leader',
     );
   const setUp = async (context: NodeContext, actions: NodeActions): Promise<void> => {
-    await own.setUp?.({ ...systemNodeOf(name, context), run: (argv, options) => actions.run(argv, options) });
+    await own.setUp?.({
+      ...systemNodeOf(name, context),
+      run: (argv, options) => actions.run(argv, options),
+      write: async (path, input) =>
+        void (await actions.run(['sh', '-c', 'cat > "$1"', 'sh', path], { input })),
+    });
   };
   return {
     ...{ name, ports, runtime, electionTimeoutMs, leadership, hasStatus },

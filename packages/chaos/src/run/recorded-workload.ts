@@ -44,6 +44,6 @@ export function workloadOfRecord(record: ExperimentRecord, given: Workload | und
   if (builtIn !== undefined) return builtIn;
   throw new ChaosError(
     'bad_arguments',
-    `the workload ${name} is not built in, so this run cannot be checked from its folder alone; pass the workload, as in analyzeRun(folder, { workload })`,
+    `the workload ${name} is not built in, so this run cannot be checked from its folder alone; pass its test file as --test, or the workload as in analyzeRun(folder, { workload })`,
   );
 }

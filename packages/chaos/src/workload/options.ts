@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { definedOf, type Defined } from '../util/defined-of.ts';
 import { parseDefinition } from '../util/parse-definition.ts';
 
 export interface KeyOptions {
@@ -33,14 +34,11 @@ export const CONSISTENCY_OPTIONS = {
   consistency: z.enum(['linearizable', 'eventual']).optional(),
 } as const;
 
-type Defined<Options> = { [Name in keyof Options]?: Exclude<Options[Name], undefined> };
-
 /** Validates the options of a built-in workload, and leaves out those that are undefined. Throws `bad_arguments`. */
 export function parseOptions<Schema extends z.ZodObject>(
   name: string,
   schema: Schema,
   given: unknown = {},
 ): Defined<z.output<Schema>> {
-  const entries = Object.entries(parseDefinition(`workloads.${name}`, schema, given));
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as Defined<z.output<Schema>>;
+  return definedOf(parseDefinition(`workloads.${name}`, schema, given));
 }

@@ -1,0 +1,100 @@
+import type { Command } from 'commander';
+
+import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
+import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
+import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { API_NAMES, SYSTEM_NAMES } from './options.ts';
+
+/** Adds the command `run` with its flags, whose values `readSettings` and `readSimSettings` validate. */
+export function addRun(program: Command): Command {
+  return program
+    .command('run')
+    .description('Runs a test: starts a cluster, sends operations, injects faults and checks the history.')
+    .argument(
+      '[file]',
+      'test file, or JSON file with options as fields (timeLimit for --time-limit); flags override it',
+    )
+
+    .optionsGroup('System:')
+    .option('--system <name>', `${SYSTEM_NAMES.join(', ')} (default: seaworthy)`)
+    .option('--variant <name>', 'a test that the test file or example system exports by name')
+    .option('--nodes <nodes>', 'number of nodes, or their names (default: 3; of Seaworthy: 5)')
+    .option(
+      '--env <where>',
+      `${ENVIRONMENT_CHOICES.join(', ')}; auto uses docker if available, sim simulates many clusters (default: auto)`,
+    )
+    .option('--compose <files>', 'compose file, or several with commas; --nodes names its services')
+    .option('--port <number>', "with --compose: the clients' port inside the containers")
+    .option('--ssh <hosts>', 'machines on which the nodes run, such as db1,db2,admin@db3')
+    .option('--ssh-user <name>', 'root, or a user with sudo')
+    .option('--ssh-port <number>', 'port of sshd')
+    .option('--ssh-identity <file>', 'private key')
+    .option('--ssh-config <file>', 'file to use instead of ~/.ssh/config')
+
+    .optionsGroup('Workload:')
+    .option(
+      '--workload <name>',
+      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, txn, watch, lease and lock)`,
+    )
+    .option(
+      '--consistency <name>',
+      'promise of set, queue and counter: eventual, linearizable (default: eventual)',
+    )
+    .option('--client <program>', 'client in any language, which answers lines of JSON')
+    .option('--concurrency <number>', 'number of client processes (default: 2 per node; of Seaworthy: 3)')
+    .option('--rate <number>', 'operations per second, in total (default: 100; of Seaworthy: 200)')
+    .option('--keys <number>', 'number of keys in use at a time')
+    .option('--min-operations <number>', 'with fewer successful operations the verdict is unknown')
+
+    .optionsGroup('Faults:')
+    .option(
+      '--nemesis <list>',
+      `faults to inject: ${NEMESIS_NAMES.join(', ')}; or none (default: all that fit)`,
+    )
+    .option(
+      '--time-limit <duration>',
+      'duration of the faults, such as 60, 2m or 6h (default: 30; of Seaworthy: 90)',
+    )
+    .option('--interval <duration>', 'about how long a fault, and the gap after it, lasts (default: 3)')
+    .option('--overlap <number>', "most faults at once (default: 1; of Seaworthy's default faults: 2)")
+    .option('--disk-size <MiB>', "size of a node's disk under disk faults (default: 4096)")
+    .option('--seed <number>', 'seed for operations and faults (default: random)')
+    .option('--plan <file>', 'run a stored plan, such as that of a failed run')
+
+    .optionsGroup('Runs and results:')
+    .option(
+      '--test-count <number>',
+      'number of runs, with consecutive seeds; ends at an invalid one (default: 1)',
+    )
+    .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
+    .option('--shrink', 'after an invalid run, find the fewest faults that still show a violation')
+    .option('--shrink-runs <number>', 'most runs for shrinking (default: 40; in sim: 200)')
+    .option('--junit <file>', 'write the results as JUnit XML')
+    .option('--markdown <file>', 'write a summary in Markdown')
+    .option(
+      '--store <folder>',
+      'directory for results (default: store, in the root of the nx workspace or here)',
+    )
+    .option('--name <name>', 'name of the experiment (default: system-workload)')
+    .option('--keep', 'keep the data of the nodes in the directory of the run')
+
+    .optionsGroup('Only for Seaworthy:')
+    .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
+    .option('--door <name>', 'deprecated alias of --api')
+    .option('--sync <when>', "the servers' --sync: group, each, none")
+    .option('--server <file>', 'server program to test (with --env local)')
+    .option('--image <name>', 'image to test (with --env docker)')
+    .option(
+      '--operators',
+      'meanwhile, replace all nodes, turn on TLS and access control, renew certificates and change users',
+    )
+    .option('--from <file>', 'with --operators: server program of an older release to begin with')
+
+    .optionsGroup('Only for --env sim:')
+    .option('--seeds <range>', 'seeds, such as 7 or 1..1000 (default: 1..100)')
+    .option('--steer <number>', 'of every so many seeds, run the most promising one (default: 1)')
+    .option('--duration <duration>', 'virtual time of each run (default: 60s)')
+    .option('--workers <number>', 'number of parallel runs (default: one per core)')
+    .option('--json', 'print the results as JSON')
+    .option('--trace <file>', 'write the trace of a single run to a file, or - for standard output');
+}

@@ -1,0 +1,196 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+
+import { EtcdClient } from '../clients/etcd-client.ts';
+import { programClient } from '../clients/program-client.ts';
+import { chooseEnvironment } from '../environment/choose-environment.ts';
+import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
+import { ChaosError } from '../errors.ts';
+import type { FaultPlan } from '../nemesis/fault-plan.ts';
+import { faultsNamed } from '../nemesis/faults/index.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
+import type { Experiment } from '../run/experiment.ts';
+import { numberedNodes } from '../run/settings.ts';
+import { Operators } from '../scenarios/operators/operators.ts';
+import { TlsUpgradeConnector } from '../scenarios/operators/tls-upgrade-connector.ts';
+import { naiveSystem } from '../systems/naive/naive-system.ts';
+import { HttpClient } from '../systems/seaworthy/http-client.ts';
+import { SeaworthyClient } from '../systems/seaworthy/seaworthy-client.ts';
+import { seaworthyNemesis } from '../systems/seaworthy/seaworthy-nemesis.ts';
+import { seaworthyServer } from '../systems/seaworthy/server.ts';
+import { seaworthyWorkloadClient } from '../systems/seaworthy/workload-client.ts';
+import { definedOf } from '../util/defined-of.ts';
+import { pauseFor } from '../util/pause-for.ts';
+import { KEY_WORKLOAD_NAMES, KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { faultsOf, refuseSettings, type RunSettings } from './options.ts';
+import { commandOfClient, sshOf } from './test-of-settings.ts';
+import { workloadOfSettings } from './workload-of-settings.ts';
+
+/** In seconds. */
+const TIME_LIMIT = 90;
+/** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
+const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
+/** With `--operators`, a request that is retried for this long must succeed. */
+const OPERATION_TIMEOUT_MS = 60_000;
+
+/** One run of a built-in system: Seaworthy, or the naive store that speaks its HTTP API. Throws `bad_arguments`. */
+export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: FaultPlan): Experiment {
+  const { env = 'auto', timeLimit = TIME_LIMIT, rate = 200, system: name = 'seaworthy' } = settings;
+  const ssh = sshOf({}, settings);
+  const { nodes: count = plan?.nodes.length ?? ssh?.hosts.length ?? 5 } = settings;
+  if (typeof count !== 'number')
+    throw new ChaosError(
+      'bad_arguments',
+      `--nodes: expected a whole number from 1 to 9 for the system ${name}`,
+    );
+  refuseSettings(settings, ['variant'], 'requires a test file, or an example as --system');
+  refuseSettings(settings, ['port'], 'requires --compose');
+  if (ssh !== undefined) refuseSettings(settings, ['env', 'operators'], 'not together with --ssh');
+  if (name === 'naive') refuseSettings(settings, ['sync'], 'is only for the system seaworthy');
+  const nodes = numberedNodes(count);
+  const connector = new TlsUpgradeConnector();
+  const system = name === 'naive' ? naiveSystem() : seaworthyOf(settings, connector);
+  const operators = operatorsOf(settings, system, connector);
+  const faults = nemesisOf(settings, seed, plan);
+  const { keys, minOperations, diskSize } = settings;
+  return {
+    name: settings.name ?? `${name}-${settings.workload ?? 'kv'}`,
+    nodes,
+    makeEnvironment: async (given) => {
+      const prepared = (await operators?.prepare(given.directory, nodes)) ?? system;
+      const options = { ...given, system: prepared, ...definedOf({ diskMegabytes: diskSize }) };
+      if (ssh !== undefined) return await createSshEnvironment({ ...options, ssh });
+      return await chooseEnvironment(env, { ...options, prefersNamespaces: name === 'seaworthy' });
+    },
+    hasRaftLogs: name !== 'naive',
+    ...clientsOf(settings),
+    nemesis: operators === null ? faults : withOperators(faults, operators),
+    ...(operators === null
+      ? {}
+      : {
+          makeClient: operators.makeClient,
+          operationTimeoutMs: OPERATION_TIMEOUT_MS,
+          windUp: () => operators.tearDown(),
+        }),
+    seed,
+    timeLimitSeconds: timeLimit,
+    concurrency: settings.concurrency ?? 3 * count,
+    ratePerSecond: rate,
+    ...definedOf({ keys, minOperations }),
+  };
+}
+
+/** The workload, and the kind of client that can perform it. */
+function clientsOf(
+  settings: RunSettings,
+): Pick<Experiment, 'workload' | 'besides' | 'client' | 'makeClient'> {
+  const { system, api, client, operators } = settings;
+  const workload = workloadOfSettings(settings) ?? 'kv';
+  const name = settings.workload ?? 'kv';
+  if (api === 'etcd' && (system === 'naive' || client !== undefined || !usesSingleKeys(settings)))
+    throw new ChaosError(
+      'bad_arguments',
+      '--api etcd: works with the system seaworthy and the workloads kv and register',
+    );
+  if (client !== undefined) return { workload, client: programClient(commandOfClient(client)) };
+  if (system === 'naive' && !usesSingleKeys(settings))
+    throw new ChaosError('bad_arguments', `--workload: the system naive has no ${name}`);
+  if (system === 'naive') return { workload, makeClient: () => new HttpClient() };
+  if (api === 'etcd') return { workload, makeClient: () => new EtcdClient() };
+  if (!usesSingleKeys(settings) && !KEYS_WORKLOAD_NAMES.some((each) => each === name))
+    return { workload, client: seaworthyWorkloadClient(name) };
+  const hasAll = settings.workload === undefined && operators !== true;
+  return {
+    workload,
+    makeClient: () => new SeaworthyClient(),
+    ...(hasAll ? { besides: KEYS_WORKLOAD_NAMES } : {}),
+  };
+}
+
+function usesSingleKeys({ workload = 'kv' }: RunSettings): boolean {
+  return KEY_WORKLOAD_NAMES.some((name) => name === workload);
+}
+
+function nemesisOf(settings: RunSettings, seed: number, plan: FaultPlan | undefined): Nemesis {
+  const { system = 'seaworthy', operators = false, overlap, interval, timeLimit = TIME_LIMIT } = settings;
+  const faults = faultsOf(settings);
+  // The operators have certificates only for the initial nodes.
+  const except = operators ? ['membership'] : [];
+  if (faultsNamed(faults ?? []).some((fault) => faultsNamed(except).includes(fault)))
+    throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
+  const make = system === 'seaworthy' && !operators ? seaworthyNemesis : nemesis;
+  const intervalMs = interval && 1000 * interval;
+  return make({ faults, except, overlap, intervalMs, seed, timeLimitSeconds: timeLimit, plan });
+}
+
+/** Null without `--operators`. */
+function operatorsOf(
+  settings: RunSettings,
+  system: SystemUnderTest,
+  connector: TlsUpgradeConnector,
+): Operators | null {
+  const {
+    operators = false,
+    from,
+    api,
+    client,
+    system: name = 'seaworthy',
+    timeLimit = TIME_LIMIT,
+  } = settings;
+  if (!operators) {
+    if (from === undefined) return null;
+    throw new ChaosError('bad_arguments', '--from: requires --operators');
+  }
+  if (api === 'etcd' || name !== 'seaworthy' || client !== undefined || !usesSingleKeys(settings))
+    throw new ChaosError(
+      'bad_arguments',
+      '--operators: works with the system seaworthy, its own API, and the workloads kv and register',
+    );
+  refuseSettings(settings, ['plan', 'shrink'], 'not together with --operators');
+  if (from !== undefined && !existsSync(from))
+    throw new ChaosError('bad_arguments', `--from: file not found: ${resolve(from)}`);
+  return new Operators({ system, connector, older: from, timeLimitMs: 1000 * timeLimit });
+}
+
+/**
+ * The operators run until their signal is aborted, so it fires at the time limit, without the nemesis'
+ * overtime.
+ */
+function withOperators(faults: Nemesis, operators: Operators): Nemesis {
+  return {
+    ...faults,
+    names: [...faults.names, ...operators.names],
+    namesIn: async (environment) => [
+      ...((await faults.namesIn?.(environment)) ?? faults.names),
+      ...operators.names,
+    ],
+    run: async (context) => {
+      const timeIsUp = new AbortController();
+      await Promise.all([
+        faults.run(context),
+        operators.run({ ...context, signal: timeIsUp.signal }),
+        // A timer may fire a little early, which the operators would take for an interruption.
+        pauseFor((context.timeLimitMs ?? 0) + 10, context.signal).then(() => timeIsUp.abort()),
+      ]);
+    },
+  };
+}
+
+function seaworthyOf(
+  { server, image, operators, sync }: RunSettings,
+  connector: TlsUpgradeConnector,
+): SystemUnderTest {
+  if (server !== undefined && !existsSync(server))
+    throw new ChaosError('bad_arguments', `--server: file not found: ${resolve(server)}`);
+  const system = seaworthyServer({
+    ...(server === undefined ? {} : { program: resolve(server) }),
+    ...(sync === undefined ? {} : { flags: ['--sync', sync] }),
+    ...(operators === true ? { reach: connector, ...TIMING_WITH_OPERATORS } : {}),
+  });
+  if (image === undefined) return system;
+  if (system.container === undefined)
+    throw new ChaosError('bad_arguments', '--image: this installation cannot run containers');
+  return { ...system, container: { ...system.container, image: { name: image } } };
+}

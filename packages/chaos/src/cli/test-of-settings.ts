@@ -1,0 +1,83 @@
+import { ChaosError } from '../errors.ts';
+import { loadTest } from '../test-file/load-test.ts';
+import type { TestDefinition } from '../test-file/test-definition.ts';
+import { toExperiment } from '../test-file/to-experiment.ts';
+import { definedOf } from '../util/defined-of.ts';
+import { examplePath, findPath, isFile } from './files.ts';
+import { EXAMPLE_SYSTEMS, faultsOf, refuseSettings, type RunSettings } from './options.ts';
+import { workloadOfSettings } from './workload-of-settings.ts';
+
+/**
+ * The test that a test file, an example system or a compose file describes, with the settings in place of its fields.
+ * Undefined if the settings describe a run of a built-in system.
+ */
+export async function testOfSettings(
+  file: string | undefined,
+  settings: RunSettings,
+): Promise<TestDefinition | undefined> {
+  const { system, variant, compose } = settings;
+  const isExample = EXAMPLE_SYSTEMS.some((name) => name === system);
+  if (file === undefined && !isExample && compose === undefined) return undefined;
+  refuseSettings(
+    settings,
+    ['api', 'server', 'image', 'operators', 'from', 'sync'],
+    'is only for the system seaworthy',
+  );
+  if (file !== undefined) refuseSettings(settings, ['system'], 'not together with a test file');
+  else if (!isExample) refuseSettings(settings, ['system', 'variant'], 'not together with --compose');
+  const path = file === undefined ? isExample && examplePath(`${system}.mjs`) : findPath(file);
+  const test = override(path === false ? {} : await loadTest(path, variant), settings);
+  if (variant === undefined || settings.name !== undefined) return test;
+  return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
+}
+
+function override(base: Partial<TestDefinition>, settings: RunSettings): TestDefinition {
+  const { name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys } = settings;
+  const { minOperations, diskSize, port } = settings;
+  const { compose: _compose, ssh: _ssh, env: _env, ...placeless } = base;
+  const place = definedOf({
+    env: settings.env,
+    compose: settings.compose?.map(findPath),
+    ssh: sshOf(base, settings),
+  });
+  const client = settings.client === undefined ? base.client : commandOfClient(settings.client);
+  const workload = workloadOfSettings(settings, base.workload);
+  if (client === undefined || workload === undefined)
+    throw new ChaosError('bad_arguments', '--compose: requires --client and --workload, or a test file');
+  return {
+    ...(Object.keys(place).length > 0 ? placeless : base),
+    ...place,
+    ...{ client, workload },
+    ...definedOf({ name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys }),
+    ...definedOf({ minOperations, diskSize, port, nemesis: nemesisOf(base, settings) }),
+  };
+}
+
+/** `--nemesis` may also name the test's own faults. */
+function nemesisOf(
+  { nemesis = [] }: Partial<TestDefinition>,
+  settings: RunSettings,
+): TestDefinition['nemesis'] {
+  const own = 'run' in nemesis ? [] : nemesis.filter((fault) => typeof fault !== 'string');
+  const names = faultsOf(
+    settings,
+    own.map(({ name }) => name),
+  );
+  return names?.map((name) => own.find((fault) => fault.name === name) ?? name);
+}
+
+export function sshOf(base: Pick<TestDefinition, 'ssh'>, settings: RunSettings): TestDefinition['ssh'] {
+  const { ssh: hosts = base.ssh?.hosts, sshUser: user, sshPort: port, sshIdentity, sshConfig } = settings;
+  const given = definedOf({ user, port, identity: sshIdentity, config: sshConfig });
+  if (hosts === undefined)
+    refuseSettings(settings, ['sshUser', 'sshPort', 'sshIdentity', 'sshConfig'], 'requires --ssh');
+  else if (settings.ssh !== undefined || Object.keys(given).length > 0)
+    return { ...base.ssh, ...given, hosts };
+  return undefined;
+}
+
+/** A text that is not the path of a file is a command, such as `python3 client.py`. */
+export function commandOfClient(client: string): string | readonly string[] {
+  const path = findPath(client);
+  return isFile(path) || !/\s/.test(client) ? path : client.trim().split(/\s+/).map(findPath);
+}

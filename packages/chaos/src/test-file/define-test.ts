@@ -1,0 +1,41 @@
+import { AssertionError } from 'node:assert';
+import { randomInt } from 'node:crypto';
+
+import { executeExperiment, type RunOptions, type RunOutcome } from '../run/run-experiment.ts';
+import { defaultStore } from '../run/run-folder.ts';
+import { summarize } from '../run/summary.ts';
+import type { TestDefinition } from './test-definition.ts';
+import { toExperiment } from './to-experiment.ts';
+
+/** A test that `seaworthy-chaos run FILE` or a test runner can run, any number of times. */
+export interface ChaosTest<Port extends string = string> {
+  readonly definition: TestDefinition<Port>;
+  /** The same test with these fields replaced. */
+  with(changes: Partial<TestDefinition<Port>>): ChaosTest<Port>;
+  /** Resolves whatever the verdict. Rejects with a `ChaosError` if there is none. The default store is `store`. */
+  run(options?: Partial<RunOptions>): Promise<RunOutcome>;
+  /** As `run`, but rejects with an `AssertionError` that holds the summary unless the verdict is `valid`. */
+  verify(options?: Partial<RunOptions>): Promise<RunOutcome>;
+}
+
+/** Makes a test from a system, a client, a workload and faults. Throws `bad_arguments` if a part is invalid. */
+export function defineTest<Port extends string = string>(definition: TestDefinition<Port>): ChaosTest<Port> {
+  const general = definition as TestDefinition;
+  // A mistake shows where the test is defined, not only when it runs.
+  toExperiment(general, 0);
+  const run: ChaosTest['run'] = async (options = {}) => {
+    const experiment = toExperiment(general, Number(definition.seed ?? randomInt(0, 2 ** 32)));
+    return await executeExperiment(experiment, { store: defaultStore(process.cwd()), ...options });
+  };
+  return {
+    definition,
+    with: (changes) => defineTest({ ...definition, ...changes }),
+    run,
+    verify: async (options) => {
+      const outcome = await run(options);
+      const { experiment, results, folder } = outcome;
+      if (results.verdict === 'valid') return outcome;
+      throw new AssertionError({ message: summarize(experiment, results, folder.file('report')).trim() });
+    },
+  };
+}

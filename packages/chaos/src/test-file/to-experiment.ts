@@ -1,0 +1,83 @@
+import { programClient } from '../clients/program-client.ts';
+import { chooseEnvironment } from '../environment/choose-environment.ts';
+import { createComposeEnvironment } from '../environment/compose/compose-environment.ts';
+import { defineSystem, type SystemDefinition } from '../environment/define-system.ts';
+import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
+import type { SystemUnderTest } from '../environment/system.ts';
+import { ChaosError } from '../errors.ts';
+import type { FaultPlan } from '../nemesis/fault-plan.ts';
+import { nemesis } from '../nemesis/make-nemesis.ts';
+import type { Nemesis } from '../nemesis/nemesis.ts';
+import { checkExperiment } from '../run/check-experiment.ts';
+import type { Experiment } from '../run/experiment.ts';
+import { numberedNodes } from '../run/settings.ts';
+import { definedOf } from '../util/defined-of.ts';
+import { describeUnknown } from '../util/unknown-names.ts';
+import { builtInWorkload } from '../workload/resolve-workload.ts';
+import { defineWorkload, type Workload } from '../workload/workload.ts';
+import { workloads } from '../workload/workloads.ts';
+import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
+
+/** One run of a test, with the faults of `plan` if there is one. Starts nothing; throws `bad_arguments`. */
+export function toExperiment(definition: TestDefinition, seed: number, plan?: FaultPlan): Experiment {
+  const test = parseTest(definition);
+  const {
+    client,
+    nodes: given = test.ssh?.hosts.length ?? 3,
+    keys,
+    minOperations,
+    operationTimeoutMs,
+  } = test;
+  const nodes = typeof given === 'number' ? numberedNodes(given) : given;
+  const system = test.system && systemOf(test.system);
+  const workload = workloadOf(test);
+  const experiment: Experiment = {
+    name: test.name ?? `${system?.name ?? 'compose'}-${workload.name}`.replace(/^\W|[^\w.-]/g, '_'),
+    makeEnvironment: environmentOf(test, system),
+    client: typeof client === 'function' ? client : programClient(client),
+    nemesis: nemesisOf(test, plan),
+    timeLimitSeconds: test.timeLimit ?? 30,
+    concurrency: test.concurrency ?? 2 * nodes.length,
+    ratePerSecond: test.rate ?? 100,
+    hasRaftLogs: false,
+    ...{ nodes, workload, seed },
+    ...definedOf({ keys, minOperations, operationTimeoutMs, leaderTimeoutMs: test.startTimeoutMs }),
+  };
+  checkExperiment(experiment);
+  return experiment;
+}
+
+export function workloadOf({ workload }: Pick<TestDefinition, 'workload'>): Workload {
+  const found = typeof workload === 'string' ? builtInWorkload(workload) : defineWorkload(workload);
+  if (found !== undefined) return found;
+  throw new ChaosError(
+    'bad_arguments',
+    describeUnknown('workload', workload as string, Object.keys(workloads)),
+  );
+}
+
+/** Only a `SystemUnderTest` has `hasStatus`, or a `runtime` without `ports`. */
+function systemOf(system: SystemDefinition | SystemUnderTest): SystemUnderTest {
+  const isUnderTest =
+    'hasStatus' in system || (system.ports === undefined && 'runtime' in system && 'status' in system);
+  return isUnderTest ? (system as SystemUnderTest) : defineSystem(system as SystemDefinition);
+}
+
+function environmentOf(test: ParsedTest, system: SystemUnderTest | undefined): Experiment['makeEnvironment'] {
+  const { compose = [], port, ssh, env = 'auto', diskSize } = test;
+  return async (given) => {
+    const options = { ...given, ...definedOf({ diskMegabytes: diskSize }) };
+    if (system === undefined || test.compose !== undefined)
+      return await createComposeEnvironment({ ...options, system, compose, port });
+    if (ssh !== undefined) return await createSshEnvironment({ ...options, system, ssh });
+    return await chooseEnvironment(env, { ...options, system });
+  };
+}
+
+function nemesisOf({ nemesis: faults, overlap, interval }: ParsedTest, plan: FaultPlan | undefined): Nemesis {
+  if (faults === undefined || !('run' in faults))
+    return nemesis({ faults, overlap, intervalMs: interval && 1000 * interval, plan });
+  const [stray] = Object.keys(definedOf({ overlap, interval, plan }));
+  if (stray === undefined) return faults;
+  throw new ChaosError('bad_arguments', `${stray}: requires a list of faults as the test's nemesis`);
+}
