@@ -6,7 +6,7 @@ import { checkersOf } from '../checkers/checkers-of.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { anchorNow, toIso } from '../util/temporal.ts';
-import { warnOfUnknownOptions } from '../util/unknown-names.ts';
+import { warn, warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { VERSION } from '../version.ts';
 import { resolveWorkload } from '../workload/resolve-workload.ts';
 import { workloads } from '../workload/workloads.ts';
@@ -66,6 +66,7 @@ export async function executeExperiment(
   const workload = resolveWorkload(experiment);
   const limits = { timeLimitMs: options.checkTimeLimitMs, callTimeoutMs };
   const check = new HistoryCheck(checkersOf(workload ?? workloads.kv()), limits);
+  warnOfLongKeysCheck(experiment);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const guard = new CallGuard();
@@ -129,6 +130,17 @@ export async function executeExperiment(
       return (events ??= [...history]);
     },
   };
+}
+
+/** About an hour of the workloads that run beside the main one. */
+const MANY_KEYS_OPERATIONS = 160_000;
+
+function warnOfLongKeysCheck(experiment: Experiment): void {
+  const planned = (planWorkload(experiment).keys?.ratePerSecond ?? 0) * experiment.timeLimitSeconds;
+  if (planned > MANY_KEYS_OPERATIONS)
+    warn(
+      `the ${Math.round(planned)} operations of the workloads txn, watch, lease and lock are checked in memory after the run, which takes long; the workload kv alone is checked in bounded memory`,
+    );
 }
 
 /** A run is inconclusive with fewer successful operations than this share of those planned. */

@@ -2,6 +2,7 @@ import type { Item } from '../../history/keys.ts';
 import type { KeysPlan } from '../../history/transaction.ts';
 import type { ChangeLog } from './change-log.ts';
 import { areSame, describeChanges, findDifference, type Difference } from './compare-results.ts';
+import { firstWhere } from './first-where.ts';
 import { applyTransaction } from './model.ts';
 import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
@@ -144,7 +145,12 @@ class Replay {
    * happened.
    */
   #takeWithoutRevision(revision: number, reported: readonly Item[]): KeysOperation | undefined {
-    const able = this.#withoutRevision.filter((operation) => this.#mayMake(operation, revision, reported));
+    // They are in the order of their invocations, and those that began after the revision was seen did not make it.
+    const isLate = ({ from }: KeysOperation): boolean =>
+      revision <= (this.#observed.before(from)?.revision ?? 0);
+    const able = this.#withoutRevision
+      .slice(0, firstWhere(this.#withoutRevision, isLate))
+      .filter((operation) => this.#makes(operation, revision, reported));
     const source =
       able.find((one) => one.answer?.did === 'txn' && this.#differenceIn(one, revision) === null) ?? able[0];
     if (source !== undefined) this.#withoutRevision.splice(this.#withoutRevision.indexOf(source), 1);

@@ -44,10 +44,13 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
 export function drawViolationBands(frame: Frame, lanes: Lanes, marks: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.fillStyle = fade(theme.alarm, 0.07);
+  // One path, so that bands which overlap do not add up until they hide the operations.
+  ctx.beginPath();
   for (const mark of marks) {
     const { x, right } = extent(frame, mark);
-    ctx.fillRect(x, lanes.axis.height, right - x, lanes.height);
+    if (right > x) ctx.rect(x, lanes.axis.height, right - x, lanes.height);
   }
+  ctx.fill();
 }
 
 /** A flag on the axis for each violation; of overlapping flags only the first is drawn. */

@@ -183,13 +183,13 @@ function facts(model: Model): HTMLElement {
     ['Checks', model.data.checks.map(describeCheck).join('; '), true],
     ...(first === undefined
       ? []
-      : [['First violation', `at ${format.moment(first * 1e9)}${stopped}`] as const]),
+      : [['Violation', `first at ${format.moment(first * 1e9)}${stopped}`] as const]),
     ...(memory === undefined
       ? []
       : [
           [
-            'Memory of the runner',
-            `at most ${format.count(Math.round(memory.peakRssBytes / 1e6))} MB`,
+            'Memory',
+            `at most ${format.count(Math.round(memory.peakRssBytes / 1e6))} MB in the runner`,
           ] as const,
         ]),
     ...(experiment.ending === undefined ? [] : [['Final state', ending(experiment.ending), true] as const]),
