@@ -18,7 +18,7 @@ export class PublishedPorts {
   #isRunning = false;
   #isOpen = false;
   #last: Promise<unknown> = Promise.resolve();
-  #timer: NodeJS.Timeout | undefined;
+  #isScheduled = false;
   #pollMs = FIRST_POLL_MS;
   #failures = 0;
   #conflict: ChaosError | undefined;
@@ -56,9 +56,10 @@ export class PublishedPorts {
   }
 
   updateSoon(): void {
-    if (!this.#isRunning) return;
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
+    if (!this.#isRunning || this.#isScheduled) return;
+    this.#isScheduled = true;
+    setTimeout(() => {
+      this.#isScheduled = false;
       // After a failure, the next poll tries again.
       this.update().catch(() => undefined);
     }, this.#pollMs).unref();

@@ -45,7 +45,7 @@ export async function askByUdp(port = 0): Promise<GossipStatus> {
   const socket = createSocket('udp4');
   try {
     socket.connect(port, '127.0.0.1', () => socket.send('status'));
-    const [reply] = await once(socket, 'message', { signal: AbortSignal.timeout(10_000) });
+    const [reply] = (await once(socket, 'message', { signal: AbortSignal.timeout(10_000) })) as [Buffer];
     return JSON.parse(String(reply)) as GossipStatus;
   } finally {
     socket.close();
