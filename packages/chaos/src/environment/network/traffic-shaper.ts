@@ -15,8 +15,9 @@ type Count = (typeof COUNTS)[number];
 type Totals = Record<Count, number>;
 
 const INSTALL = 'apt-get install iproute2 iptables perl-base';
-/** The shape and the address (RFC 5737) with which support is tried; no node's packet is touched. */
+/** The shape with which support is tried. */
 const TRIAL = combineShapes([{ delayMs: 0.001, loss: 0.5 }]);
+/** An address of RFC 5737, for rules that shall match no packet. */
 const NO_NODE = ['192.0.2.255'];
 
 interface ShapedPeer {
