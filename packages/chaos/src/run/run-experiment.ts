@@ -64,7 +64,11 @@ export async function executeExperiment(
   checkExperiment(experiment);
   const { nodes, callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const workload = resolveWorkload(experiment);
-  const limits = { timeLimitMs: options.checkTimeLimitMs, callTimeoutMs };
+  // A short deadline is meant for the environment; a built-in checker must not miss it on a busy machine.
+  const limits = {
+    timeLimitMs: options.checkTimeLimitMs,
+    callTimeoutMs: Math.max(callTimeoutMs, CALL_TIMEOUT_MS),
+  };
   const check = new HistoryCheck(checkersOf(workload ?? workloads.kv()), limits);
   warnOfLongKeysCheck(experiment);
   const instant = anchorNow();
