@@ -179,6 +179,7 @@ export { parseHistory, readHistoryFile } from './history/reader.ts';
 export {
   fileSink,
   Recorder,
+  type AnyInvocation,
   type Completion,
   type HistorySink,
   type Invocation,

@@ -17,6 +17,8 @@ export class CounterCheck extends ConvergenceCheck<Counter> {
   }
 
   protected override invoked({ f, key, value }: InvokedOperation): void {
+    if (f === 'add' && !(typeof value === 'number' && value >= 0))
+      throw new TypeError(`the counter only grows, so it cannot add ${JSON.stringify(value)}`);
     this.states.get(key).possible += f === 'add' ? Number(value) : 0;
   }
 

@@ -31,7 +31,10 @@ export abstract class ElementCheck<State extends Elements> extends ConvergenceCh
 
   protected override invoked({ f, key, value, index }: InvokedOperation): void {
     const { writes } = this.states.get(key);
-    if (f === this.#write) writes.set(value, { index, type: 'info' });
+    if (f !== this.#write) return;
+    if (writes.has(value) || typeof value !== 'number')
+      throw new TypeError(`each ${f} must have a number of its own, unlike ${JSON.stringify(value)}`);
+    writes.set(value, { index, type: 'info' });
   }
 
   protected completed(operation: CompletedOperation): void {

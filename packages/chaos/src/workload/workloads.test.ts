@@ -234,6 +234,14 @@ describe.concurrent('a built-in workload', () => {
     });
   });
 
+  it.each([
+    ['set', { f: 'add', key: 's', value: 1 }],
+    ['counter', { f: 'add', key: 'c', value: -1 }],
+  ] as const)('%s refuses operations of another generator that it would misjudge', async (name, generator) => {
+    const client = clientOf(new MemorySystem(name), 0);
+    await expect(runWorkload({ ...ALL[name], generator }, client, 2)).rejects.toMatchObject({ code: 'bad_test' });
+  });
+
   it('register gives the operations of its generator class for a seed', async () => {
     const client = clientOf(new MemorySystem('register'), 0);
     const { events } = await runWorkload(workloads.register(), client, 20);
