@@ -131,7 +131,7 @@ export type {
 export { HttpClient } from './systems/seaworthy/http-client.ts';
 export { LibraryClient } from './systems/seaworthy/library-client.ts';
 export { SeaworthyClient } from './systems/seaworthy/seaworthy-client.ts';
-export { WORKLOAD_NAMES } from './workload/make-workload.ts';
+export { WORKLOAD_NAMES } from './workload/workload-names.ts';
 export {
   defineWorkload,
   type BuiltInWorkloadName,

@@ -5,7 +5,7 @@ import { ChaosError } from '../errors.ts';
 import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
 import { list, SETTINGS, whole } from '../run/settings.ts';
 import { describeUnknown, nearestName } from '../util/unknown-names.ts';
-import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 
 /** Each is a test file in `examples`. */

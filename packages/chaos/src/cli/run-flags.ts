@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
 import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
-import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import { API_NAMES, SYSTEM_NAMES } from './options.ts';
 
 /** Adds the command `run` with its flags, whose values `readSettings` and `readSimSettings` validate. */

@@ -23,7 +23,7 @@ import { seaworthyServer } from '../systems/seaworthy/server.ts';
 import { seaworthyWorkloadClient } from '../systems/seaworthy/workload-client.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { pauseFor } from '../util/pause-for.ts';
-import { KEY_WORKLOAD_NAMES, KEYS_WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { KEY_WORKLOAD_NAMES, KEYS_WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import { faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { commandOfClient, sshOf } from './test-of-settings.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';

@@ -88,6 +88,13 @@ describe('gen', () => {
   });
 
   it('reacts to outcomes', () => {
+    const retiring = gen.perKey(A, { keys: 1, retireAfter: ({ type }) => type === 'ok' });
+    expect(drive(gen.reserve(1, retiring, []), 40).map(({ key }) => key)).toEqual([
+      'k0_0',
+      'k0_0',
+      'k0_0',
+      'k0_1',
+    ]);
     expect(text(drive(gen.reserve(1, gen.untilOk(A), [])))).toBe('aaa');
     const retrying = gen.reserve(1, ({ previous }) => (previous?.type === 'ok' ? B : A), []);
     expect(text(drive(retrying, 50))).toBe('aaaba');

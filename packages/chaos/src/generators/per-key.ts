@@ -1,3 +1,4 @@
+import type { CompletedOperation } from '../history/completed-operation.ts';
 import { expectArgument, expectCount, expectGenerators } from './arguments.ts';
 import {
   isWait,
@@ -15,6 +16,8 @@ export interface PerKeyOptions {
   readonly keys?: number | undefined;
   /** A key is retired after this many operations, so that its history stays short. Default 100. */
   readonly operationsPerKey?: number | undefined;
+  /** A key is also retired after an operation for which this is true. */
+  readonly retireAfter?: ((operation: CompletedOperation) => boolean) | undefined;
 }
 
 const POLL_MS = 5;
@@ -24,9 +27,10 @@ const POLL_MS = 5;
  * gives way to a fresh one when its operations are used up or its generator has ended.
  */
 export function perKey(generator: OperationGenerator, options: PerKeyOptions = {}): StatefulGenerator {
-  const { prefix = 'k', operationsPerKey = 100 } = options;
+  const { prefix = 'k', operationsPerKey = 100, retireAfter = () => false } = options;
   expectGenerators('perKey', generator);
   expectArgument('perKey', typeof prefix === 'string', 'a string as the prefix', prefix);
+  expectArgument('perKey', typeof retireAfter === 'function', 'a function as retireAfter', retireAfter);
   for (const count of [options.keys ?? 1, operationsPerKey]) expectCount('perKey', count, 1);
   return {
     start(setting) {
@@ -51,7 +55,10 @@ export function perKey(generator: OperationGenerator, options: PerKeyOptions = {
           }
           return { waitMs: POLL_MS };
         },
-        observe: (operation) => copies.get(operation.key)?.source.observe(operation),
+        observe(operation) {
+          copies.get(operation.key)?.source.observe(operation);
+          if (retireAfter(operation)) pool.retire(operation.key);
+        },
       };
     },
   };

@@ -31,9 +31,17 @@ export function completedOperation(invocation: OperationEvent, outcome: Operatio
   const { index, time, process, f, key, value, final = false } = invocation;
   const { type, node = invocation.node, error, current } = outcome;
   return {
-    index, endIndex: outcome.index, time, endTime: outcome.time, process,
+    index,
+    endIndex: outcome.index,
+    time,
+    endTime: outcome.time,
+    process,
     type: type === 'invoke' ? 'info' : type,
-    f, key, value, result: type === 'ok' ? outcome.value : null, final,
+    f,
+    key,
+    value,
+    result: type === 'ok' ? outcome.value : null,
+    final,
     ...(node === undefined ? {} : { node }),
     ...(error === undefined ? {} : { error }),
     ...(current === undefined ? {} : { current }),

@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError } from '../errors.ts';
 import { warnOfUnknownOptions } from '../util/unknown-names.ts';
-import { WORKLOAD_NAMES } from '../workload/make-workload.ts';
+import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import { resolveWorkload } from '../workload/resolve-workload.ts';
 import type { Experiment } from './experiment.ts';
 

@@ -22,7 +22,12 @@ export function queueWorkload(given?: ConsistencyOptions): Workload {
       start: (ms) => new QueueCheck(ms),
       linearizable: linearizable(queue),
     }),
-    generator: gen.perKey(operations, { ...options, prefix: 'queue' }),
+    generator: gen.perKey(operations, {
+      ...options,
+      prefix: 'queue',
+      // Each dequeue of unknown outcome excuses a loss, and multiplies the orders that a search must try.
+      retireAfter: ({ f, type }) => f === 'dequeue' && type === 'info',
+    }),
     results: {
       enqueue: argument,
       dequeue: (value) =>

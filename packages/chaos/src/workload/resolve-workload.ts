@@ -1,6 +1,6 @@
 import { ChaosError } from '../errors.ts';
 import type { Json } from '../history/operation.ts';
-import { KEYS_WORKLOAD_NAMES } from './make-workload.ts';
+import { KEYS_WORKLOAD_NAMES } from './workload-names.ts';
 import { defineWorkload, type BuiltInWorkloadName, type Workload, type WorkloadName } from './workload.ts';
 import { workloads } from './workloads.ts';
 

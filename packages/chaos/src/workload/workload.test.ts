@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { toCompletion, toStoreOperation } from '../clients/client.ts';
 import { makeStoreGenerator } from './make-store-generator.ts';
-import { KEY_WORKLOAD_NAMES } from './make-workload.ts';
+import { KEY_WORKLOAD_NAMES } from './workload-names.ts';
 import { Stagger } from './stagger.ts';
 
 const values = (count: number, next: () => { value: unknown }) => Array.from({ length: count }, next);

@@ -9,7 +9,7 @@ import type { Json, Operation, Outcome } from '../history/operation.ts';
 import { parseHistory } from '../history/reader.ts';
 import { judge, runWorkload } from '../run/run-workload.test.support.ts';
 import { makeStoreGenerator } from './make-store-generator.ts';
-import { WORKLOAD_NAMES } from './make-workload.ts';
+import { WORKLOAD_NAMES } from './workload-names.ts';
 import type { Workload } from './workload.ts';
 import { workloads } from './workloads.ts';
 
@@ -237,10 +237,15 @@ describe.concurrent('a built-in workload', () => {
   it.each([
     ['set', { f: 'add', key: 's', value: 1 }],
     ['counter', { f: 'add', key: 'c', value: -1 }],
-  ] as const)('%s refuses operations of another generator that it would misjudge', async (name, generator) => {
-    const client = clientOf(new MemorySystem(name), 0);
-    await expect(runWorkload({ ...ALL[name], generator }, client, 2)).rejects.toMatchObject({ code: 'bad_test' });
-  });
+  ] as const)(
+    '%s refuses operations of another generator that it would misjudge',
+    async (name, generator) => {
+      const client = clientOf(new MemorySystem(name), 0);
+      await expect(runWorkload({ ...ALL[name], generator }, client, 2)).rejects.toMatchObject({
+        code: 'bad_test',
+      });
+    },
+  );
 
   it('register gives the operations of its generator class for a seed', async () => {
     const client = clientOf(new MemorySystem('register'), 0);
