@@ -42,8 +42,6 @@ const schema = z.strictObject({
   nodes: z.enum(['minority', 'all']).default('minority'),
 });
 
-const OUTCOMES = { up: 'started', exited: 'exited', silent: 'does not answer' } as const;
-
 /**
  * Kills a node, damages one of its files, and starts it. A node may refuse to run on damaged data; at the end, the damage is
  * then undone. A wipe would instead make the node forget its promises, which few systems claim to survive.
@@ -86,11 +84,17 @@ export function damageFault(kind: DamageKind, options: DamageOptions): Fault<Dam
       }
       const outcome = await awaitOutcome(context, node);
       state.isUp = outcome === 'up';
-      return {
-        status: 'installed',
-        evidence: `${kind.describe(done.path, done)}; on these data, ${node} ${OUTCOMES[outcome]}`,
-        measured: { damagedFile: done.path, offset: done.offset, bytes: done.bytes, outcome },
-      };
+      const damage = kind.describe(done.path, done);
+      const measured = { damagedFile: done.path, offset: done.offset, bytes: done.bytes, outcome };
+      // A node that is still starting may not have read the file yet.
+      if (outcome === 'silent')
+        return {
+          status: 'indeterminate',
+          reason: `${damage}, but ${node} neither answered nor exited`,
+          measured,
+        };
+      const evidence = `${damage}; on these data, ${node} ${outcome === 'up' ? 'started' : 'exited'}`;
+      return { status: 'installed', evidence, measured };
     },
     stop: async ({ node, done, isUp = true }, context) => {
       if (isUp && (await isRunning(context, node))) return;

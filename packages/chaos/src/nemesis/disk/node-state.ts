@@ -2,7 +2,7 @@ import { askStatus } from '../../environment/ask-status.ts';
 import { withDeadline } from '../../util/deadline.ts';
 import type { FaultContext } from '../fault.ts';
 
-const SETTLE_MS = 15_000;
+const SETTLE_MS = 30_000;
 const RESPONSE_TIMEOUT_MS = 2000;
 const POLL_MS = 200;
 
