@@ -218,6 +218,8 @@ export class Run {
     this.leftOut = plan?.leftOut ?? [];
     this.nemeses = await this.#guard.call('nemesis.namesIn()', limits, () => nemesis?.namesIn?.(environment));
     await this.#clients.open(environment.nodes, this.#interrupted);
+    // A power loss must not take what the set-up wrote.
+    await environment.disks?.sync();
   }
 
   /** Undefined if the run was interrupted. A mistake in `status` ends the wait at once. */
