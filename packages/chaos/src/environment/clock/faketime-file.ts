@@ -17,7 +17,13 @@ try: import sitecustomize
 except ImportError: sys.modules[__name__] = this
 `;
 
-const CREATE = `umask 022; mkdir "$1"; echo +0 >"$1/offset"; printf %s "$2" >"$1/sitecustomize.py"`;
+const CREATE = `umask 022; mkdir "$1"; echo +0 >"$1/offset"; printf %s "$2" >"$1/sitecustomize.py"
+: >"$1/pids"; chmod 666 "$1/pids"`;
+
+/** libfaketime 0.9.10 names shared memory after the first process that loads it, and leaves it if that is killed. */
+const RECORD_PID = 'echo $$ >>"$0"; exec "$@"';
+const REMOVE = `for pid in $(grep -sx '[0-9]*' "$1/pids"); do rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid"; done
+rm -rf "$1"`;
 
 /** Prints when the former file was read. The new one has an access time of 0 until a process reads it. */
 const REPLACE = `set -e; umask 022
@@ -44,7 +50,12 @@ export class FaketimeFile {
 
   async create(): Promise<void> {
     const args = [this.folder, SITECUSTOMIZE];
-    this.#remove = await holdChange(this.#machine, { apply: CREATE, undo: 'rm -rf "$1"', args });
+    this.#remove = await holdChange(this.#machine, { apply: CREATE, undo: REMOVE, args });
+  }
+
+  /** A command that loads libfaketime, such that what the library leaves is removed with this file. */
+  track(argv: readonly string[]): readonly string[] {
+    return ['/bin/sh', '-c', RECORD_PID, `${this.folder}/pids`, ...argv];
   }
 
   async write(offsetMs: number): Promise<void> {

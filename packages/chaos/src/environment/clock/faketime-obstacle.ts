@@ -14,8 +14,9 @@ const BEFORE_START = `${BYPASSES}
 file=$(command -v -- "$1") || exit 0
 bypasses "$file" && exit
 allocator=$(ldd "$file" 2>/dev/null | grep -o '/[^ ]*libjemalloc[^ ]*') || exit 0
-timeout -s KILL 1 env LD_PRELOAD="$2 $allocator" FAKETIME=+0 FAKETIME_DISABLE_SHM=1 true 2>/dev/null ||
-  echo "$(basename "$file") does not start with libfaketime, which clashes with its jemalloc"`;
+pid=$(timeout -s KILL 1 sh -c 'echo $$; exec env LD_PRELOAD="$0" FAKETIME=+0 true' "$2 $allocator" 2>/dev/null) && exit
+rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid"
+echo "$(basename "$file") does not start with libfaketime, which clashes with its jemalloc"`;
 
 const WHILE_RUNNING = `${BYPASSES}
 for pid; do bypasses "/proc/$pid/exe" && exit; done

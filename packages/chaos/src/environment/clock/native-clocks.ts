@@ -72,7 +72,8 @@ export class NativeClocks {
   /** The command with libfaketime, unless there is a reason against it. Only the system's own program loads it. */
   wrap(node: string, argv: readonly string[]): readonly string[] {
     const clock = this.#clocks.get(node);
-    return this.#obstacle !== undefined || clock === undefined ? argv : ['env', ...clock.variables, ...argv];
+    if (this.#obstacle !== undefined || clock === undefined) return argv;
+    return clock.file.track(['/usr/bin/env', ...clock.variables, ...argv]);
   }
 
   /** Finds out whether the library reaches the nodes, and starts those without it that do not come up with it. */
@@ -144,6 +145,8 @@ export class NativeClocks {
     const file = new FaketimeFile(machine);
     await file.create();
     const variables = Object.entries({
+      // A shell on the way drops variables with names such as `node.name`.
+      ...Object.fromEntries(Object.entries(env ?? {}).filter(([name]) => /\W/.test(name))),
       ...faketimeVariables([library, env?.['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
       PYTHONPATH: [file.folder, env?.['PYTHONPATH']].filter(Boolean).join(':'),
     });
