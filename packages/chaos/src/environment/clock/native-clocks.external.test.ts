@@ -59,50 +59,73 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect(await aheadMs()).toBeGreaterThan(-DAY_MS / 2);
     expect(await clockJump.leftOver?.(jump, context)).toBeUndefined();
 
-    const drift = await clockDrift.prepare({ ...JUMP, setting: { offsetMs: 0, rate: 10, clocks: 'wall' } }, context);
+    const drift = await clockDrift.prepare(
+      { ...JUMP, setting: { offsetMs: 0, rate: 10, clocks: 'wall' } },
+      context,
+    );
     await clockDrift.start(drift, context);
     await until('the drift', async () => (await aheadMs()) > 10_000);
-    await until('its evidence', async () => (await clockDrift.evidence(drift, context)).status === 'installed');
+    await until(
+      'its evidence',
+      async () => (await clockDrift.evidence(drift, context)).status === 'installed',
+    );
     await clockDrift.stop(drift, context);
     expect(await aheadMs()).toBeLessThanOrEqual(0);
-
   });
 
-  it.runIf(has('python3'))('counts only once the program has asked for the time; Python can still sleep', async () => {
-    const { environment, ask } = await startTimeServers(python, ['clock']);
-    await ask(0);
-    const context = contextOf(environment, 'n1');
-    const jump = await clockJump.prepare(JUMP, context);
-    await clockJump.start(jump, context);
-    expect(await clockJump.evidence(jump, context)).toMatchObject({
-      status: 'indeterminate',
-      reason: expect.stringContaining('no process of n1 asked') as string,
-    });
-    expect((await ask(0)).time * 1000).toBeLessThan(Date.now() - DAY_MS / 2);
-    expect(await clockJump.evidence(jump, context)).toMatchObject({ status: 'installed' });
+  it.runIf(has('python3'))(
+    'counts only once the program has asked for the time; Python can still sleep',
+    async () => {
+      const { environment, ask } = await startTimeServers(python, ['clock']);
+      await ask(0);
+      const context = contextOf(environment, 'n1');
+      const jump = await clockJump.prepare(JUMP, context);
+      await clockJump.start(jump, context);
+      expect(await clockJump.evidence(jump, context)).toMatchObject({
+        status: 'indeterminate',
+        reason: expect.stringContaining('no process of n1 asked') as string,
+      });
+      expect((await ask(0)).time * 1000).toBeLessThan(Date.now() - DAY_MS / 2);
+      expect(await clockJump.evidence(jump, context)).toMatchObject({ status: 'installed' });
 
-    const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
-    const file = /FAKETIME_TIMESTAMP_FILE=([\w/-]+)/.exec(variables)?.[1] ?? '';
-    expect(existsSync(file)).toBe(true);
-    await environment.stop();
-    expect(existsSync(file)).toBe(false);
-  });
+      const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
+      const file = /FAKETIME_TIMESTAMP_FILE=([\w/-]+)/.exec(variables)?.[1] ?? '';
+      expect(existsSync(file)).toBe(true);
+      await environment.stop();
+      expect(existsSync(file)).toBe(false);
+    },
+  );
 
   const behind = (script: string): Partial<SystemDefinition> => ({
     command: (node) => ['sh', '-c', script, 'sh', ...timeServerCommand(node)],
   });
-  const redis: Partial<SystemDefinition> = { command: ({ host }) => ['redis-server', '--bind', host, '--port', '7000'] };
+  const redis: Partial<SystemDefinition> = {
+    command: ({ host }) => ['redis-server', '--bind', host, '--port', '7000'],
+  };
 
   it.for([
     ['a Go program', 'etcd', etcd(), /etcd is a Go program/],
     ['a Go program behind a script', 'etcd', etcd(['sh', '-c', '"$@"; true', 'sh']), /etcd is a Go program/],
-    ['a command that drops the library', 'sh', behind('exec env -u LD_PRELOAD "$@"'), /no process has loaded/],
-    ['a program that ends with it', 'sh', behind('[ -z "$LD_PRELOAD" ] && exec "$@"'), /started again without/],
-  ] as const)('is left alone for %s, which runs all the same', async ([, program, system, reason], { skip }) => {
-    skip(!has(program));
-    const { environment } = await startTimeServers(system, ['clock']);
-    expect(await clockJump.unsupported?.(environment)).toMatch(reason);
-  });
+    [
+      'a command that drops the library',
+      'sh',
+      behind('exec env -u LD_PRELOAD "$@"'),
+      /no process has loaded/,
+    ],
+    [
+      'a program that ends with it',
+      'sh',
+      behind('[ -z "$LD_PRELOAD" ] && exec "$@"'),
+      /started again without/,
+    ],
+  ] as const)(
+    'is left alone for %s, which runs all the same',
+    async ([, program, system, reason], { skip }) => {
+      skip(!has(program));
+      const { environment } = await startTimeServers(system, ['clock']);
+      expect(await clockJump.unsupported?.(environment)).toMatch(reason);
+    },
+  );
 
   it.runIf(has('redis-server'))('never keeps Redis from starting', async () => {
     const { environment } = await startTimeServers(redis, ['clock']);

@@ -17,19 +17,35 @@ function version2(controllers: string): { root: string; host: NodeHost } {
   writeFileSync(join(root, 'slice/cgroup.subtree_control'), controllers);
   const proc = `0::/slice/scope\n35 24 0:30 / ${root} rw shared:9 - cgroup2 cgroup2 rw\n`;
   const machine: Shell = (argv) => (argv[1] === '/proc/42/cgroup' ? ['printf', '%s', proc] : argv);
-  return { root, host: { id: 'n1', addresses: [], network: machine, machine, pids: () => Promise.resolve([42]) } };
+  return {
+    root,
+    host: { id: 'n1', addresses: [], network: machine, machine, pids: () => Promise.resolve([42]) },
+  };
 }
 
-it.runIf(process.platform === 'linux')('in version 2, sets a quota below the nearest cgroup that passes cpu on', async () => {
-  const { root, host } = version2('cpuset cpu memory\n');
-  const { path, release } = await cgroupLimiter.limit(host, 0.05);
-  expect(path).toContain(`${root}/slice/seaworthy-`);
-  expect(['cpu.max', 'cgroup.procs'].map((file) => readFileSync(join(path, file), 'utf8'))).toEqual(['5000 100000\n', '42\n']);
-  writeFileSync(join(path, 'cpu.stat'), 'usage_usec 9\nnr_periods 7\nnr_throttled 5\nthrottled_usec 420000\n');
-  expect(await readThrottling(host.machine, path)).toEqual({ periods: 7, throttledPeriods: 5, throttledMs: 420 });
-  rmSync(path, { recursive: true });
-  await release();
-});
+it.runIf(process.platform === 'linux')(
+  'in version 2, sets a quota below the nearest cgroup that passes cpu on',
+  async () => {
+    const { root, host } = version2('cpuset cpu memory\n');
+    const { path, release } = await cgroupLimiter.limit(host, 0.05);
+    expect(path).toContain(`${root}/slice/seaworthy-`);
+    expect(['cpu.max', 'cgroup.procs'].map((file) => readFileSync(join(path, file), 'utf8'))).toEqual([
+      '5000 100000\n',
+      '42\n',
+    ]);
+    writeFileSync(
+      join(path, 'cpu.stat'),
+      'usage_usec 9\nnr_periods 7\nnr_throttled 5\nthrottled_usec 420000\n',
+    );
+    expect(await readThrottling(host.machine, path)).toEqual({
+      periods: 7,
+      throttledPeriods: 5,
+      throttledMs: 420,
+    });
+    rmSync(path, { recursive: true });
+    await release();
+  },
+);
 
 it.runIf(process.platform === 'linux')('says what is needed if no cgroup passes cpu on', async () => {
   await expect(cgroupLimiter.check(version2('cpuset memory\n').host)).rejects.toThrow('needs root');

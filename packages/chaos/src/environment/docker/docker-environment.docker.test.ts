@@ -84,6 +84,28 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
     }
   });
 
+  it.runIf(process.platform === 'linux')(
+    'limits the processor time of a container, and lifts the limit',
+    async () => {
+      const options = { system: await standInContainer(), nodes: ['n1'], runId: `${runId}-cpu`, directory };
+      const single = await createDockerEnvironment(options);
+      const quota = () => docker(['inspect', '-f', '{{.HostConfig.CpuQuota}}', `seaworthy-${runId}-cpu-n1`]);
+      try {
+        await single.start();
+        expect(await single.cpu?.unsupported('n1')).toBeUndefined();
+        await single.cpu?.limit('n1', 0.01);
+        await until('throttling', async () => {
+          await send(single.nodes[0] as NodeAddress).catch(() => undefined);
+          return ((await single.cpu?.throttling('n1'))?.throttledPeriods ?? 0) > 0;
+        });
+        await single.cpu?.lift('n1');
+        expect(await quota()).toBe('-1');
+      } finally {
+        await single.stop();
+      }
+    },
+  );
+
   it('pauses and kills every process of a node', async () => {
     const system = await standInContainer();
     const script = '(setsid sleep 600 &); setsid sleep 600 & "$@"; true';

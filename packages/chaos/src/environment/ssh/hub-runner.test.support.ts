@@ -45,7 +45,8 @@ async function call(name: string, args: unknown[]): Promise<unknown> {
 process.on('message', ([id, name, args]: [number, string, unknown[]]) => {
   call(name, args).then(
     (value) => process.send?.({ id, value }),
-    (error: { code?: string }) => process.send?.({ id, error: { code: error.code, message: messageOf(error) } }),
+    (error: { code?: string }) =>
+      process.send?.({ id, error: { code: error.code, message: messageOf(error) } }),
   );
 });
 process.on('disconnect', () => process.exit());

@@ -1,5 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -62,9 +70,13 @@ export class Machines {
     return [...this.#machines.keys()].flatMap((host) => {
       const holder = this.#pidOf(host);
       const files = ['var/tmp', 'dev/shm'].flatMap((path) => readdirSync(`/proc/${holder}/root/${path}`));
-      const rules = this.run(host, 'iptables-save').split('\n').filter((line) => /seaworthy|^-A/i.test(line));
+      const rules = this.run(host, 'iptables-save')
+        .split('\n')
+        .filter((line) => /seaworthy|^-A/i.test(line));
       const processes = table
-        .filter(({ pid, parent }) => pid !== holder && parent !== holder && networkOf(pid) === networkOf(holder))
+        .filter(
+          ({ pid, parent }) => pid !== holder && parent !== holder && networkOf(pid) === networkOf(holder),
+        )
         .map(({ pid }) => `process ${pid}`);
       return [...files, ...rules, ...processes].map((what) => `${host}: ${what}`);
     });
@@ -83,7 +95,8 @@ export class Machines {
 
   #writeFiles(count: number): void {
     const { folder } = this;
-    const write = (name: string, ...lines: string[]): void => writeFileSync(join(folder, name), `${lines.join('\n')}\n`);
+    const write = (name: string, ...lines: string[]): void =>
+      writeFileSync(join(folder, name), `${lines.join('\n')}\n`);
     const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim();
     chmodSync(folder, 0o755);
     for (const key of ['host', 'user', 'other'])
@@ -97,13 +110,24 @@ export class Machines {
     );
     write(
       'sshd_config',
-      ...[`HostKey ${folder}/host`, `AuthorizedKeysFile ${folder}/user.pub`, 'StrictModes no', 'PidFile none'],
+      ...[
+        `HostKey ${folder}/host`,
+        `AuthorizedKeysFile ${folder}/user.pub`,
+        'StrictModes no',
+        'PidFile none',
+      ],
       ...['PermitRootLogin yes', 'UsePAM no', 'PasswordAuthentication yes', 'AddressFamily inet'],
     );
     write(
       'config',
       ...Array.from({ length: count }, (_, index) => `Host m${index + 1}\nHostName 10.99.0.${index + 1}`),
-      ...['Host *', 'User root', `IdentityFile ${folder}/user`, 'IdentityAgent none', 'KexAlgorithms curve25519-sha256'],
+      ...[
+        'Host *',
+        'User root',
+        `IdentityFile ${folder}/user`,
+        'IdentityAgent none',
+        'KexAlgorithms curve25519-sha256',
+      ],
       ...[`UserKnownHostsFile ${folder}/known_hosts`, 'GlobalKnownHostsFile /dev/null', 'UpdateHostKeys no'],
     );
   }

@@ -47,11 +47,15 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
         ...{ nodes: ['n1', 'n2'], runId: 'test', directory, system: {}, ...more },
         ssh: { hosts: ['m1', 'm2'], config: machines.config, ...ssh },
       });
-    const ask = (node: string) => until(`${node} to answer`, () => call<TimeAnswer>('ask', node), { retryOnError: true });
+    const ask = (node: string) =>
+      until(`${node} to answer`, () => call<TimeAnswer>('ask', node), { retryOnError: true });
     return { child, directory, call, create, ask };
   }
 
-  const untilClean = () => until('clean machines', () => Promise.resolve(machines.leftovers()), { accept: (left) => left.length === 0 });
+  const untilClean = () =>
+    until('clean machines', () => Promise.resolve(machines.leftovers()), {
+      accept: (left) => left.length === 0,
+    });
 
   it('runs, pauses, kills and separates nodes as their user, fetches the logs, and leaves nothing', async () => {
     const { call, create, ask, directory } = startRunner();
@@ -71,7 +75,10 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
 
     await call('cut', [CUT]);
     expect([await call('probe', CUT), await call('probe', { from: 'n2', to: 'n1' })]).toEqual([false, true]);
-    await until('a loss', async () => (await call<Map<string, LinkTraffic>>('witness')).get('n1>n2')?.lost !== 0);
+    await until(
+      'a loss',
+      async () => (await call<Map<string, LinkTraffic>>('witness')).get('n1>n2')?.lost !== 0,
+    );
 
     await call('kill', 'n2');
     expect([await count(), await call('listens', 'n2')]).toEqual([{ running: 0, stopped: 0 }, false]);
@@ -103,7 +110,10 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
       expect(await call('monotonic.offsets', 'n2')).toContain(1e6);
 
       await call('cpu.limit', 'n1', 0.001);
-      await until('throttling', async () => (await call<CpuThrottling>('cpu.throttling', 'n1')).throttledPeriods > 0);
+      await until(
+        'throttling',
+        async () => (await call<CpuThrottling>('cpu.throttling', 'n1')).throttledPeriods > 0,
+      );
       const { path } = await cgroupOf(LOCAL_SHELL, before.pid);
       expect(path).toContain('seaworthy-');
       await call('cut', [CUT]);
@@ -121,7 +131,9 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     await call('cut', [CUT]);
     machines.run('hub', 'ip', 'link', 'set', 'm2', 'nomaster');
     onTestFinished(() => void machines.run('hub', 'ip', 'link', 'set', 'm2', 'master', 'hub'));
-    await until('m2 to be clean', async () => !machines.leftovers().join().includes('m2:'), { intervalMs: 500 });
+    await until('m2 to be clean', async () => !machines.leftovers().join().includes('m2:'), {
+      intervalMs: 500,
+    });
     const lost = { code: 'environment_failed', message: expect.stringContaining('m2 was lost') as string };
     await expect(call('stop')).rejects.toMatchObject(lost);
     await untilClean();
@@ -139,11 +151,19 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     // A name with an empty label fails without a question to a name server.
     await refuses(/host no\.\.such .* name is unknown/, { hosts: ['m1', 'no..such'] });
     await refuses(/host m1 .* key is not known/, { options: { UserKnownHostsFile: '/dev/null' } });
-    await refuses(/host m1 .* key has changed/, { options: { UserKnownHostsFile: `${folder}/changed_hosts` } });
-    await refuses(/host m1 .* asks for a password/, { options: { PubkeyAuthentication: 'no', BatchMode: 'no' } });
+    await refuses(/host m1 .* key has changed/, {
+      options: { UserKnownHostsFile: `${folder}/changed_hosts` },
+    });
+    await refuses(/host m1 .* asks for a password/, {
+      options: { PubkeyAuthentication: 'no', BatchMode: 'no' },
+    });
     await refuses(/host tester@m2 .* not root and .* sudo/, { hosts: ['m1', 'tester@m2'] });
     await refuses(/m1 and root@m1 both have the address 10.99.0.1/, { hosts: ['m1', 'root@m1'] });
-    await refuses(/nothing is not installed on m1.*apt-get install it/, {}, { system: { requires: { nothing: 'apt-get install it' } } });
+    await refuses(
+      /nothing is not installed on m1.*apt-get install it/,
+      {},
+      { system: { requires: { nothing: 'apt-get install it' } } },
+    );
     await refuses(/program nothing was not found on m1/, {}, { system: { program: 'nothing' } });
     await refuses(/user stranger does not exist on m1/, {}, { system: { user: 'stranger' } });
     await refuses(/host m1 .* port 22\/tcp is taken/, {}, { system: { ports: { client: 7000, peer: 22 } } });

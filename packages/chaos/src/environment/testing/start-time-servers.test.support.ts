@@ -24,5 +24,8 @@ export async function startTimeServers(
   onTestFinished(() => environment.stop());
   await environment.start();
   for (const id of nodes) await until(`${id} to listen`, () => environment.listens?.(id));
-  return { environment, ask: (node) => until('an answer', () => askTime(environment.nodes[node]), { retryOnError: true }) };
+  return {
+    environment,
+    ask: (node) => until('an answer', () => askTime(environment.nodes[node]), { retryOnError: true }),
+  };
 }
