@@ -20,9 +20,12 @@ export function ownVolumes(project: ComposeProject, node: string, nodes: readonl
     type === 'volume' &&
     isReadOnly !== true &&
     (!source || (!volumes?.[source]?.driver_opts && !others.some((other) => other.source === source)));
-  const covered = [...mountsOf(node).map(({ target }) => target), services[node]?.['tmpfs'] ?? []].flat();
+  const covered = [
+    ...mountsOf(node).map(({ target }) => target),
+    (services[node]?.['tmpfs'] as string | string[] | undefined) ?? [],
+  ].flat();
   const implicit = Object.keys(project.imageOf(node).Volumes ?? {}).filter(
-    (target) => !covered.some((each) => join(String(each).replace(/:.*/, ''), '/') === join(target, '/')),
+    (target) => !covered.some((each) => join(each.replace(/:.*/, ''), '/') === join(target, '/')),
   );
   return [...mountsOf(node).filter(isOwn), ...implicit.map((target) => ({ type: 'volume', target }))];
 }
