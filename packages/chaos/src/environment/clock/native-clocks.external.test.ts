@@ -158,7 +158,9 @@ describe.runIf(HAS_NAMESPACES && HAS_TIME_NAMESPACES)('clock-shift', () => {
     const before = (await ask(0)).uptime;
     const stop = await shift(environment);
     expect((await ask(0)).uptime).toBeGreaterThan(before + SECONDS);
+    const { pid } = await ask(0);
     await stop();
+    expect(existsSync(`/proc/${pid}`)).toBe(false);
     expect((await ask(0)).uptime).toBeLessThan(before + SECONDS);
   });
 

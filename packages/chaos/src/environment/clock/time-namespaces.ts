@@ -17,11 +17,20 @@ const OFFSETS = `for pid; do
     grep -s '^monotonic' "/proc/$pid/timens_offsets"
 done; true`;
 
-/** Starts nodes in time namespaces (Linux 5.6). An environment passes each command through `wrap`. */
+/** Gives up after five seconds: the first process of a container may never reap. */
+const AWAIT_REAPED = `for attempt in $(seq 100); do
+  left=; for pid; do [ -e "/proc/$pid" ] && left=1; done
+  [ -z "$left" ] && exit
+  sleep 0.05
+done`;
+
+/** Starts nodes in time namespaces (Linux 5.6). An environment calls `beforeStart`, and passes each command through `wrap`. */
 export class TimeNamespaces implements MonotonicControl {
   readonly isRoot: boolean;
   readonly #hostOf: (node: string) => NodeHost;
   readonly #seconds = new Map<string, number>();
+  /** The processes that a node had when its shift was changed. */
+  readonly #former = new Map<string, readonly number[]>();
 
   /** `isRoot`: whether the wrapped command starts as root. Another user gets the right in a user namespace. */
   constructor(hostOf: (node: string) => NodeHost, isRoot: boolean) {
@@ -41,7 +50,16 @@ export class TimeNamespaces implements MonotonicControl {
   async shift(node: string, seconds: number): Promise<void> {
     if (!Number.isSafeInteger(seconds) || seconds < 0)
       throw new ChaosError('bad_arguments', `expected a shift of whole seconds ahead, found ${seconds}`);
+    this.#former.set(node, await this.#hostOf(node).pids());
     this.#seconds.set(node, seconds);
+  }
+
+  /** The restart follows the kill at once, and a program with a pid file takes a zombie for a running copy of itself. */
+  async beforeStart(node: string): Promise<void> {
+    const pids = this.#former.get(node);
+    if (pids === undefined) return;
+    this.#former.delete(node);
+    await runIn(this.#hostOf(node).machine, ['sh', '-c', AWAIT_REAPED, 'sh', ...pids.map(String)]);
   }
 
   async offsets(node: string): Promise<readonly number[]> {

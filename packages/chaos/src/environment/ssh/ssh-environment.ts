@@ -125,6 +125,7 @@ class SshEnvironment implements Environment {
     if ((await this.fate(id)).runs) return;
     const command = this.#commandOf(node);
     await this.#clocks.prepare(id, () => command);
+    await this.monotonic.beforeStart(id);
     this.#stopped.signal.throwIfAborted();
     await node.start(
       command,
