@@ -1,6 +1,6 @@
 import { longTimeouts, vitestConfig } from '../../.config/vitest.ts';
 
-/** The examples that test etcd, NATS, PostgreSQL and a store of their own; they take a minute. */
+/** The examples that test other systems; they take two minutes. */
 export default vitestConfig({
   include: ['src/**/*.examples.test.ts'],
   fileParallelism: false,

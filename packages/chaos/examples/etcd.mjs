@@ -45,7 +45,13 @@ const client = (serializable) => (node) => ({
   },
 });
 
-const test = { system, workload: 'register', nemesis: ['partition-leader', 'kill', 'pause'], timeLimit: 20 };
+const test = {
+  system,
+  workload: 'register',
+  nemesis: ['partition-leader', 'kill', 'pause'],
+  timeLimit: 20,
+  operationTimeoutMs: 500,
+};
 
 /** VALID: reads are linearizable by default. */
 export default defineTest({ ...test, client: client(false) });

@@ -1,6 +1,7 @@
 // A stream of NATS JetStream with three replicas: seaworthy-chaos run --system nats [--variant crash]
 import { connectLines, defineTest } from '@seaworthy/chaos';
 
+const STREAM_NOT_FOUND = 10059;
 const route = ({ host, ports }) => `nats://${host}:${ports.route}`;
 
 const system = {
@@ -23,33 +24,29 @@ async function request(node, subject, body, signal) {
   );
   while (!(await lines.next()).startsWith('MSG '));
   const answer = JSON.parse(await lines.next().finally(lines.close));
-  if (answer.error) throw new Error(answer.error.description);
+  // A stream that is gone is an answer too: it holds nothing.
+  if (answer.error && answer.error.err_code !== STREAM_NOT_FOUND) throw new Error(answer.error.description);
   return answer;
 }
 
 // Each element is a message on a subject of its own, so the stream's list of subjects is the set.
+const stream = { name: 'set', subjects: ['set.>'], num_replicas: 3 };
 const client = (node) => ({
-  setup: (signal) =>
-    request(node, '$JS.API.STREAM.CREATE.set', { name: 'set', subjects: ['set.>'], num_replicas: 3 }, signal),
+  setup: (signal) => request(node, '$JS.API.STREAM.CREATE.set', stream, signal),
   async invoke({ f, key, value }, signal) {
-    if (f === 'add')
-      return await request(node, `set.${key}.${value}`, value, signal).then(() => ({ type: 'ok' }));
-    const { cluster, state } = await request(
-      node,
-      '$JS.API.STREAM.INFO.set',
-      { subjects_filter: `set.${key}.*` },
-      signal,
-    );
-    if (!cluster?.leader) return { type: 'fail', error: 'the stream has no leader' };
-    return {
-      type: 'ok',
-      value: Object.keys(state.subjects ?? {}).map((subject) => subject.split('.').at(-1)),
-    };
+    if (f === 'add') {
+      const { seq } = await request(node, `set.${key}.${value}`, value, signal);
+      return { type: seq ? 'ok' : 'info' };
+    }
+    const filter = { subjects_filter: `set.${key}.*` };
+    const { cluster, state, error } = await request(node, '$JS.API.STREAM.INFO.set', filter, signal);
+    if (!error && !cluster?.leader) return { type: 'fail', error: 'the stream has no leader' };
+    return { type: 'ok', value: Object.keys(state?.subjects ?? {}).map((name) => name.split('.').at(-1)) };
   },
 });
 
 // An election takes up to 9 s, in which nothing succeeds.
-const test = { system, client, workload: 'set', interval: 8, timeLimit: 25, minOperations: 50 };
+const test = { system, client, workload: 'set', timeLimit: 12, minOperations: 20 };
 
 /** INVALID: JetStream acknowledges a message before it is synced to any disk. */
 export default defineTest({ ...test, nemesis: ['power-loss-all'] });

@@ -58,12 +58,21 @@ describe('bad arguments', () => {
     [['run', '--door', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
     [['run', '--rate', '0'], /--rate: expected operations per second, above 0/],
     [
-      ['run', '--workload', 'queue'],
-      /--workload: expected one of kv, register, txn, watch, lease, lock, found "queue"/,
+      ['run', '--workload', 'stack'],
+      /--workload: expected one of kv, register, txn, watch, lease, lock, set, .*found "stack"/,
     ],
-    [['run', '--env', 'moon'], /--env: expected one of auto, docker, local, sim, found "moon"/],
+    [['run', '--env', 'moon'], /--env: expected one of auto, docker, local, namespaces, proxies, sim, found "moon"/],
     [['run', '--nemesis', 'kill,flood'], /--nemesis: expected a list of partition-halves.*found flood/],
     [['run', '--nemesis', ','], /--nemesis: expected a list of .*found nothing/],
+    [['run', '--variant', 'fast'], /--variant: requires a test file/],
+    [['run', '--system', 'etcd', '--variant', 'fast'], /has no variant fast; --variant takes serializable/],
+    [['run', '--system', 'etcd', '--api', 'own'], /--api: is only for the system seaworthy/],
+    [['run', '--compose', 'compose.yml', '--nodes', 'a,b'], /--compose: requires --client and --workload/],
+    [['run', '--consistency', 'linearizable'], /--consistency: requires --workload set/],
+    [['run', '--ssh-user', 'admin'], /--ssh-user: requires --ssh/],
+    [['run', '--shrink-runs', '5'], /--shrink-runs: requires --shrink/],
+    [['run', '--plan', 'plan.json', '--seed', '1'], /--seed: this is part of the plan/],
+    [['run', '/nowhere/test.mjs'], /cannot read the test \/nowhere\/test\.mjs/],
     [['run', '--seed', '1.5'], /--seed: expected a whole number/],
     [['run', '--name', '../escape'], /--name: expected letters, digits/],
     [['run', '--name', 'latest'], /"latest" is reserved/],
@@ -108,7 +117,7 @@ describe('bad arguments', () => {
       code: 254,
       err: expect.stringContaining(`${notJson}: expected JSON`) as string,
     });
-    const wrong = await file('b.json', '{"nodes": "lots", "speed": 3}');
+    const wrong = await file('b.json', '{"nodes": "lots of them", "speed": 3}');
     const { code, err } = await cli('run', wrong);
     expect(code).toBe(254);
     expect(err).toContain(`${wrong}: nodes: expected a whole number from 1 to 9`);

@@ -34,14 +34,14 @@ export function addRun(program: Command): Command {
     .optionsGroup('Workload:')
     .option(
       '--workload <name>',
-      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, txn, watch, lease and lock)`,
+      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, and up to 30m also txn, watch, lease and lock)`,
     )
     .option(
       '--consistency <name>',
       'promise of set, queue and counter: eventual, linearizable (default: eventual)',
     )
     .option('--client <program>', 'client in any language, which answers lines of JSON')
-    .option('--concurrency <number>', 'number of client processes (default: 2 per node; of Seaworthy: 3)')
+    .option('--concurrency <number>', 'number of client processes (default: three per node)')
     .option('--rate <number>', 'operations per second, in total (default: 100; of Seaworthy: 200)')
     .option('--keys <number>', 'number of keys in use at a time')
     .option('--min-operations <number>', 'with fewer successful operations the verdict is unknown')

@@ -30,6 +30,8 @@ import { workloadOfSettings } from './workload-of-settings.ts';
 
 /** In seconds. */
 const TIME_LIMIT = 90;
+/** A longer run has only `kv` by default: the check of ordered keys needs their whole history in memory. */
+const ORDERED_KEYS_LIMIT = 1800;
 /** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
 const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
 /** With `--operators`, a request that is retried for this long must succeed. */
@@ -86,7 +88,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
 function clientsOf(
   settings: RunSettings,
 ): Pick<Experiment, 'workload' | 'besides' | 'client' | 'makeClient'> {
-  const { system, api, client, operators } = settings;
+  const { system, api, client, operators, timeLimit = TIME_LIMIT } = settings;
   const workload = workloadOfSettings(settings) ?? 'kv';
   const name = settings.workload ?? 'kv';
   if (api === 'etcd' && (system === 'naive' || client !== undefined || !usesSingleKeys(settings)))
@@ -101,7 +103,7 @@ function clientsOf(
   if (api === 'etcd') return { workload, makeClient: () => new EtcdClient() };
   if (!usesSingleKeys(settings) && !KEYS_WORKLOAD_NAMES.some((each) => each === name))
     return { workload, client: seaworthyWorkloadClient(name) };
-  const hasAll = settings.workload === undefined && operators !== true;
+  const hasAll = settings.workload === undefined && operators !== true && timeLimit <= ORDERED_KEYS_LIMIT;
   return {
     workload,
     makeClient: () => new SeaworthyClient(),

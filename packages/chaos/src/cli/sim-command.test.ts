@@ -99,7 +99,7 @@ describe('run --env sim: bad arguments', () => {
       err: 'error: --seeds requires --env sim',
     });
     expect((await cli('run', '--env', 'local', '--shrink-runs', '1')).err).toBe(
-      'error: --shrink-runs requires --env sim',
+      'error: --shrink-runs: requires --shrink or --env sim',
     );
     const file = await write('a.json', { env: 'sim' });
     expect((await cli('run', file)).err).toContain('simulations take no experiment file');

@@ -44,7 +44,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly overlap?: number;
   /** Operations per second, in total. Default 100. */
   readonly rate?: number;
-  /** Client processes. Default: two for each node. */
+  /** Client processes. Default: three for each node. */
   readonly concurrency?: number;
   /** Default: random. */
   readonly seed?: number;

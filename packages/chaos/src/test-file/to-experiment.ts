@@ -37,7 +37,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     client: typeof client === 'function' ? client : programClient(client),
     nemesis: nemesisOf(test, plan),
     timeLimitSeconds: test.timeLimit ?? 30,
-    concurrency: test.concurrency ?? 2 * nodes.length,
+    concurrency: test.concurrency ?? 3 * nodes.length,
     ratePerSecond: test.rate ?? 100,
     hasRaftLogs: false,
     ...{ nodes, workload, seed },

@@ -226,3 +226,10 @@ describe('a client over its rate limit', () => {
     expect(decodeReply(item?.bytes ?? new Uint8Array(0))).toMatchObject({ refusal: { code: 'busy' } });
   });
 });
+
+it('a closed listener still knows its address, which the requests that drain may need', async () => {
+  const { listener } = await openApis();
+  const { address } = listener;
+  await listener.close();
+  expect(listener.address).toEqual(address);
+});

@@ -92,6 +92,7 @@ export class ClientListener implements ClientApis {
   readonly #acceptor: Acceptor | null;
   readonly #health: Server | null;
   readonly #grpc: GrpcApi | null;
+  #bound: ReturnType<Server['address']> = null;
 
   constructor(
     server: Server,
@@ -105,9 +106,9 @@ export class ClientListener implements ClientApis {
     this.#grpc = grpc;
   }
 
-  /** The bound address. */
+  /** The bound address, also while the requests of a closed listener drain. */
   get address(): { readonly host: string; readonly port: number } {
-    const { address, port } = this.#server.address() as AddressInfo;
+    const { address, port } = (this.#server.address() ?? this.#bound) as AddressInfo;
     return { host: address, port };
   }
 
@@ -131,6 +132,7 @@ export class ClientListener implements ClientApis {
 
   /** Stops accepting connections, and resolves when the open ones have drained. */
   async close(): Promise<void> {
+    this.#bound ??= this.#server.address();
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
       this.#server.closeIdleConnections();
