@@ -126,7 +126,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
 
   it('a machine that hears nothing of the runner cleans up by itself, and the run fails', async () => {
     const { call, create, ask } = startRunner();
-    await create({ timeoutMs: 8000 });
+    await create({ timeoutMs: 12_000 });
     await ask('n2');
     await call('cut', [CUT]);
     machines.run('hub', 'ip', 'link', 'set', 'm2', 'nomaster');
