@@ -24,6 +24,14 @@ describe('createChecker', () => {
   const feed = (checker: ReturnType<typeof createChecker>, ...events: object[]) =>
     events.forEach(checker.add, checker);
 
+  it('holds operations only of the keys used last, and still knows the state of the others', () => {
+    const checker = createChecker(kv, { contextKeys: 2 });
+    for (let key = 0; key < 50; key++) feed(checker, ...put(1, 1, `k${key}`), ...put(1, 2, `k${key}`));
+    expect(checker.status().held).toBe(4);
+    feed(checker, ...get(1, 2, 'k0'), ...get(1, 1, 'k1'));
+    expect(checker.status().invalid.map(({ key }) => key)).toEqual(['k1']);
+  });
+
   it('keeps apart which operation of unknown outcome led to a value: the other one may be needed later', () => {
     const lost = (process: number, f: string, value: unknown) => [
       event(process, 'invoke', f, value),
