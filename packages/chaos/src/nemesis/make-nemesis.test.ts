@@ -45,6 +45,11 @@ describe('nemesis()', () => {
     expect(Math.max(...plan.faults.map(({ stopMs }) => stopMs))).toBeLessThan(88_000);
   });
 
+  it('has both kinds of clock jump in 90 s without the means for latency', async () => {
+    const { faults } = await planOf({}, new ScriptedMembers());
+    expect(faults.filter(({ action }) => action.kind === 'clock-jump')).toHaveLength(2);
+  });
+
   it('leaves out by default what does not fit, says why, and requires the rest', async () => {
     const environment = new ScriptedEnvironment();
     environment.nodes = ['n1', 'n2'].map(addressOf);

@@ -140,9 +140,10 @@ function choose(
     random,
   );
   const all = [...core, ...others.map((fault) => ({ fault }))];
-  // A kind is repeated only if that displaces no other kind that would have fitted.
+  // A kind is repeated only if that displaces no other kind that would have fitted, or if `thenPrefer` ranks it.
   const distinct = all.filter(({ fault }, at) => all.findIndex((draft) => draft.fault === fault) === at);
-  const drafts: Draft[] = count === distinct.length ? distinct : all.slice(0, count);
+  const drafts: Draft[] =
+    count === distinct.length && thenPrefer.length === 0 ? distinct : all.slice(0, count);
   let bag: Fault[] = [];
   for (let used = sum(drafts.map(slotsOf)); used < count;) {
     if (bag.length === 0) bag = shuffle(faults, random);
