@@ -80,7 +80,10 @@ export function concludeRun(findings: RunFindings): Results {
     ...(keys === null ? {} : { keys }),
     invariants,
     ...facts,
-    recoveries: tally.recoveries(faults.windows),
+    // A stopped run does not wait for the recovery from its last faults.
+    recoveries: tally
+      .recoveries(faults.windows)
+      .filter(({ milliseconds }) => wasStopped !== true || milliseconds !== null),
     clocks,
   };
 }
