@@ -60,7 +60,7 @@ export class GuardedCheck {
     this.#checker = checker;
     this.#callTimeoutMs = callTimeoutMs;
     this.#timeLimitMs = timeLimitMs;
-    const check = this.#call('start()', () => checker.start({ timeLimitMs })) as Partial<Check> | undefined;
+    const check = this.#call<Partial<Check> | undefined>('start()', () => checker.start({ timeLimitMs }));
     if (typeof check?.observe !== 'function' || typeof check.finish !== 'function')
       throw this.#mistake(`start() must return { observe, finish }, but returned ${show(check)}`);
     this.#check = check as Check;

@@ -52,7 +52,7 @@ export function linearizable<State, Input, Output>(
     throw new ChaosError('bad_arguments', 'linearizable: expected a model with a name, init() and step()');
   if (!(windowEvents >= 2))
     throw new ChaosError('bad_arguments', `windowEvents: expected at least 2, found ${windowEvents}`);
-  const readable = withCodec(model as unknown as Model<unknown, unknown, unknown>);
+  const readable = withCodec(model);
   return {
     name: 'linearizable',
     model: model.name,

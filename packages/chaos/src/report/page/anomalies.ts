@@ -96,6 +96,7 @@ function hintOf({ key, check, minimal, operations }: Anomaly, present: number): 
   const absent = missing === 0 ? '' : ` ${format.count(missing)} of its operations are not in this report.`;
   if (check.model === undefined)
     return `${onKey}${operations.length === 0 ? '' : `Shown by ${these}.`}${absent}`;
+  if (operations.length === 1) return `${onKey}This operation alone is not linearizable.${absent}`;
   const rest = minimal === true ? 'without any one of them, the rest are' : 'there may be a smaller set';
   return `${onKey}These ${these} are not linearizable; ${rest}.${absent}`;
 }
