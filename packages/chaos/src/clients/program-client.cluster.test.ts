@@ -87,6 +87,11 @@ describe.skipIf(process.platform !== 'linux')('a client program', () => {
     expect(await add()).toEqual({ type: 'ok' });
   });
 
+  it('is given time to start before its first operation', async () => {
+    const { log } = await start('i=0; while [ $i -lt 30000 ]; do i=$((i+1)); done; echo ready >&2; cat');
+    expect(readFileSync(log, 'utf8')).toBe('process 4 (n1): ready\n');
+  });
+
   it('is killed with its daemons after a timeout', async () => {
     const { add, log, connection } = await start(`(setsid sh -c 'echo $$ >&2; exec sleep 600' &); sleep 600`);
     const timeout = new AbortController();

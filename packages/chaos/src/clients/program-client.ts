@@ -22,14 +22,14 @@ export function programClient(command: string | readonly string[]): Client {
   const name = [command].flat().join(' ');
   const runs = new Map<string | undefined, RunState>();
   return (node, context) => {
-    const { directory } = context as { directory?: string };
+    const { directory } = context;
     const run = runs.get(directory) ?? {
       health: new ProgramHealth(name),
       log: directory === undefined ? undefined : new ProgramLog(join(directory, 'logs', 'client.log')),
     };
     runs.set(directory, run);
     run.health.throwIfBroken();
-    return new ProgramConnection({
+    return ProgramConnection.open({
       argv,
       env: { PYTHONUNBUFFERED: '1', ...process.env, ...variablesOf(node, context) },
       health: run.health,

@@ -27,9 +27,15 @@ export class ProgramConnection implements Connection {
   /** Set once the program is killed, after which its output means nothing. */
   #isAbandoned = false;
 
-  constructor(options: ProgramConnectionOptions) {
+  private constructor(options: ProgramConnectionOptions) {
     this.#options = options;
     this.#program = this.#start();
+  }
+
+  static async open(options: ProgramConnectionOptions): Promise<ProgramConnection> {
+    const connection = new ProgramConnection(options);
+    await connection.#program.started();
+    return connection;
   }
 
   async invoke(operation: Operation, signal: AbortSignal): Promise<Outcome> {

@@ -1,11 +1,16 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { setTimeout as delay } from 'node:timers/promises';
 
 import { removeAtExit } from '../environment/cleanup/remove-at-exit.ts';
 import { newMarker, withMarker } from '../environment/processes/marker.ts';
+import { isBusy } from '../environment/processes/process-table.ts';
 import { ProcessTree } from '../environment/processes/process-tree.ts';
 
 const MAX_LINE_MIB = 64;
 const STDERR_CHARACTERS = 1500;
+/** Less than the runner's deadline for opening a connection. */
+const START_MS = 4000;
+const START_POLL_MS = 10;
 const KILL_MS = 5000;
 /** A process that escaped the kill may keep the pipes open for ever. */
 const DRAIN_MS = 1000;
@@ -66,6 +71,16 @@ export class ProgramProcess {
   /** The end of its standard error. */
   get stderr(): string {
     return this.#stderr.trim();
+  }
+
+  /** Resolves when it first waits for something, so that its start does not count against the timeout of an operation. */
+  async started(): Promise<void> {
+    const end = performance.now() + START_MS;
+    // One look may fall between two steps of the start.
+    for (let idle = 0; idle < 2 && !this.hasExited && performance.now() < end; ) {
+      await delay(START_POLL_MS);
+      idle = isBusy(this.#child.pid ?? 0) ? 0 : idle + 1;
+    }
   }
 
   writeLine(line: string): void {

@@ -5,12 +5,12 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import { removeAtExit } from '../cleanup/remove-at-exit.ts';
 import { temporaryFolder, type TemporaryFolder } from '../cleanup/temporary-folder.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
-import { labelFlags, labelsOf, removeLeftovers, removeRun } from '../docker/labels.ts';
+import { labelsOf, removeLeftovers, removeRun } from '../docker/labels.ts';
+import { chownVolumes } from './chown-volumes.ts';
 import { ComposeCli } from './compose-cli.ts';
 import type { ComposeModel } from './compose-model.ts';
 import { createNetworks } from './create-networks.ts';
-import { helperImage } from './helper-image.ts';
-import { BIND_PREFIX, isolateMounts } from './isolate-mounts.ts';
+import { isolateMounts } from './isolate-mounts.ts';
 import { isolateServices } from './isolate-services.ts';
 import { prepareImages, type ImageConfig } from './prepare-images.ts';
 import { readModel } from './read-model.ts';
@@ -90,7 +90,7 @@ export class ComposeProject {
   /** Starts all services, each when those that it depends on are ready. */
   async up(): Promise<void> {
     try {
-      await this.#giveVolumesToUsers();
+      await chownVolumes(this.model, this.#options.runId);
       await this.#compose(['up', '--detach', '--no-build']);
     } catch (cause) {
       throw new ChaosError('environment_failed', `the services did not start: ${messageOf(cause)}`, {
@@ -120,25 +120,6 @@ export class ComposeProject {
     await removeRun(this.#options.runId);
     await this.#scratch?.remove();
     this.#cancelRemoval?.();
-  }
-
-  /** A file that sets a numeric `user` relies on its folder belonging to that user, but a new volume belongs to root. */
-  async #giveVolumesToUsers(): Promise<void> {
-    const { runId } = this.#options;
-    const owned = Object.values(this.model.services).flatMap(({ user = '', volumes = [] }) =>
-      volumes.flatMap((mount) =>
-        /^[1-9]\d*(:\d+)?$/.test(user) && typeof mount === 'object' && mount.source?.startsWith(BIND_PREFIX)
-          ? [{ user: String(user), volume: `${projectName(runId)}_${mount.source}` }]
-          : [],
-      ),
-    );
-    if (owned.length === 0) return;
-    await this.#compose(['up', '--no-start', '--no-build']);
-    const image = await helperImage();
-    for (const { user, volume } of owned) {
-      const flags = ['--rm', '--network', 'none', ...labelFlags(runId), '--volume', `${volume}:/volume`];
-      await docker(['run', ...flags, '--entrypoint', 'chown', image, user, '/volume']);
-    }
   }
 
   async #compose(args: readonly string[], env?: Readonly<Record<string, string>>): Promise<string> {

@@ -44,6 +44,15 @@ export function isStopped({ pid, state }: ProcessEntry): boolean {
   return (Number.parseInt(pending, 16) & SIGSTOP_BIT) !== 0;
 }
 
+/** Whether a thread of the process, or of one that descends from it, computes or waits for a disk. False without `/proc`. */
+export function isBusy(pid: number): boolean {
+  return threadsOf(pid).some(
+    (thread) =>
+      'RD'.includes(statFields(pid, `task/${thread}/stat`)[0] ?? 'X') ||
+      (readProcFile(pid, `task/${thread}/children`).match(/\d+/g) ?? []).map(Number).some(isBusy),
+  );
+}
+
 /** Reads what `ps -o pid=,ppid=,pgid=,state=,lstart=` prints. */
 export function parsePs(output: string): readonly ProcessEntry[] {
   return [...output.matchAll(/^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S)\S*\s+(.+)$/gm)]
