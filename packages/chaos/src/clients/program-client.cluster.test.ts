@@ -37,7 +37,10 @@ async function start(script: string): Promise<Started> {
 }
 
 async function loggedPid(log: string): Promise<number> {
-  return await until('a process id', () => existsSync(log) && Number(readFileSync(log, 'utf8').split(': ')[1]));
+  return await until(
+    'a process id',
+    () => existsSync(log) && Number(readFileSync(log, 'utf8').split(': ')[1]),
+  );
 }
 
 function badClient(message: RegExp): unknown {

@@ -77,7 +77,7 @@ export class ProgramProcess {
   async started(): Promise<void> {
     const end = performance.now() + START_MS;
     // One look may fall between two steps of the start.
-    for (let idle = 0; idle < 2 && !this.hasExited && performance.now() < end; ) {
+    for (let idle = 0; idle < 2 && !this.hasExited && performance.now() < end;) {
       await delay(START_POLL_MS);
       idle = isBusy(this.#child.pid ?? 0) ? 0 : idle + 1;
     }

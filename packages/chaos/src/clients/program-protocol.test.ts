@@ -67,7 +67,9 @@ describe('the health of a client program', () => {
   it('gives up without any answer after half a minute, or at the end', () => {
     const [long, short] = [new ProgramHealth('c'), new ProgramHealth('c')];
     for (const ms of [0, 30_000]) long.noteSilence(crash, ms);
-    expect(() => long.throwIfBroken()).toThrow(/never answered an operation: it exited with code 1\n.*\nrefused/);
+    expect(() => long.throwIfBroken()).toThrow(
+      /never answered an operation: it exited with code 1\n.*\nrefused/,
+    );
     short.noteSilence({ ...crash, isCrash: false }, 0);
     short.noteEnd();
     expect(() => short.throwIfBroken()).toThrow(/flush/);

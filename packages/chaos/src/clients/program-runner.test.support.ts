@@ -3,7 +3,11 @@ import { endpointOf } from '../environment/endpoint.ts';
 import { programClient } from './program-client.ts';
 
 const node = endpointOf({ id: 'n1', clientUrl: 'http://127.0.0.1:1' });
-const client = programClient(['sh', '-c', 'read -r op; echo "{\\"type\\":\\"ok\\",\\"value\\":$$}"; exec sleep 600']);
+const client = programClient([
+  'sh',
+  '-c',
+  'read -r op; echo "{\\"type\\":\\"ok\\",\\"value\\":$$}"; exec sleep 600',
+]);
 const connection = await client(node, { process: 0, nodes: [node], timeoutMs: 1000 });
 const { value } = await connection.invoke({ f: 'read' }, new AbortController().signal);
 process.stdout.write(`${JSON.stringify(value)}\n`);

@@ -136,7 +136,10 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
     ],
   ])('is refused if it %s', async (_, text, code, message) => {
     const starting = create(text).then((environment) => environment.start());
-    await expect(starting).rejects.toMatchObject({ code, message: expect.stringMatching(message) as unknown });
+    await expect(starting).rejects.toMatchObject({
+      code,
+      message: expect.stringMatching(message) as unknown,
+    });
     expect(await leftoversOf(runId)).toBe('');
   });
 

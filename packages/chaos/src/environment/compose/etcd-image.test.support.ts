@@ -26,7 +26,11 @@ export function buildEtcdImage(context: string, tag: string): void {
 /** The containers, networks and volumes of a run, found by their names. */
 export async function leftoversOf(runId: string): Promise<string> {
   const filter = ['-q', '--filter', `name=seaworthy-${runId}`];
-  const lists = [['ps', '-a'], ['network', 'ls'], ['volume', 'ls']];
+  const lists = [
+    ['ps', '-a'],
+    ['network', 'ls'],
+    ['volume', 'ls'],
+  ];
   const found = await Promise.all(lists.map((list) => docker([...list, ...filter])));
   return found.join('') + (await docker(['ps', '-aq', '--filter', `label=seaworthy.chaos=${runId}`]));
 }

@@ -4,7 +4,13 @@ import { dirname, join } from 'node:path';
 
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { escapeDollars, unescapeDollars, type ComposeModel, type Mount, type Service } from './compose-model.ts';
+import {
+  escapeDollars,
+  unescapeDollars,
+  type ComposeModel,
+  type Mount,
+  type Service,
+} from './compose-model.ts';
 import { isolateMounts } from './isolate-mounts.ts';
 import { isolateServices } from './isolate-services.ts';
 import { servicePorts } from './service-ports.ts';
@@ -30,8 +36,17 @@ describe('the services of a compose file', () => {
 
   it('have the clients’ port from the option, the file or the image', () => {
     const image = { ExposedPorts: { '9000/tcp': {}, '80/tcp': {} } };
-    const service = { ports: [{ target: 53, protocol: 'udp' }, '127.0.0.1:7400-7402:7400/tcp'], expose: [7500] };
-    expect(Object.keys(servicePorts(service, image))).toEqual(['client', 'udp53', 'tcp7500', 'tcp80', 'tcp9000']);
+    const service = {
+      ports: [{ target: 53, protocol: 'udp' }, '127.0.0.1:7400-7402:7400/tcp'],
+      expose: [7500],
+    };
+    expect(Object.keys(servicePorts(service, image))).toEqual([
+      'client',
+      'udp53',
+      'tcp7500',
+      'tcp80',
+      'tcp9000',
+    ]);
     expect(servicePorts(service, image)['client']).toEqual({ port: 7400, protocol: 'tcp' });
     expect(servicePorts({}, image)['client']?.port).toBe(80);
     expect(servicePorts(service, image, 1)['client']?.port).toBe(1);
@@ -49,7 +64,12 @@ describe('the mounts of a compose file', () => {
     }
     const at = (name: string): string => escapeDollars(join(folder, name));
     const volumes = [
-      ...[`${at('data')}:/srv:rw`, `${at('one')}:/opt/pg/main:rw`, `${at('none')}:/x`, `${at('init')}:/init:rw`],
+      ...[
+        `${at('data')}:/srv:rw`,
+        `${at('one')}:/opt/pg/main:rw`,
+        `${at('none')}:/x`,
+        `${at('init')}:/init:rw`,
+      ],
       ...[{ type: 'bind', source: at('db.conf'), target: '/db.conf' }, `${at('data')}:/seed:ro`, 'own:/v:rw'],
     ];
     const model: ComposeModel = {
