@@ -43,7 +43,7 @@ async function loggedPid(log: string): Promise<number> {
   );
 }
 
-function badClient(message: RegExp): unknown {
+function badClient(message: RegExp): object {
   return { code: 'bad_client', message: expect.stringMatching(message) as unknown };
 }
 
