@@ -67,7 +67,7 @@ export class GuardedCheck {
   }
 
   observe(events: readonly HistoryEvent[]): void {
-    const observe = this.#check.observe.bind(this.#check) as (event: HistoryEvent) => unknown;
+    const observe: (event: HistoryEvent) => unknown = this.#check.observe.bind(this.#check);
     this.#call('observe()', () => {
       for (const event of events) {
         const returned = observe(event);
