@@ -1,46 +1,67 @@
-// @ts-check
 import { fileURLToPath } from 'node:url';
 
-import { defineTest, gen } from '@seaworthy/chaos';
+import { chooseEnvironment, planFaults, plannedNemesis, runExperiment } from '@seaworthy/chaos';
 
 const program = fileURLToPath(new URL('store.mjs', import.meta.url));
 
-export default defineTest({
-  // How a node is started.
-  system: {
-    name: 'own-store',
-    ports: { http: 8080 },
-    command: ({ index, nodes }) => [
-      process.execPath,
-      program,
-      String(index),
-      ...nodes.map(({ host, ports }) => `http://${host}:${ports.http}`),
-    ],
-  },
-  // How an operation reaches a node. If `invoke` throws, the outcome counts as unknown.
-  client: (node) => ({
-    async invoke({ f, value }, signal) {
-      const request = f === 'add' ? { method: 'POST', body: String(value) } : {};
-      const response = await fetch(`${node.url}/tags`, { ...request, signal });
-      if (!response.ok) throw new Error(await response.text());
-      const text = await response.text();
-      return f === 'add' ? { type: 'ok' } : { type: 'ok', value: JSON.parse(text) };
-    },
+/** How a node is started, and how it is asked who leads. */
+const system = {
+  name: 'own-store',
+  electionTimeoutMs: 500,
+  runtime: 'node',
+  command: ({ id, listenClients, listenPeers, peers }) => ({
+    argv: [process.execPath, program, id, listenClients, listenPeers, peers.get('n1')],
   }),
-  // What the clients do, and what must hold in the end.
-  workload: {
-    name: 'tags',
-    generator: gen.mix([({ unique }) => ({ f: 'add', value: `tag${unique()}` }), { f: 'read' }], [9, 1]),
-    final: { f: 'read' },
-    checker(operations) {
-      const read = operations.findLast(({ final }) => final);
-      const found = new Set(Array.isArray(read?.result) ? read.result : []);
-      return operations
-        .filter(({ f, type, value }) => f === 'add' && type === 'ok' && !found.has(value))
-        .map((add) => ({ sentence: `${add.value} was acknowledged, and lost.`, operations: [add] }));
-    },
+  async status(clientUrl, signal) {
+    const response = await fetch(new URL('/status', clientUrl), { signal });
+    return await response.json();
   },
-  nemesis: ['partition-halves', 'kill'],
-  timeLimit: '15s',
-  rate: 50,
-});
+};
+
+/** How operations reach the store. */
+class Client {
+  async open({ nodes, timeoutMs }) {
+    this.url = nodes[0].clientUrl;
+    this.timeoutMs = timeoutMs;
+  }
+
+  async invoke(operation) {
+    const request = { method: 'POST', body: JSON.stringify(operation) };
+    try {
+      const response = await fetch(this.url, { ...request, signal: AbortSignal.timeout(this.timeoutMs) });
+      if (!response.ok) throw new Error(await response.text());
+      return { type: 'ok', value: await response.json() };
+    } catch (error) {
+      // A write without an answer may have happened; a read did no harm.
+      return { type: operation.f === 'get' ? 'fail' : 'info', error: String(error) };
+    }
+  }
+
+  async setup() {}
+  async teardown() {}
+  async close() {}
+}
+
+const nodes = ['n1', 'n2', 'n3'];
+const seed = 1;
+const timeLimitSeconds = Number(process.argv[2] ?? 20);
+const { results, folder } = await runExperiment(
+  {
+    name: 'own-store',
+    nodes,
+    makeEnvironment: (options) => chooseEnvironment('local', { ...options, system }),
+    makeClient: () => new Client(),
+    workload: 'register',
+    nemesis: plannedNemesis(
+      planFaults({ seed, nodes, durationMs: 1000 * timeLimitSeconds, kinds: ['kill'] }),
+    ),
+    seed,
+    timeLimitSeconds,
+    concurrency: 6,
+    ratePerSecond: 100,
+    hasRaftLogs: false,
+  },
+  { store: 'store' },
+);
+console.log(`${results.verdict}: ${results.reasons[0]}`);
+console.log(folder.file('report'));

@@ -49,7 +49,7 @@ it.concurrent('runs from node:test as the manual shows', async (context) => {
 });
 
 it.concurrent('fails a Vitest test with the summary', async (context) => {
-  const example = new URL('../../examples/own-store/test.mjs', import.meta.url).href;
+  const example = new URL('../../examples/tags/test.mjs', import.meta.url).href;
   const { default: test } = (await import(example)) as { default: ChaosTest };
   const store = await initialized(context);
   await context

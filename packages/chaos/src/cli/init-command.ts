@@ -16,7 +16,7 @@ export async function initCommand(folder: string, print: (text: string) => void)
   try {
     await mkdir(folder, { recursive: true });
     for (const name of FILES)
-      await copyFile(examplePath(`own-store/${name}`), join(folder, name), constants.COPYFILE_EXCL);
+      await copyFile(examplePath(`tags/${name}`), join(folder, name), constants.COPYFILE_EXCL);
   } catch (cause) {
     throw new ChaosError('bad_arguments', `cannot write to ${folder}: ${messageOf(cause)}`, { cause });
   }
