@@ -165,6 +165,8 @@ export class Run {
     }
     this.#progress.stop();
     this.problems.push(...this.#guard.problems);
+    // A client program that never answered, or answered too often, may show that only as it is closed.
+    if (failures.length === 0) this.#clients.misuse.throwIfAborted();
     if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];
     if (failures.length > 0) throw new AggregateError(failures, messageOf(failures[0]));
   }
