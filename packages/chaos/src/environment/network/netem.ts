@@ -3,7 +3,7 @@ import { PROBE_PORT } from './packet-filter.ts';
 
 /** The handle by which the runner knows its own root qdisc. */
 const ROOT = '5ea';
-/** The class of the n-th link is `5ea:(FIRST + n)`, and its netem has the handle `(FIRST + n):`. */
+/** The class of the n-th link is `5ea:(FIRST + n)`, and its queue has the handle `(FIRST + n):`. */
 const FIRST = 0x1000;
 const UNLIMITED_BITS_PER_SECOND = 100e9;
 const MAX_PACKETS = 4096;
@@ -15,6 +15,7 @@ shaped_devices() { tc qdisc show | sed -n 's/^qdisc htb ${ROOT}: dev \\([^ ]*\\)
 unshape() { for device in $(shaped_devices); do tc qdisc del dev $device root; done; }
 shape_towards() {
   device=$(ip -o route get $1 | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p'); shift
+  mtu=$(ip -o link show dev $device | sed 's/.* mtu \\([0-9]*\\).*/\\1/')
   if tc qdisc show dev $device | grep -q '^qdisc htb ${ROOT}:'; then return; fi
   tc qdisc add dev $device root handle ${ROOT}: htb direct_qlen 1000
   for match in "$@"; do tc filter add dev $device parent ${ROOT}: protocol ip prio 1 u32 $match flowid ${ROOT}:; done
@@ -47,18 +48,13 @@ export function netemScript(links: readonly NetemLink[], sparedPorts: readonly n
     ),
   ];
   const commands = links.flatMap(({ addresses, shape }, index) => {
-    const { delayMs, jitterMs, bitsPerSecond } = shape;
-    const rate = bitsPerSecond || UNLIMITED_BITS_PER_SECOND;
-    // The queue holds what is in flight, and a second of backlog.
-    const packets = Math.ceil((rate / PACKET_BITS) * (1 + (delayMs + jitterMs) / 1000));
-    const limit = Math.min(MAX_PACKETS, Math.max(32, packets));
-    const delay = `delay ${microseconds(delayMs)} ${microseconds(jitterMs)}`;
+    const rate = shape.bitsPerSecond || UNLIMITED_BITS_PER_SECOND;
     const burst = Math.max(1600, Math.min(1e6, Math.round(rate / 800)));
     const id = handleOf(index);
     return [
       `shape_towards ${addresses[0]} ${spared.map((match) => `'${match}'`).join(' ')}`,
       `tc class add dev $device parent ${ROOT}: classid ${ROOT}:${id} htb rate ${rate}bit burst ${burst} cburst ${burst} quantum 1514`,
-      `tc qdisc add dev $device parent ${ROOT}:${id} handle ${id}: netem limit ${limit} ${delay}`,
+      `tc qdisc add dev $device parent ${ROOT}:${id} handle ${id}: ${queueOf(shape, rate)}`,
       ...addresses.map(
         (address) =>
           `tc filter add dev $device parent ${ROOT}: protocol ip prio 2 u32 match ip dst ${address}/32 flowid ${ROOT}:${id}`,
@@ -77,6 +73,18 @@ export function readNetem(shown: string, index: number): NetemCount {
   const [sent = 0, dropped = 0] = statistics(`qdisc \\w+ ${handleOf(index)}:`);
   const [, , overlimits = 0] = statistics(`class htb ${ROOT}:${handleOf(index)}`);
   return { sent, dropped, overlimits };
+}
+
+/** A qdisc that holds what is in flight, and a second of backlog. */
+function queueOf({ delayMs, jitterMs }: CombinedShape, rate: number): string {
+  if (delayMs + jitterMs === 0) {
+    // The limit of netem is in packets, whatever their size. TCP needs room for two full frames to make progress.
+    const [second, frames] = [Math.round(rate / 8), '2 * (mtu + 14)'];
+    return `bfifo limit $((${second} > ${frames} ? ${second} : ${frames}))`;
+  }
+  const packets = Math.ceil((rate / PACKET_BITS) * (1 + (delayMs + jitterMs) / 1000));
+  const limit = Math.min(MAX_PACKETS, Math.max(32, packets));
+  return `netem limit ${limit} delay ${microseconds(delayMs)} ${microseconds(jitterMs)}`;
 }
 
 const handleOf = (index: number): string => (FIRST + index).toString(16);

@@ -220,6 +220,29 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await runIn(hosts[0].network, ['tc', 'qdisc', 'show'])).not.toMatch(/htb/);
   });
 
+  it('queue in tc for a second, whatever their size', async () => {
+    await fake('tc', TC_WITH_NETEM);
+    const queue = (): Promise<string> => runIn(hosts[0].network, ['tc', 'qdisc', 'show']);
+    await network.traffic.shape('narrow', [N1_N2], { bitsPerSecond: 32_000 });
+    expect(await queue()).toMatch(/bfifo .* limit 4000b/);
+    await cluster.send('n1', 'n2', 30, 972);
+    expect((await network.traffic.measure('narrow')).overflowed).toBeGreaterThan(0);
+    await network.traffic.shape('narrow', [N1_N2], { bitsPerSecond: 8000 });
+    expect(await queue()).toMatch(/bfifo .* limit 3028b/);
+  });
+
+  it('stay in their netem, and are counted once, when another shape starts or ends', async () => {
+    await fake('tc', TC_WITH_NETEM);
+    await network.traffic.shape('slow', [N1_N2], { delayMs: 30 });
+    await cluster.send('n1', 'n2', 3);
+    await arrivals('n2', 3);
+    const commands = await readFile(join(programs, 'tc.log'), 'utf8');
+    await network.traffic.shape('loss', [N1_N2, N2_N1], { loss: 0.5 });
+    await network.traffic.unshape('loss');
+    expect(await readFile(join(programs, 'tc.log'), 'utf8')).toBe(commands);
+    expect(await network.traffic.measure('slow')).toMatchObject({ packets: 3, delayed: 3 });
+  });
+
   it("leave the machine's own rules and qdisc as they are", async () => {
     await network.clear();
     await fake('tc', TC_WITH_NETEM);

@@ -144,7 +144,9 @@ export class TrafficShaper {
     const usesNetem = this.#method === 'netem';
     const incoming = this.#peers(session, (from) => ({ from, to: id }));
     const sent = usesNetem ? this.#peers(session, (to) => ({ from: id, to })) : [];
-    const outgoing = sent.filter(({ shape }) => needsQueue(shape));
+    const outgoing = sent
+      .filter(({ shape }) => needsQueue(shape))
+      .map((peer) => ({ ...peer, shape: { ...peer.shape, loss: 0 } }));
     const queued = usesNetem ? [] : incoming.filter(({ shape }) => needsQueue(shape));
     const former = this.#applied.get(id) ?? NOTHING;
     if (JSON.stringify(former) === JSON.stringify({ incoming, outgoing })) return;
@@ -160,11 +162,13 @@ export class TrafficShaper {
       // The delay line ends with its container.
       if ((await session.run(':')) !== undefined) throw cause;
     }
-    const netem =
-      outgoing.length + former.outgoing.length === 0 ? '' : netemScript(outgoing, this.#sparedPorts);
+    // A qdisc that is replaced drops the packets that it holds.
+    const keepsNetem = JSON.stringify(former.outgoing) === JSON.stringify(outgoing);
+    const netem = keepsNetem ? '' : netemScript(outgoing, this.#sparedPorts);
     // Recorded first, so that a script that fails halfway is undone with its shape.
     this.#applied.set(id, { incoming, outgoing });
-    for (const source of ['rules', 'netem']) this.#counters.carry(`${source} ${id}`);
+    this.#counters.carry(`rules ${id}`);
+    if (!keepsNetem) this.#counters.carry(`netem ${id}`);
     await session
       .run(`${shapeScript(incoming, this.#sparedPorts, !usesNetem)}\n${netem}`)
       .catch((cause: unknown) => {
