@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 
-import { parse } from 'yaml';
+import { parseDocument, visit } from 'yaml';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { ComposeCli } from './compose-cli.ts';
@@ -8,7 +8,7 @@ import type { ComposeModel, Service } from './compose-model.ts';
 
 /** The services that `docker compose up` would start, and the nodes. Throws if the files are missing, invalid or lack a node. */
 export async function readModel(
-  cli: ComposeCli,
+  cli: Pick<ComposeCli, 'run'>,
   files: readonly string[],
   nodes: readonly string[],
 ): Promise<ComposeModel> {
@@ -21,7 +21,7 @@ export async function readModel(
   const read = async (flags: readonly string[]): Promise<ComposeModel> => {
     try {
       const text = await cli.run([...files.flatMap((file) => ['--file', file]), ...flags, 'config']);
-      return { services: {}, ...(parse(text, { maxAliasCount: -1 }) as Partial<ComposeModel>) };
+      return { services: {}, ...parseModel(text) };
     } catch (cause) {
       const text = `the compose file ${files.join(', ')} is invalid: ${messageOf(cause)}`;
       throw new ChaosError('bad_arguments', text, { cause });
@@ -39,6 +39,22 @@ export async function readModel(
     throw new ChaosError('bad_arguments', text);
   }
   return { ...model, services: selectServices(model.services, [...nodes, ...active]) };
+}
+
+/**
+ * A number that would not be written as it was read stays text. Version 1 prints YAML 1.1, where `089` and `12e3` are strings
+ * and need no quotes; and a long number would lose digits.
+ */
+function parseModel(text: string): Partial<ComposeModel> {
+  const document = parseDocument(text);
+  if (document.errors[0] !== undefined) throw document.errors[0];
+  visit(document, {
+    Scalar: (_, scalar) => {
+      if (typeof scalar.value === 'number' && JSON.stringify(scalar.value) !== scalar.source)
+        scalar.value = scalar.source;
+    },
+  });
+  return document.toJS({ maxAliasCount: -1 }) as Partial<ComposeModel>;
 }
 
 /** The wanted services, those without a profile or of an active one, and all that these depend on. */

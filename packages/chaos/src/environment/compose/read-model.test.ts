@@ -1,0 +1,18 @@
+import { fileURLToPath } from 'node:url';
+
+import { expect, it } from 'vitest';
+
+import { readModel } from './read-model.ts';
+
+it('keeps the values of a compose file that only look like numbers', async () => {
+  const printed = `
+services:
+  a:
+    environment: { PIN: 089, COMMIT: 12e3, ID: 12345678901234567891, VERSION: 1.0 }
+    scale: 1`;
+  const cli = { run: () => Promise.resolve(printed) };
+  expect((await readModel(cli, [fileURLToPath(import.meta.url)], ['a'])).services['a']).toEqual({
+    environment: { PIN: '089', COMMIT: '12e3', ID: '12345678901234567891', VERSION: '1.0' },
+    scale: 1,
+  });
+});
