@@ -5,6 +5,8 @@ export interface PowerLoss {
   readonly lostFiles: number;
   /** Exact for appends; of an overwrite, the whole block of 4 KiB counts. */
   readonly lostBytes: number;
+  /** Whether the files were still as at the {@link Disks.sync} of all disks, which precedes the first operation. */
+  readonly isUnused?: boolean;
 }
 
 /** A file in a node's data directory. */

@@ -28,7 +28,7 @@ it.runIf(HAS_DISKS)(
     const dataDir = (await environment.actions?.('n2').run(['pwd']))?.trim() ?? '';
 
     await environment.kill('n2');
-    expect(await disks?.powerCycle('n2')).toEqual({ files: 1, lostFiles: 0, lostBytes: 0 });
+    expect(await disks?.powerCycle('n2')).toEqual({ files: 1, lostFiles: 0, lostBytes: 0, isUnused: false });
     await pool?.empty('n1');
     await disks?.powerCycle('n1');
     expect(await disks?.files('n1')).toEqual([]);

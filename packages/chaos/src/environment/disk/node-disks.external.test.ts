@@ -76,6 +76,15 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(contents).toEqual(['old', 'old', 'old']);
   });
 
+  it('tells whether a node has written to it since the start of the run', async () => {
+    const { disks, file } = await makeDisk();
+    writeFileSync(file('settings'), 'from the set-up');
+    await disks.sync();
+    expect(await disks.powerCycle('n1')).toMatchObject({ files: 1, isUnused: true });
+    writeFileSync(file('log'), 'data');
+    expect(await disks.powerCycle('n1')).toMatchObject({ isUnused: false });
+  });
+
   it('keeps all that a writer had synced when it was killed', async () => {
     const { disks, data, file } = await makeDisk();
     for (let round = 1; round <= 5; round++) {

@@ -50,6 +50,8 @@ export class NodeDisks implements Disks {
   readonly #freezers = new Map<string, Freezer>();
   /** The commands that are under way; one of them may be about to mount a disk. */
   readonly #running = new Set<Promise<unknown>>();
+  /** By node, what its disk held before the first operation. */
+  readonly #initial = new Map<string, string>();
   #noDevice: string | undefined;
 
   /** `obstacle`: why this environment cannot give its nodes disks. */
@@ -132,13 +134,17 @@ export class NodeDisks implements Disks {
   async sync(node?: string): Promise<void> {
     const nodes = [...this.#disks.keys()].filter((each) => node === undefined || each === node);
     await Promise.all(nodes.map((each) => this.#onDisk(each, 'sync')));
+    if (node === undefined)
+      await Promise.all(nodes.map(async (each) => this.#initial.set(each, await this.#content(each))));
   }
 
   async powerCycle(node: string): Promise<PowerLoss> {
     await this.thaw(node);
+    const isUnused = this.#initial.has(node) && this.#initial.get(node) === (await this.#content(node));
+    if (!isUnused) this.#initial.delete(node);
     const answer = await this.#onDisk(node, 'power-cycle');
     const [files = 0, lostFiles = 0, lostBytes = 0] = answer.split(' ').map(Number);
-    return { files, lostFiles, lostBytes };
+    return { files, lostFiles, lostBytes, isUnused };
   }
 
   async fill(node: string): Promise<void> {
@@ -201,6 +207,10 @@ export class NodeDisks implements Disks {
 
   async output(node: string): Promise<string> {
     return await runIn(LOCAL_SHELL, ['sh', '-c', '"$@" 2>&1', 'sh', ...this.#host(node).tail(OUTPUT_LINES)]);
+  }
+
+  async #content(node: string): Promise<string> {
+    return JSON.stringify((await this.files(node)).map(({ path, fingerprint }) => [path, fingerprint]));
   }
 
   async #onDisk(node: string, command: string, ...args: readonly (string | number)[]): Promise<string> {

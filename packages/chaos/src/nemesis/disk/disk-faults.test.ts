@@ -136,4 +136,10 @@ describe('a power loss on all nodes', () => {
     expect(await inject(powerLossAll)).toMatchObject({ status: 'indeterminate' });
     expect([...new Set(seen)]).toEqual(['5 stopped', '5 down']);
   });
+
+  it('does not count if the disks hold only what was there before the first operation', async () => {
+    const { inject, disks } = makeCluster();
+    vi.spyOn(disks, 'powerCycle').mockResolvedValue({ files: 1, lostFiles: 0, lostBytes: 0, isUnused: true });
+    expect(await inject(powerLossAll)).toMatchObject({ status: 'indeterminate' });
+  });
 });

@@ -42,7 +42,8 @@ async function start(state: PowerCutState, context: FaultContext): Promise<void>
 }
 
 function evidence({ nodes, losses = [] }: PowerCutState): Evidence {
-  const sum = (field: keyof PowerLoss): number => losses.reduce((total, loss) => total + loss[field], 0);
+  const sum = (field: 'files' | 'lostFiles' | 'lostBytes'): number =>
+    losses.reduce((total, loss) => total + loss[field], 0);
   const measured = { files: sum('files'), lostFiles: sum('lostFiles'), lostBytes: sum('lostBytes') };
   const { files, lostFiles, lostBytes } = measured;
   const names = nodes.join(', ');
@@ -51,6 +52,10 @@ function evidence({ nodes, losses = [] }: PowerCutState): Evidence {
   // A system that keeps its data elsewhere would pass every power loss.
   if (files === 0)
     return { status: 'indeterminate', reason: `${names} had no file in the data directory`, measured };
+  if (losses.every(({ isUnused }) => isUnused)) {
+    const reason = `${names} had written nothing to the data directory since the first operation; the data may be elsewhere`;
+    return { status: 'indeterminate', reason, measured };
+  }
   const loss =
     lostFiles === 0
       ? `all ${files} files had been synced`
