@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { runCli } from './cli/program.ts';
+import { EXIT } from './run/exit-codes.ts';
 
 // A closed output pipe does not end the run, unless the parent process has exited too.
 const parent = process.ppid;
@@ -7,6 +8,16 @@ process.stdout.on('error', () => {
   const poll = (): void => void (process.ppid !== parent && process.kill(process.pid, 'SIGHUP'));
   setInterval(poll, 500).unref();
 });
+
+// Node.js exits with 1 after an uncaught error, and a test may call `process.exit`. Neither may pass for a verdict.
+function onEarlyExit(code: number): void {
+  if (code === EXIT.crash) return;
+  process.stderr.write(
+    "crashed: an uncaught error or a call of process.exit() ended the command without a verdict. If the error is that of a driver, listen for its 'error' events.\n",
+  );
+  process.exitCode = EXIT.crash;
+}
+process.on('exit', onEarlyExit);
 
 const { stdout } = process;
 const exitCode = await runCli(process.argv.slice(2), {
@@ -23,5 +34,6 @@ const exitCode = await runCli(process.argv.slice(2), {
     process.stderr.write(`${text}\n`);
   },
 });
+process.off('exit', onEarlyExit);
 // Exit explicitly: a half-closed socket must not keep the process alive, or spin during its tear-down.
 stdout.write('', () => process.exit(exitCode));

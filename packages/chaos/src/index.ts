@@ -16,6 +16,7 @@ export {
   type SystemDefinition,
   type SystemNode,
   type SystemStatus,
+  type Words,
 } from './environment/define-system.ts';
 export type { Endpoint } from './environment/endpoint.ts';
 export type { Client, Connection, ConnectionContext } from './clients/connection.ts';
@@ -25,6 +26,7 @@ export { nemesis, type NemesisOptions } from './nemesis/make-nemesis.ts';
 export {
   defineFault,
   type FaultDefinition,
+  type ListedFault,
   type NodeFaultState,
   type ShortEvidence,
 } from './nemesis/define-fault.ts';
@@ -153,7 +155,8 @@ export type {
   Wait,
 } from './generators/generator.ts';
 export type { PerKeyOptions } from './generators/per-key.ts';
-export type { CheckerFunction, Checkers, ReportedViolation } from './checkers/checkers-of.ts';
+export type { ReportedResult, ReportedViolation } from './checkers/checker.ts';
+export type { CheckerFunction, Checkers } from './checkers/checkers-of.ts';
 export type { CompletedOperation } from './history/completed-operation.ts';
 
 export type {

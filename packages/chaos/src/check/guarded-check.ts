@@ -4,7 +4,8 @@ import { createContext, Script } from 'node:vm';
 
 import { z } from 'zod';
 
-import type { Check, Checker, CheckerResult } from '../checkers/checker.ts';
+import type { Check, Checker, CheckerResult, ReportedResult } from '../checkers/checker.ts';
+import { violationSchema } from '../checkers/violation-schema.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { withDeadline } from '../util/deadline.ts';
@@ -25,16 +26,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 const checkerResult = z
   .object({
     verdict: z.enum(['valid', 'invalid', 'unknown']),
-    violations: z
-      .array(
-        z.object({
-          sentence: z.string().min(1),
-          operations: z.array(z.number().int().nonnegative()).optional(),
-          key: z.string().optional(),
-          minimal: z.boolean().optional(),
-        }),
-      )
-      .default([]),
+    violations: z.array(violationSchema).default([]),
     reason: z.string().optional(),
     counts: z.record(z.string(), z.number()).optional(),
   })
@@ -49,21 +41,26 @@ const SANDBOX = createContext({ act: undefined });
 
 /** One check by a test's checker. Every method fails with `bad_test` if the checker throws, hangs or answers nonsense. */
 export class GuardedCheck {
-  readonly #checker: Checker;
-  readonly #check: Check;
+  readonly #checker: Checker<ReportedResult>;
+  readonly #check: Check<ReportedResult>;
   readonly #callTimeoutMs: number;
   readonly #timeLimitMs: number;
   #milliseconds = 0;
   #wasViolated = false;
 
-  constructor(checker: Checker, { timeLimitMs = 120_000, callTimeoutMs = 60_000 }: CheckLimits) {
+  constructor(
+    checker: Checker<ReportedResult>,
+    { timeLimitMs = 120_000, callTimeoutMs = 60_000 }: CheckLimits,
+  ) {
     this.#checker = checker;
     this.#callTimeoutMs = callTimeoutMs;
     this.#timeLimitMs = timeLimitMs;
-    const check = this.#call<Partial<Check> | undefined>('start()', () => checker.start({ timeLimitMs }));
+    const check = this.#call<Partial<Check<ReportedResult>> | undefined>('start()', () =>
+      checker.start({ timeLimitMs }),
+    );
     if (typeof check?.observe !== 'function' || typeof check.finish !== 'function')
       throw this.#mistake(`start() must return { observe, finish }, but returned ${show(check)}`);
-    this.#check = check as Check;
+    this.#check = check as Check<ReportedResult>;
   }
 
   observe(events: readonly HistoryEvent[]): void {

@@ -1,4 +1,4 @@
-import type { Checker } from '../checkers/checker.ts';
+import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
 import { HistoryTally } from './history-tally.ts';
@@ -15,7 +15,7 @@ export class HistoryCheck {
   readonly #checks: readonly GuardedCheck[];
   #batch: HistoryEvent[] = [];
 
-  constructor(checkers: readonly Checker[], limits: CheckLimits = {}) {
+  constructor(checkers: readonly Checker<ReportedResult>[], limits: CheckLimits = {}) {
     this.#checks = checkers.map((checker) => new GuardedCheck(checker, limits));
   }
 

@@ -1,3 +1,4 @@
+import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
 /** Something that the system must not have done. */
@@ -21,19 +22,31 @@ export interface CheckerResult {
   readonly counts?: Readonly<Record<string, number>>;
 }
 
+/** A violation as a test's checker may report it: a sentence, alone or with the operations that show it. */
+export type ReportedViolation =
+  | string
+  | (Omit<CheckerViolation, 'operations'> & {
+      readonly operations?: readonly (Pick<CompletedOperation, 'index'> | number)[];
+    });
+
+/** A result as a test's checker may report it. */
+export interface ReportedResult extends Omit<CheckerResult, 'violations'> {
+  readonly violations?: readonly ReportedViolation[];
+}
+
 /** The check of one history. It receives the events in order, while the run goes on or from a stored run. */
-export interface Check {
+export interface Check<Result = CheckerResult> {
   observe(event: HistoryEvent): void;
   /** Whether the events so far prove a violation, whatever follows. */
   isViolated?(): boolean;
-  finish(): CheckerResult | Promise<CheckerResult>;
+  finish(): Result | Promise<Result>;
 }
 
 /** Judges histories. */
-export interface Checker {
+export interface Checker<Result = CheckerResult> {
   readonly name: string;
   /** The name of the model, if it checks linearizability. */
   readonly model?: string;
   /** `timeLimitMs`: how long `finish` may search before it answers `unknown`. */
-  start(options?: { readonly timeLimitMs?: number }): Check;
+  start(options?: { readonly timeLimitMs?: number }): Check<Result>;
 }

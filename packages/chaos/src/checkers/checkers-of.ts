@@ -3,22 +3,17 @@ import { z } from 'zod';
 import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
 import { isOfKeys } from '../history/event.ts';
 import { showValue } from '../util/show-value.ts';
-import type { Checker, CheckerResult, CheckerViolation } from './checker.ts';
+import type { Checker, CheckerViolation, ReportedResult, ReportedViolation } from './checker.ts';
 import { Findings } from './findings.ts';
+import { violationSchema } from './violation-schema.ts';
 
-/** A violation as a {@link CheckerFunction} reports it: a sentence, alone or with the operations that show it. */
-export type ReportedViolation =
-  | string
-  | (Omit<CheckerViolation, 'operations'> & {
-      readonly operations?: readonly (CompletedOperation | number)[];
-    });
-
-type Report = readonly ReportedViolation[] | (Pick<CheckerResult, 'verdict'> & Partial<CheckerResult>);
+type Report = readonly ReportedViolation[] | ReportedResult;
 
 /** Judges all operations, in the order of their invocations, after the run. An empty list means valid. */
 export type CheckerFunction = (operations: readonly CompletedOperation[]) => Report | Promise<Report>;
 
-export type Checkers = Checker | CheckerFunction | readonly (Checker | CheckerFunction)[];
+export type Checkers =
+  Checker<ReportedResult> | CheckerFunction | readonly (Checker<ReportedResult> | CheckerFunction)[];
 
 interface Checked {
   readonly name: string;
@@ -26,18 +21,8 @@ interface Checked {
   readonly final?: unknown;
 }
 
-const index = z.union([z.int(), z.object({ index: z.int() }).transform((operation) => operation.index)]);
-const violation = z.union([
-  z.string().transform((sentence) => ({ sentence })),
-  z.object({
-    sentence: z.string(),
-    operations: z.array(index).optional(),
-    key: z.string().optional(),
-  }),
-]);
-
 /** The checkers of a workload in one form. */
-export function checkersOf({ name, checker, final }: Checked): Checker[] {
+export function checkersOf({ name, checker, final }: Checked): Checker<ReportedResult>[] {
   const all = [checker].flat();
   return all.map((one, position) => {
     if (typeof one !== 'function') return one;
@@ -47,21 +32,25 @@ export function checkersOf({ name, checker, final }: Checked): Checker[] {
   });
 }
 
-function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): Checker {
+function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): Checker<ReportedResult> {
   return {
     name,
     start() {
       const pairing = new OperationPairing();
       const completed: CompletedOperation[] = [];
+      let isInFinalPhase = false;
       return {
         observe(event) {
+          if (event.process === 'nemesis' && event.f === 'note' && event.value.kind === 'phase')
+            isInFinalPhase = event.value.description.startsWith('final reads');
           const operation = isOfKeys(event) ? undefined : pairing.add(event);
-          if (operation !== undefined) completed.push(operation);
+          // A copy, since a checker that sorts a result must not change it for the others.
+          if (operation !== undefined) completed.push(structuredClone(operation));
         },
         async finish() {
           const operations = [...completed, ...pairing.unfinished()].sort((a, b) => a.index - b.index);
-          // Without its final reads, a checker would take everything for lost.
-          if (hasFinal && !haveFinalsSucceeded(operations))
+          // Without its final reads, a checker would take everything for lost. A run that ends in their phase was interrupted.
+          if (hasFinal && (isInFinalPhase || !haveFinalsSucceeded(operations)))
             return { verdict: 'unknown', violations: [], reason: 'the final operations did not succeed' };
           return resultOf(await judge(operations));
         },
@@ -77,10 +66,9 @@ function haveFinalsSucceeded(operations: readonly CompletedOperation[]): boolean
 }
 
 /** A whole result is passed on as it is; the runner validates that of every checker. */
-function resultOf(report: Report): CheckerResult {
-  if (typeof report === 'object' && report !== null && 'verdict' in report)
-    return { violations: [], ...report };
-  const parsed = z.array(violation).safeParse(report);
+function resultOf(report: Report): ReportedResult {
+  if (typeof report === 'object' && report !== null && 'verdict' in report) return report;
+  const parsed = z.array(violationSchema).safeParse(report);
   if (!parsed.success)
     throw new TypeError(
       `expected a list of violations, each a sentence or { sentence, operations }, found ${showValue(report)}`,

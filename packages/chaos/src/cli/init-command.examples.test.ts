@@ -23,17 +23,49 @@ async function initialized({ onTestFinished }: Pick<TestContext, 'onTestFinished
   return folder;
 }
 
-it.concurrent('the written test finds its bug where the package is not installed, and can be checked again', async (context) => {
-  const { expect } = context;
-  const folder = await initialized(context);
-  const flags = ['--nemesis', 'partition-halves', '--time-limit', '8', '--junit', 'junit.xml'];
-  const run = await node(folder, CLI, 'run', 'chaos/test.mjs', ...flags);
-  expect(run).toMatchObject({ code: 1, output: expect.stringMatching(/tag\d+ was acknowledged, and lost/) as unknown });
-  expect(await readFile(join(folder, 'junit.xml'), 'utf8')).toContain('<failure');
+it.concurrent(
+  'the written test finds its bug where the package is not installed, and can be checked again',
+  async (context) => {
+    const { expect } = context;
+    const folder = await initialized(context);
+    const flags = ['--nemesis', 'partition-halves', '--time-limit', '8', '--junit', 'junit.xml'];
+    const run = await node(folder, CLI, 'run', 'chaos/test.mjs', ...flags);
+    expect(run).toMatchObject({
+      code: 1,
+      output: expect.stringMatching(/tag\d+ was acknowledged, and lost/) as unknown,
+    });
+    expect(await readFile(join(folder, 'junit.xml'), 'utf8')).toContain('<failure');
 
-  const withoutTest = await node(folder, CLI, 'analyze', 'store/latest');
-  expect(withoutTest).toMatchObject({ code: 254, output: expect.stringContaining('--test') as unknown });
-  expect(await node(folder, CLI, 'analyze', 'store/latest', '--test', 'chaos/test.mjs')).toMatchObject({ code: 1 });
+    const withoutTest = await node(folder, CLI, 'analyze', 'store/latest');
+    expect(withoutTest).toMatchObject({ code: 254, output: expect.stringContaining('--test') as unknown });
+    expect(await node(folder, CLI, 'analyze', 'store/latest', '--test', 'chaos/test.mjs')).toMatchObject({
+      code: 1,
+    });
+  },
+);
+
+it.concurrent.for([
+  ["import('node:events').then(({ EventEmitter }) => new EventEmitter().emit('error', new Error('reset')))"],
+  ['process.exit(0)'],
+])('a test that ends the process by %s gets no exit code of a verdict', async ([statement], context) => {
+  const folder = await initialized(context);
+  const file = join(folder, 'chaos', 'test.mjs');
+  await writeFile(file, (await readFile(file, 'utf8')).replace('const request =', `${statement};\n$&`));
+  const { code, output } = await node(folder, CLI, 'run', file, '--nemesis', 'none', '--nodes', '1');
+  context.expect(output).toContain('without a verdict');
+  context.expect(code).toBe(255);
+});
+
+it.concurrent('analyze keeps the flags that changed the workload of a test file', async (context) => {
+  const folder = await initialized(context);
+  const file = join(folder, 'chaos', 'test.mjs');
+  const forgets = "client: () => ({ invoke: () => ({ type: 'ok', value: [] }) }), workload: 'set',";
+  await writeFile(file, (await readFile(file, 'utf8')).replace('rate: 50,', `$& ${forgets}`));
+  const flags = ['--consistency', 'linearizable', '--nemesis', 'none', '--nodes', '1', '--time-limit', '1'];
+  context.expect(await node(folder, CLI, 'run', file, ...flags)).toMatchObject({ code: 1 });
+  context
+    .expect(await node(folder, CLI, 'analyze', 'store/latest', '--test', file))
+    .toMatchObject({ code: 1 });
 });
 
 it.concurrent('runs from node:test as the manual shows', async (context) => {
@@ -42,7 +74,10 @@ it.concurrent('runs from node:test as the manual shows', async (context) => {
   await symlink(PACKAGE, join(folder, 'node_modules', '@seaworthy', 'chaos'));
   const [sample = ''] = ManualPage.read('reference/chaos-test-file.md').blocks('js');
   // A busy machine may perform few operations in two seconds.
-  await writeFile(join(folder, 'chaos', 'sample.mjs'), sample.replace('timeLimit: 2', '$&, minOperations: 1'));
+  await writeFile(
+    join(folder, 'chaos', 'sample.mjs'),
+    sample.replace('timeLimit: 2', '$&, minOperations: 1'),
+  );
   const { code, output } = await node(folder, '--test', '--test-reporter', 'tap', 'chaos/sample.mjs');
   context.expect(output).toContain('# pass 1');
   context.expect(code).toBe(0);

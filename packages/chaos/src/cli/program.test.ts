@@ -61,7 +61,10 @@ describe('bad arguments', () => {
       ['run', '--workload', 'stack'],
       /--workload: expected one of kv, register, txn, watch, lease, lock, set, .*found "stack"/,
     ],
-    [['run', '--env', 'moon'], /--env: expected one of auto, docker, local, namespaces, proxies, sim, found "moon"/],
+    [
+      ['run', '--env', 'moon'],
+      /--env: expected one of auto, docker, local, namespaces, proxies, sim, found "moon"/,
+    ],
     [['run', '--nemesis', 'kill,flood'], /--nemesis: expected a list of partition-halves.*found flood/],
     [['run', '--nemesis', ','], /--nemesis: expected a list of .*found nothing/],
     [['run', '--variant', 'fast'], /--variant: requires a test file/],
@@ -95,6 +98,10 @@ describe('bad arguments', () => {
       /cannot read the history \/nowhere\/history\.jsonl/,
     ],
     [['check', '/tmp', '--model', 'kv'], /cannot read the history \/tmp: EISDIR/],
+    [
+      ['run', '--system', 'redis', '--workload', 'log'],
+      /--workload: requires --client, since that of the example redis/,
+    ],
     [['analyze', '/nowhere'], /\/nowhere is not the directory of a run/],
     [['serve', '--port', '99999'], /expected a port from 0 to 65535/],
   ])('%j: 254 and a clear message', async (args, message) => {

@@ -137,7 +137,9 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
       if (test === undefined && variant !== undefined)
         throw new ChaosError('bad_arguments', '--variant: requires --test');
       const folder = new RunFolder(resolve(path));
-      const workload = test === undefined ? undefined : workloadOf(await loadTest(findPath(test), variant));
+      const definition = test === undefined ? undefined : await loadTest(findPath(test), variant);
+      // The run knows a built-in workload better than the file does: flags may have changed it.
+      const workload = typeof definition?.workload === 'object' ? workloadOf(definition) : undefined;
       const { experiment, results } = await analyzeRun(folder, { workload });
       print(summarize(experiment, results, folder.file('report')));
       exit(exitCodeOf(results.verdict));

@@ -26,7 +26,15 @@ export async function testOfSettings(
   if (file !== undefined) refuseSettings(settings, ['system'], 'not together with a test file');
   else if (!isExample) refuseSettings(settings, ['system', 'variant'], 'not together with --compose');
   const path = file === undefined ? isExample && examplePath(`${system}.mjs`) : findPath(file);
-  const test = override(path === false ? {} : await loadTest(path, variant), settings);
+  const base: Partial<TestDefinition> = path === false ? {} : await loadTest(path, variant);
+  // An example's client would take the operations of another workload for its own, and a correct system would fail.
+  if (isExample && settings.client === undefined && settings.workload !== base.workload)
+    refuseSettings(
+      settings,
+      ['workload'],
+      `requires --client, since that of the example ${system} serves only its own`,
+    );
+  const test = override(base, settings);
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }

@@ -28,6 +28,7 @@ export interface SystemNode<Port extends string = string> extends NodeLocation<P
 }
 
 export interface SetUpActions extends NodeActions {
+  run(argv: Words, options?: { readonly input?: string }): Promise<string>;
   /** Writes a file; a relative path starts at the node's `dataDir`. */
   write(path: string, text: string): Promise<void>;
 }
@@ -40,13 +41,16 @@ export interface SystemStatus {
   readonly clock?: NonNullable<NodeStatus['clock']>;
 }
 
+/** A program and its arguments. */
+export type Words = readonly (string | number)[];
+
 /** A system under test. */
 export interface SystemDefinition<Port extends string = string> {
   readonly name: string;
   /** The ports of a node by name, the clients' port first: a TCP port, or a UDP port as `'53/udp'`. */
   readonly ports: Readonly<Record<Port, number | `${number}/${'tcp' | 'udp'}`>>;
   /** The command that runs a node. Not needed with a compose file. */
-  command?(node: SystemNode<Port>): readonly string[] | NodeCommand;
+  command?(node: SystemNode<Port>): Words | (Omit<NodeCommand, 'argv'> & { readonly argv: Words });
   /** Called before the first start of a node. Earlier nodes are already running. */
   setUp?(node: SystemNode<Port> & SetUpActions): unknown;
   /** Asks a node; rejects if it does not answer. Default: a node is up while it listens on its first port. */
@@ -104,7 +108,7 @@ export function defineSystem<Port extends string>(definition: SystemDefinition<P
   const setUp = async (context: NodeContext, actions: NodeActions): Promise<void> => {
     await own.setUp?.({
       ...systemNodeOf(name, context),
-      run: (argv, options) => actions.run(argv, options),
+      run: (argv, options) => actions.run(argv.map(String), options),
       write: async (path, input) =>
         void (await actions.run(['sh', '-c', 'cat > "$1"', 'sh', path], { input })),
     });
@@ -137,8 +141,8 @@ function systemNodeOf(system: string, { id, dataDir, nodes = [] }: NodeContext):
   return { ...self, index, dataDir, nodes };
 }
 
-/** Commands also come from JavaScript, where ports are numbers. */
-function readCommand(given: readonly string[] | NodeCommand): NodeCommand {
+/** Commands also come from JavaScript. */
+function readCommand(given: unknown): NodeCommand {
   const command = (Array.isArray(given) ? { argv: given } : given) as NodeCommand | undefined;
   const words: unknown = command?.argv;
   if (!Array.isArray(words) || !words.every((word) => ['string', 'number'].includes(typeof word)))

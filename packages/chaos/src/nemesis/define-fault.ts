@@ -7,9 +7,9 @@ import { functionSchema, parseDefinition } from '../util/parse-definition.ts';
 import type { Fault, FaultContext, FaultState, PlanContext, TargetPlan } from './fault.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 
-/** The state of a fault without `prepare`: its plan, the node that the seed chose, and where clients reach it. */
+/** The state of a fault without `prepare`: its plan, the node that the seed chose, and where clients reach it, and what `start` adds. */
 export type NodeFaultState<Plan extends object = object> = Plan &
-  FaultState & { readonly node: string; readonly endpoint: Endpoint };
+  FaultState & { readonly node: string; readonly endpoint: Endpoint } & Record<string, unknown>;
 
 /** A sentence that says what was seen at the system if it felt the fault, and `false` if it did not. */
 export type ShortEvidence = Evidence | string | false;
@@ -29,6 +29,10 @@ export interface FaultDefinition<
   /** Undoes the fault. Also called after a `start` that failed, and a second time if it fails itself. */
   stop(state: State, context: FaultContext): unknown;
 }
+
+/** A fault in a list: a result of `defineFault`, or a definition that is written in place. */
+export type ListedFault = Omit<FaultDefinition, 'prepare'> &
+  Pick<FaultDefinition<object, FaultState>, 'prepare'>;
 
 const schema = z.strictObject({
   name: z.string().regex(/^[A-Za-z][\w-]{0,63}$/, 'expected letters, digits and dashes, at most 64'),

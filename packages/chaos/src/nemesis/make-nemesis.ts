@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
 import { parseDefinition } from '../util/parse-definition.ts';
-import { defineFault, type FaultDefinition } from './define-fault.ts';
+import { defineFault, type FaultDefinition, type ListedFault } from './define-fault.ts';
 import { parseFaultPlan, type FaultPlan } from './fault-plan.ts';
 import type { Fault } from './fault.ts';
 import { FAULTS, faultsNamed } from './faults/index.ts';
@@ -16,7 +16,7 @@ export interface NemesisOptions {
    * Names of built-in faults or of their groups, and faults of your own. Each must take effect, or the run is
    * inconclusive. Default: the built-in faults that fit the system, the environment and the time.
    */
-  readonly faults?: readonly (string | Fault | FaultDefinition)[] | undefined;
+  readonly faults?: readonly (string | ListedFault)[] | undefined;
   /** Names of built-in faults or groups to leave out. */
   readonly except?: readonly string[] | undefined;
   /** The most faults at once. Default 1. */

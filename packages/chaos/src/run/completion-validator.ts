@@ -7,7 +7,7 @@ import { showValue } from '../util/show-value.ts';
 import { ANSWER_SCHEMAS } from '../workload/keys/answer-schema.ts';
 import { yesOrNo } from '../workload/results.ts';
 import type { StoreGenerator } from '../workload/store-generator.ts';
-import type { Workload } from '../workload/workload.ts';
+import { DEFAULT_READS, type Workload } from '../workload/workload.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 type Common = Pick<Completion, 'type' | 'node' | 'revision' | 'error'>;
@@ -71,13 +71,13 @@ export class CompletionValidator {
   ofOperation(
     operation: Operation,
     returned: unknown,
-    { results = {} }: Pick<Workload, 'results'>,
+    { results = {}, reads = DEFAULT_READS }: Pick<Workload, 'results' | 'reads'>,
   ): Completion {
     const common = commonFields(operation, returned);
     if (common.type !== 'ok') return common;
     const { value } = returned as Fields;
     const conversion = Object.hasOwn(results, operation.f) ? results[operation.f] : undefined;
-    if (conversion !== undefined && operation.value === undefined)
+    if ((conversion !== undefined || reads.includes(operation.f)) && operation.value === undefined)
       this.#note(operation.f, value !== undefined);
     if (conversion === undefined && value === undefined) return common;
     // Only an operation that has no argument may leave out a result that needs conversion.

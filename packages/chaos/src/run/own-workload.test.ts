@@ -4,11 +4,13 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
+import type { Checkers } from '../checkers/checkers-of.ts';
 import { gen } from '../generators/gen.ts';
 import { checkExperiment } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { FakeCluster } from './fake-system.test.support.ts';
-import { executeExperiment } from './run-experiment.ts';
+import { executeExperiment, type RunOptions, type RunOutcome } from './run-experiment.ts';
+import { judge, runWorkload } from './run-workload.test.support.ts';
 
 const BASE: Experiment = {
   ...{ name: 'own', nodes: ['n1', 'n2', 'n3'], seed: 1, hasRaftLogs: false, workload: 'set' },
@@ -17,18 +19,66 @@ const BASE: Experiment = {
   client: () => ({ invoke: () => ({ type: 'ok' }) }),
 };
 
-it('a run whose generator ends early is conclusive', async () => {
+async function run(changes: Partial<Experiment>, options: Partial<RunOptions> = {}): Promise<RunOutcome> {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
   const cluster = await FakeCluster.create();
   onTestFinished(async () => void (await Promise.all([cluster.remove(), rm(store, { recursive: true })])));
-  const workload = { name: 'short', generator: gen.limit(1, { f: 'lock' }), checker: () => [] };
   const makeEnvironment = (): Promise<FakeCluster> => Promise.resolve(cluster);
-  const initial = { f: 'init' };
-  const { results } = await executeExperiment(
-    { ...BASE, makeEnvironment, workload: { ...workload, initial } },
-    { store },
-  );
+  return await executeExperiment({ ...BASE, makeEnvironment, ...changes }, { store, ...options });
+}
+
+it('a run whose generator ends early is conclusive', async () => {
+  const workload = { name: 'short', generator: gen.limit(1, { f: 'lock' }), checker: () => [] };
+  const { results } = await run({ workload: { ...workload, initial: { f: 'init' } } });
   expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
+});
+
+it('a run that is interrupted between its final operations is not judged by them', async () => {
+  const interrupt = new AbortController();
+  const pause = () => (interrupt.abort(), { waitMs: 1 });
+  const { results } = await run(
+    {
+      concurrency: 1,
+      workload: {
+        ...{
+          name: 'cut',
+          generator: [{ f: 'add' }],
+          final: gen.phases([{ f: 'flush' }], pause, [{ f: 'list' }]),
+        },
+        checker: (operations) => (operations.some(({ f }) => f === 'list') ? [] : ['all was lost.']),
+      },
+    },
+    { signal: interrupt.signal },
+  );
+  expect(results.verdict).toBe('unknown');
+});
+
+const READS = { name: 'reads', generator: { f: 'read' }, checker: () => [] };
+
+it('a client that never returns what it read is blamed', async () => {
+  const client = () => ({ invoke: () => ({ type: 'ok' as const, result: [1] }) });
+  await expect(runWorkload(READS, client, 3)).rejects.toThrow('never returned a value for read');
+});
+
+async function judgeOneRead(checker: Checkers): Promise<unknown> {
+  const { events } = await runWorkload(READS, () => ({ invoke: () => ({ type: 'ok', value: [2, 1] }) }), 1);
+  return (await judge({ ...READS, checker }, events)).map(({ violations }) => violations);
+}
+
+it('a checker that sorts a result does not change it for the next one', async () => {
+  const sorts: Checkers = ([read]) => ((read?.result as number[]).sort(), []);
+  const shows: Checkers = ([read]) => [JSON.stringify(read?.result)];
+  expect(await judgeOneRead([sorts, shows])).toEqual([[], [{ sentence: '[2,1]' }]]);
+});
+
+it('every checker may report a violation as a sentence, or with whole operations', async () => {
+  const finish = () => ({ verdict: 'invalid' as const, violations: ['a'] });
+  expect(
+    await judgeOneRead([
+      { name: 'stream', start: () => ({ observe: () => undefined, finish }) },
+      (operations) => ({ verdict: 'invalid', violations: [{ sentence: 'b', operations }] }),
+    ]),
+  ).toEqual([[{ sentence: 'a' }], [{ sentence: 'b', operations: [0] }]]);
 });
 
 it.each<[object, RegExp]>([

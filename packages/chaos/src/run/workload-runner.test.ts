@@ -112,7 +112,7 @@ describe.concurrent('an own workload', () => {
           operations.map((one) => ({ sentence: `${one.f} ${one.key} ${one.final}`, operations: [one] })),
       ],
     });
-    const { events } = await runWorkload(workload, OK, 1);
+    const { events } = await runWorkload(workload, () => ({ invoke: () => ({ type: 'ok', value: 1 }) }), 1);
     const violations = [
       { sentence: 'add k false', operations: [0] },
       { sentence: 'read k true', operations: [2] },

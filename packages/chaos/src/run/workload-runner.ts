@@ -15,7 +15,7 @@ import type { KeysWorkload } from '../workload/keys/keys-workload.ts';
 import { makeStoreGenerator } from '../workload/make-store-generator.ts';
 import { RunningWorkload } from '../workload/running-workload.ts';
 import { Stagger } from '../workload/stagger.ts';
-import type { Workload } from '../workload/workload.ts';
+import { DEFAULT_READS, type Workload } from '../workload/workload.ts';
 import { RETRY_MS, type ClientPool } from './client-pool.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool } from './connection-pool.ts';
@@ -223,7 +223,7 @@ export class WorkloadRunner {
     now: AbortSignal,
   ): Promise<CompletedOperation> {
     const { recorder, workload } = this.#options;
-    const { name, storeModel, reads = ['read', 'get'] } = workload;
+    const { name, storeModel, reads = DEFAULT_READS } = workload;
     const clients: ClientPool = this.#clients;
     const { f, key = '', value = null } = operation;
     const marks = { ...(storeModel === undefined && { workload: name }), ...(isFinal && { final: true }) };

@@ -27,6 +27,22 @@ describe('a test', () => {
     });
   });
 
+  it('is typed without annotations or casts', () => {
+    const { definition } = defineTest({
+      ...TEST,
+      system: { name: 'x', ports: { sql: 5432 }, command: ({ ports, index }) => ['x', ports.sql, index] },
+      nemesis: [
+        {
+          name: 'own',
+          start: (state) => (state['host'] = state.endpoint.host),
+          evidence: ({ node, host }) => `${node} at ${String(host)}`,
+          stop: () => undefined,
+        },
+      ],
+    });
+    expect(toExperiment(definition, 0).nemesis?.names).toEqual(['own']);
+  });
+
   it.each<[object, string]>([
     [{ timelimit: 5 }, 'unknown field "timelimit" (the nearest known one is "timeLimit")'],
     [{ system: undefined }, 'expected a system, or a compose file'],
@@ -50,7 +66,15 @@ describe('a test', () => {
 
   it('has its fields in the manual', () => {
     const fields: Record<keyof TestDefinition, true> = {
-      ...{ name: true, system: true, client: true, workload: true, nemesis: true, nodes: true, compose: true },
+      ...{
+        name: true,
+        system: true,
+        client: true,
+        workload: true,
+        nemesis: true,
+        nodes: true,
+        compose: true,
+      },
       ...{ port: true, ssh: true, env: true, timeLimit: true, interval: true, overlap: true, rate: true },
       ...{ concurrency: true, seed: true, keys: true, minOperations: true, diskSize: true },
       ...{ operationTimeoutMs: true, startTimeoutMs: true },

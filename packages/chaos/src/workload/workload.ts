@@ -56,6 +56,8 @@ export interface Workload {
   readonly storeModel?: KeyWorkloadName;
 }
 
+export const DEFAULT_READS: readonly string[] = ['read', 'get'];
+
 function isChecker(value: unknown): boolean {
   const { name, start } = (value ?? {}) as Record<string, unknown>;
   return typeof value === 'function' || (typeof name === 'string' && typeof start === 'function');
