@@ -17,6 +17,9 @@ import { checkKeysIn, type KeysResults } from './revisions/check-keys.ts';
 import type { Clocks } from './revisions/leases.ts';
 import { countElections, findFaults, findLeaderTerms } from './timeline.ts';
 
+/** The trouble of a run that was ended by its signal. */
+export const INTERRUPTED = 'the run was interrupted';
+
 export interface RunCheckInput {
   readonly history: readonly HistoryEvent[];
   readonly logs: readonly NodeLog[];
@@ -72,6 +75,7 @@ export function concludeRun(findings: RunFindings): Results {
     doubts.push(...findInconclusiveReasons(facts, demands, (f) => tally.mostCommonError(f)));
   else if (checks.every(({ verdict }) => verdict !== 'invalid'))
     doubts.push('the run was stopped early, at a violation that this check does not find');
+  const endedEarly = wasStopped === true || troubles.includes(INTERRUPTED);
   if (hasRaftLogs && invariants.verdict === 'unknown') doubts.push('no node logged any Raft events');
   return {
     ...conclude(checks, invariants, keys, doubts),
@@ -80,10 +84,10 @@ export function concludeRun(findings: RunFindings): Results {
     ...(keys === null ? {} : { keys }),
     invariants,
     ...facts,
-    // A stopped run does not wait for the recovery from its last faults.
+    // A run that ends early does not wait for the recovery from its last faults.
     recoveries: tally
       .recoveries(faults.windows)
-      .filter(({ milliseconds }) => wasStopped !== true || milliseconds !== null),
+      .filter(({ milliseconds }) => !endedEarly || milliseconds !== null),
     clocks,
   };
 }

@@ -53,6 +53,34 @@ it('a run that is interrupted between its final operations is not judged by them
   expect(results.verdict).toBe('unknown');
 });
 
+it('a run tells of a skipped fault at once, and of no recovery that it did not wait for', async () => {
+  const interrupt = new AbortController();
+  const nemesis: Experiment['nemesis'] = {
+    names: [],
+    run({ recorder }) {
+      for (const status of ['skipped', 'installed'] as const) {
+        const fault = {
+          id: status,
+          kind: 'own',
+          nodes: [],
+          description: '',
+          status,
+          reason: 'why',
+          evidence: 'seen',
+        };
+        recorder.startFault(fault);
+        recorder.stopFault(fault);
+      }
+      return Promise.resolve(interrupt.abort());
+    },
+  };
+  let printed = '';
+  const output = { isTerminal: false, columns: 80, write: (text: string) => void (printed += text) };
+  const { results } = await run({ nemesis }, { output, signal: interrupt.signal });
+  expect(printed).toContain('Skipped own: why');
+  expect(results.recoveries).toEqual([]);
+});
+
 const READS = { name: 'reads', generator: { f: 'read' }, checker: () => [] };
 
 it('a client that never returns what it read is blamed', async () => {

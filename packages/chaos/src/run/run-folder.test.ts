@@ -34,6 +34,17 @@ describe('RunFolder', () => {
   const first = parseInstant('2026-03-01T11:30:00Z');
   const second = parseInstant('2026-03-01T11:31:00Z');
 
+  it('names a store that exists but takes no further run', async () => {
+    // Permissions do not stop root; the limit of 4096 bytes on a path does.
+    const store = root.padEnd(4085, `/${'x'.repeat(99)}`);
+    await expect(RunFolder.create(store, 'a', first)).rejects.toMatchObject({ code: 'bad_arguments' });
+  });
+
+  it('names a file that it cannot write', async () => {
+    const writing = new RunFolder(join(root, 'gone')).writeReport('');
+    await expect(writing).rejects.toThrow(/^cannot write to .*index\.html/);
+  });
+
   it('gives every run a folder of its own, even in the same moment', async () => {
     const runs = [await RunFolder.create(root, 'a', first), await RunFolder.create(root, 'a', first)];
     expect(new Set(runs.map(({ path }) => path)).size).toBe(2);

@@ -42,11 +42,8 @@ export class RunFolder {
   /** Makes `store/<name>/<timestamp>/`. */
   static async create(store: string, name: string, instant: Instant): Promise<RunFolder> {
     const parent = join(resolve(store), name);
-    try {
-      await mkdir(parent, { recursive: true });
-    } catch (cause) {
-      throw new ChaosError('bad_arguments', `cannot write to ${store}: ${messageOf(cause)}`, { cause });
-    }
+    const refuse = cannotWrite(store);
+    await mkdir(parent, { recursive: true }).catch(refuse);
     const base = toFolderName(instant);
     for (let attempt = 1; ; attempt++) {
       const folder = attempt === 1 ? base : `${base}-${attempt}`;
@@ -54,7 +51,7 @@ export class RunFolder {
         await mkdir(join(parent, folder));
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code === 'EEXIST') continue;
-        throw error;
+        refuse(error);
       }
       await mkdir(join(parent, folder, RUN_FILES.logs));
       return new RunFolder(join(parent, folder));
@@ -147,12 +144,18 @@ async function folders(path: string): Promise<string[]> {
 
 /** Atomic replace: a reader finds the old file or the new one, never half of it. */
 async function writeWhole(path: string, text: string): Promise<void> {
-  await writeFile(`${path}.tmp`, text);
+  await writeFile(`${path}.tmp`, text).catch(cannotWrite(path));
   await rename(`${path}.tmp`, path);
 }
 
 async function pointAt(link: string, target: string): Promise<void> {
   await rm(`${link}.tmp`, { force: true });
-  await symlink(target, `${link}.tmp`);
+  await symlink(target, `${link}.tmp`).catch(cannotWrite(link));
   await rename(`${link}.tmp`, link);
+}
+
+function cannotWrite(path: string): (cause: unknown) => never {
+  return (cause) => {
+    throw new ChaosError('bad_arguments', `cannot write to ${path}: ${messageOf(cause)}`, { cause });
+  };
 }

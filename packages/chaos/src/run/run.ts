@@ -1,5 +1,6 @@
 import { once, setMaxListeners } from 'node:events';
 
+import { INTERRUPTED } from '../check/check-run.ts';
 import type { HistoryCheck } from '../check/history-check.ts';
 import type { FinalState } from '../check/results.ts';
 import type { Environment } from '../environment/environment.ts';
@@ -100,6 +101,7 @@ export class Run {
       leader: environment.system.leadership === 'none' ? undefined : () => this.monitor.leader,
       timeLimitSeconds,
     });
+    this.recorder.subscribe((event) => this.#announceSkipped(event));
     this.#clients = new WorkloadRunner({
       ...work,
       recorder: this.recorder,
@@ -143,7 +145,7 @@ export class Run {
 
   /** Stops everything that is still running; each step runs even if an earlier one fails. */
   async tearDown(): Promise<void> {
-    if (this.#interrupted.aborted) this.problems.push('the run was interrupted');
+    if (this.#interrupted.aborted) this.problems.push(INTERRUPTED);
     this.#over.abort();
     this.recorder.abandonOpen('the run ended');
     const steps = [
@@ -276,6 +278,13 @@ export class Run {
       end.abort();
       await work;
     }
+  }
+
+  /** A skipped fault may cost a long run its verdict, so the user learns of it while there is time to start again. */
+  #announceSkipped(event: HistoryEvent): void {
+    if (event.process !== 'nemesis' || event.f !== 'stop' || !('status' in event.value)) return;
+    const { kind, status, reason = 'no reason given' } = event.value;
+    if (status === 'skipped') this.#progress.print(`Skipped ${kind}: ${reason}`);
   }
 
   #checkSoFar(): void {

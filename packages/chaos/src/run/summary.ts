@@ -24,7 +24,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
     ...firstFew([...new Set(evidence(faults.windows))], 2 * MAX_LINES).map((line) => `  - ${line}`),
     ...leftOut(experiment),
-    ...(experiment.stoppedAtSeconds !== undefined && results.recoveries.length === 0
+    ...((experiment.stoppedAtSeconds !== undefined || faults.installed > 0) && results.recoveries.length === 0
       ? []
       : [`Recovery:   ${recoveries(results)}`]),
     ...memory(experiment, results),
