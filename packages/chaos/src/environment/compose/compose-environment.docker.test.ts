@@ -77,7 +77,7 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
 
   it('runs beside what the user has, takes faults from outside, and leaves nothing', async () => {
     // The example's test enters the namespaces without a helper.
-    const environment = await create(FILE, { nodes: ['a', 'b'], useHelper: true });
+    const environment = await create(FILE, { nodes: ['a', 'b'], useHelper: true, keepData: true });
     const call = async (node: number, method: string): Promise<string> => {
       const request = { method: 'POST', body: '{"key":"aw=="}', signal: AbortSignal.timeout(2000) };
       const response = await fetch(`${environment.nodes[node]?.clientUrl}/v3/kv/${method}`, request);
@@ -115,6 +115,7 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
     expect(await leftoversOf(runId)).toBe('');
     expect(await docker(['images', '-q', OWN])).toBe('');
     expect(readFileSync(join(folder, 'data/etcd'), 'utf8')).toBe('the user’s');
+    expect(readdirSync(join(folder, 'data/a/1-data'))).toEqual(['etcd']);
     expect(readdirSync(join(folder, 'logs'))).toEqual(['a.log', 'b.log', 'init.log']);
     expect(readFileSync(environment.logFile('init'), 'utf8')).toContain('etcd Version');
   });

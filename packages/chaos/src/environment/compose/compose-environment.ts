@@ -32,10 +32,11 @@ import { ComposeNode } from './compose-node.ts';
 import { ComposeProject } from './compose-project.ts';
 import { helperImage } from './helper-image.ts';
 import { NetworkAccess } from './network-access.ts';
-import { moveToDisk, ownVolumes } from './own-volumes.ts';
+import { folderName, moveToDisk, ownVolumes } from './own-volumes.ts';
 import { servicePorts } from './service-ports.ts';
 
 const ENGINE_MS = 30_000;
+const COPY_MS = 60_000;
 const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
 
 export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
@@ -312,9 +313,21 @@ class ComposeEnvironment implements Environment {
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
       await Promise.allSettled(containers.map(({ id, service }) => saveLogs(id, this.logFile(service))));
+      if (this.#parts.keepData) await Promise.allSettled(this.#nodes.map((node) => this.#keepData(node)));
     } finally {
       await this.#project.remove().finally(() => this.disks.remove());
     }
+  }
+
+  /** Copies a node's volumes to the run's folder, as {@link NodeDisks} does with a disk. */
+  async #keepData({ id, container }: ComposeNode): Promise<void> {
+    if (this.disks.dataDir(id) !== undefined) return;
+    const folder = resolve(this.#parts.directory, 'data', id);
+    await mkdir(folder, { recursive: true });
+    for (const [index, mount] of (this.#volumes.get(id) ?? []).entries())
+      await docker(['cp', `${container}:${mount.target}`, join(folder, folderName(mount, index))], {
+        timeoutMs: COPY_MS,
+      });
   }
 
   /** Without a disk, only the first volume is reached. */

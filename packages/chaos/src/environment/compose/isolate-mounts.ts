@@ -12,6 +12,8 @@ import {
 
 /** A word in a path that marks a folder as a store's data. */
 const DATA = /data|(^|\/)var\/(lib|log)\/|(^|[/_.-])(db|logs?|store|storage|state|volumes?|wal)\d*$/i;
+/** A path in a container that marks a folder as settings or scripts, whatever its name outside, as in `./db:/etc/mysql`. */
+const SETTINGS = /\/(etc|conf|config|conf\.d|docker-entrypoint[^/]*)(\/|$)/i;
 
 /** Begins the name of a volume that stands in for a folder. */
 export const BIND_PREFIX = 'seaworthy-bind-';
@@ -41,11 +43,17 @@ export function isolateMounts(model: ComposeModel, options: MountOptions): strin
     if (external || given) notes['start empty'].add(`volume ${key}`);
   }
   const sources: string[] = [];
+  const written = Object.values(model.services)
+    .flatMap(({ volumes: mounts = [] }) => mounts.map(longForm))
+    .flatMap(({ source, read_only: isReadOnly }) => (isReadOnly ? [] : [source]));
   const isolate = (service: string, mount: Mount): Mount => {
     const { source = '', target } = mount;
     const path = unescapeDollars(source);
     const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats !== undefined && (mount.read_only || !(stats.isFile() || stats.isDirectory()))) return mount;
+    // What one service writes to an empty folder, such as certificates, must reach those that only read it.
+    const isFilled = written.includes(source) && stats?.isDirectory() === true && isEmpty(path);
+    if (stats !== undefined && ((mount.read_only && !isFilled) || !(stats.isFile() || stats.isDirectory())))
+      return mount;
     if (!sources.includes(source)) sources.push(source);
     const key = `${BIND_PREFIX}${sources.indexOf(source)}`;
     const inProject = relative(projectFolder, path);
@@ -59,11 +67,10 @@ export function isolateMounts(model: ComposeModel, options: MountOptions): strin
       else if (stats.uid !== process.getuid?.()) chmodSync(copy, stats.mode | 0o666);
       return { ...mount, source: escapeDollars(copy) };
     }
-    const isData =
-      stats === undefined ||
+    const looksLikeData =
       [target, inProject.startsWith('..') ? basename(path) : inProject].some((each) => DATA.test(each)) ||
-      options.imageVolumes(service).some((volume) => `${target}/`.startsWith(join(volume, '/'))) ||
-      readdirSync(path).every((name) => /^\.(git)?(keep|ignore)$/.test(name));
+      options.imageVolumes(service).some((volume) => `${target}/`.startsWith(join(volume, '/')));
+    const isData = stats === undefined || (looksLikeData && !SETTINGS.test(target)) || isEmpty(path);
     notes[isData ? 'start empty' : 'are read-only'].add(shown);
     // A store cannot start on a read-only folder, so data that is mistaken for scripts fails the start and not the check.
     if (!isData) return { ...mount, read_only: true };
@@ -84,6 +91,15 @@ export function isolateMounts(model: ComposeModel, options: MountOptions): strin
   return Object.entries(notes).flatMap(([what, names]) =>
     names.size === 0 ? [] : [`these mounts ${what}: ${[...names].join(', ')}`],
   );
+}
+
+/** A store's own data folder may be closed to the runner's user. */
+function isEmpty(folder: string): boolean {
+  try {
+    return readdirSync(folder).every((name) => /^\.(git)?(keep|ignore)$/.test(name));
+  } catch {
+    return false;
+  }
 }
 
 /** Version 1 prints `source:target:mode`, or a target alone. */

@@ -90,4 +90,25 @@ describe('the mounts of a compose file', () => {
     expect(readFileSync(unescapeDollars(mounts[4]?.source ?? ''), 'utf8')).toBe('old');
     expect(Object.values(model.volumes ?? {})).toEqual(Array(5).fill({ labels }));
   });
+
+  it('keep settings that are named like data, and share an empty folder between its writer and its readers', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'seaworthy-mounts-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const [db, certs] = [join(folder, 'db'), join(folder, 'certs')];
+    for (const each of [db, certs]) mkdirSync(each);
+    writeFileSync(join(db, 'sync.conf'), 'always');
+    const model: ComposeModel = {
+      services: {
+        a: { volumes: [`${certs}:/certs:ro`, `${db}:/etc/store:rw`, `${db}:/docker-entrypoint-initdb.d:rw`] },
+        setup: { volumes: [`${certs}:/out:rw`] },
+      },
+    };
+    isolateMounts(model, { labels, projectFolder: folder, scratch: folder, imageVolumes: () => [] });
+    const [written] = model.services['setup']?.volumes as Mount[];
+    expect(model.services['a']?.volumes).toMatchObject([
+      { type: 'volume', source: written?.source, read_only: true },
+      { type: 'bind', source: db, read_only: true },
+      { type: 'bind', source: db, read_only: true },
+    ]);
+  });
 });

@@ -30,7 +30,12 @@ export function ownVolumes(project: ComposeProject, node: string, nodes: readonl
   return [...mountsOf(node).filter(isOwn), ...implicit.map((target) => ({ type: 'volume', target }))];
 }
 
-/** Moves a node's volumes to its disk, if it gets one: each to a folder that is named after its path in the container. */
+/** The folder for one of a node's volumes is named after its path in the container. */
+export function folderName({ target }: Mount, index: number): string {
+  return `${index + 1}${target.replaceAll(/[^\w.]+/g, '-')}`;
+}
+
+/** Moves a node's volumes to its disk, if it gets one. */
 export async function moveToDisk(
   project: ComposeProject,
   disks: NodeDisks,
@@ -45,7 +50,7 @@ export async function moveToDisk(
   const service = project.model.services[node];
   if (dataDir === undefined || service === undefined) return;
   for (const [index, mount] of mounts.entries()) {
-    const folder = join(dataDir, `${index + 1}${mount.target.replaceAll(/[^\w.]+/g, '-')}`);
+    const folder = join(dataDir, folderName(mount, index));
     await mkdir(folder);
     mount.source ||= `seaworthy-disk-${node}-${index}`;
     (project.model.volumes ??= {})[mount.source] = {
