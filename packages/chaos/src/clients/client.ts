@@ -91,9 +91,9 @@ export function toStoreOperation({ f, key, value }: Invocation): StoreOperation 
       return { f: 'delete', key };
     case 'write':
     case 'put':
-      return { f: 'put', key, value: String(value) };
+      return { f: 'put', key, value: String(value as Value) };
     case 'append':
-      return { f: 'append', key, value: String(value) };
+      return { f: 'append', key, value: String(value as Value) };
     case 'cas': {
       const [expected, next] = value as readonly [Value, Value];
       return { f: 'cas', key, expected: expected === null ? null : String(expected), value: String(next) };

@@ -92,7 +92,7 @@ function perform(options: SyntheticOptions, random: () => number, outages: reado
     const write = (value: Value): void => void store.set(invoke.key, { value, revision: ++revision });
     if (invoke.f === 'get') completion.value = was;
     else if (invoke.f === 'put') write(invoke.value as Value);
-    else if (invoke.f === 'append') write(`${was ?? ''}${String(invoke.value)}`.slice(-12));
+    else if (invoke.f === 'append') write(`${was ?? ''}${invoke.value as string}`.slice(-12));
     else {
       const [expected, wanted] = invoke.value as readonly [Value, Value];
       const luck = random() < 0.5;
@@ -192,7 +192,7 @@ function judge(
   const key =
     stale === undefined ? '' : operations.find(({ invoke }) => invoke.index === stale[0])!.invoke.key;
   const value = (index: number): string =>
-    String(operations.find(({ invoke }) => invoke.index === index)?.invoke.value);
+    String(operations.find(({ invoke }) => invoke.index === index)?.invoke.value as string | undefined);
   return {
     verdict,
     reasons:

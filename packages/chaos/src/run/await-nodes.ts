@@ -13,13 +13,14 @@ export interface AbsentNode {
 }
 
 /**
- * Waits until every node has answered `status`. Returns the nodes that crashed, or did not answer within
+ * Waits until each of the nodes has answered `status`. Returns the nodes that crashed, or did not answer within
  * `withinMs`.
  */
 export async function awaitNodes(
   environment: Pick<Environment, 'nodes' | 'system' | 'pool' | 'fate' | 'listens'>,
   withinMs: number,
   signal: AbortSignal,
+  nodes: readonly NodeAddress[] = environment.nodes,
 ): Promise<AbsentNode[]> {
   const end = performance.now() + withinMs;
   const awaitNode = async (address: NodeAddress): Promise<AbsentNode[]> => {
@@ -41,7 +42,7 @@ export async function awaitNodes(
     }
     return [];
   };
-  return (await Promise.all(environment.nodes.map(awaitNode))).flat();
+  return (await Promise.all(nodes.map(awaitNode))).flat();
 }
 
 /** The nodes whose process has ended. */

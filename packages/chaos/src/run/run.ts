@@ -325,15 +325,13 @@ export class Run {
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
   async #awaitRecovery(): Promise<void> {
     const { leaderTimeoutMs = LEADER_TIMEOUT_MS } = this.#experiment;
-    const { system, pool, nodes, fate, listens } = this.#environment;
-    const awaited = {
-      system,
-      nodes: nodes.filter(({ id }) => !this.#neverUp.has(id)),
-      ...(pool && { pool }),
-      ...(fate && { fate }),
-      ...(listens && { listens }),
-    };
-    for (const { node, why } of await awaitNodes(awaited, leaderTimeoutMs, this.#interrupted))
+    const awaited = this.#environment.nodes.filter(({ id }) => !this.#neverUp.has(id));
+    for (const { node, why } of await awaitNodes(
+      this.#environment,
+      leaderTimeoutMs,
+      this.#interrupted,
+      awaited,
+    ))
       this.problems.push(`${node} is down after all faults were repaired: ${why}`);
   }
 

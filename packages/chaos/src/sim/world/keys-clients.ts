@@ -114,7 +114,9 @@ export class KeysClients {
     loop.enter();
     this.#open++;
     this.#recorder.invoke(number, invocation);
-    this.#world.note(`client ${number} ${invocation.f} ${invocation.key} ${String(invocation.value)}`);
+    this.#world.note(
+      `client ${number} ${invocation.f} ${invocation.key} ${String(invocation.value as string | null)}`,
+    );
     const end = (completion: KeysCompletion): void => {
       this.#open--;
       this.#recorder.complete(number, completionOf(completion));
