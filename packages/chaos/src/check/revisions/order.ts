@@ -1,5 +1,5 @@
 import type { ChangeLog } from './change-log.ts';
-import { findDifference } from './compare-results.ts';
+import { findDifference, type Difference } from './compare-results.ts';
 import { firstWhere } from './first-where.ts';
 import { applyTransaction } from './model.ts';
 import { ObservedRevisions, type RevisionObservation } from './observed-revisions.ts';
@@ -137,13 +137,14 @@ export function checkWithoutRevision(
     if (last > through) continue;
     const between = past.between(first + 1, last);
     const plan = planOf(operation) ?? {};
-    const differences = [first, ...between.map(({ revision }) => revision)].map((revision) =>
-      findDifference(applyTransaction(plan, past, revision + 1), answer),
-    );
-    if (differences.includes(null)) continue;
+    const differenceAt = (revision: number): Difference | null =>
+      findDifference(applyTransaction(plan, past, revision + 1), answer);
+    // A local read may be of any age, but is usually recent.
+    const match = between.findLast(({ revision }) => differenceAt(revision) === null);
+    if (match !== undefined || differenceAt(first) === null) continue;
     violations.push({
       check: 'transactions',
-      sentence: `${nameOf(operation)}, at any revision from ${first} to ${last}, ${differences.at(-1)?.text ?? ''}`,
+      sentence: `${nameOf(operation)}, at any revision from ${first} to ${last}, ${differenceAt(between.at(-1)?.revision ?? first)?.text ?? ''}`,
       operations: [from],
     });
   }

@@ -2,27 +2,35 @@ import type { Item } from '../../history/keys.ts';
 import type { KeysRange } from '../../history/transaction.ts';
 import { firstWhere } from './first-where.ts';
 
+/** The number of revisions that share a list of keys. */
+const SEGMENT_REVISIONS = 64;
+
+/** The keys that exist at any revision from `first` to the next segment, in their order. */
+interface Segment {
+  readonly first: number;
+  readonly keys: string[];
+}
+
 /** All keys as they were at every revision. */
 export class VersionedStore {
   /** The versions of each key, oldest first. */
   readonly #items = new Map<string, Item[]>();
-  readonly #sorted: string[] = [];
+  /** Locks and leases leave many deleted keys, which a read of a range must not have to visit. */
+  readonly #segments: Segment[] = [];
   /** In the order of revisions. */
   readonly revisions: { readonly revision: number; readonly changes: readonly Item[] }[] = [];
 
   add(revision: number, changes: readonly Item[]): void {
+    if (this.revisions.length % SEGMENT_REVISIONS === 0)
+      this.#segments.push({ first: revision, keys: this.in({}, revision).map(({ key }) => key) });
+    const { keys } = this.#segments.at(-1) as Segment;
     this.revisions.push({ revision, changes });
     for (const item of changes) {
       const known = this.#items.get(item.key);
-      if (known !== undefined) known.push(item);
-      else {
-        this.#items.set(item.key, [item]);
-        this.#sorted.splice(
-          firstWhere(this.#sorted, (key) => key > item.key),
-          0,
-          item.key,
-        );
-      }
+      if (known === undefined) this.#items.set(item.key, [item]);
+      else known.push(item);
+      const position = firstWhere(keys, (key) => key >= item.key);
+      if (keys[position] !== item.key) keys.splice(position, 0, item.key);
     }
   }
 
@@ -37,13 +45,17 @@ export class VersionedStore {
 
   /** A key as it was at `revision`; null if it did not exist then. */
   find(key: string, revision: number): Item | null {
-    const item = this.#items.get(key)?.findLast(({ modRevision }) => modRevision <= revision);
+    const versions = this.#items.get(key) ?? [];
+    const item = versions[firstWhere(versions, ({ modRevision }) => modRevision > revision) - 1];
     return item === undefined || item.version === 0 ? null : item;
   }
 
   /** The keys of a range as they were at `revision`, in their order. */
   in(range: KeysRange, revision: number): readonly Item[] {
-    return this.#sorted.filter((key) => isIn(key, range)).flatMap((key) => this.find(key, revision) ?? []);
+    const segment = this.#segments[firstWhere(this.#segments, ({ first }) => first > revision) - 1];
+    return (segment?.keys ?? [])
+      .filter((key) => isIn(key, range))
+      .flatMap((key) => this.find(key, revision) ?? []);
   }
 }
 
