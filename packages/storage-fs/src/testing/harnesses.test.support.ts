@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -73,10 +73,16 @@ export class RealHarness implements StorageHarness {
   async crash(): Promise<void> {
     const before = await this.#directory();
     this.#lives += 1;
-    cpSync(before, await this.#directory(), {
-      recursive: true,
-      filter: (path) => !path.endsWith('/lock'),
-    });
+    const after = await this.#directory();
+    // A removal or a rename may be under way in the thread pool. No further one begins while this loop runs.
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return cpSync(before, after, { recursive: true, filter: (path) => !path.endsWith('/lock') });
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || attempt > 4) throw error;
+        rmSync(after, { recursive: true, force: true });
+      }
+    }
   }
 
   async end(): Promise<void> {
