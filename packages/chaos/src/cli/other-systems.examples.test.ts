@@ -23,7 +23,11 @@ interface Example {
 }
 
 const EXAMPLES: readonly Example[] = [
-  { args: 'etcd --time-limit 40', verdict: 'valid', kinds: [...PARTITIONS, 'partition-majorities-ring', 'kill', 'pause'] },
+  {
+    args: 'etcd --time-limit 40',
+    verdict: 'valid',
+    kinds: [...PARTITIONS, 'partition-majorities-ring', 'kill', 'pause'],
+  },
   { args: 'postgres --time-limit 35', verdict: 'valid', kinds: [...PARTITIONS, 'kill', 'pause'] },
   { args: 'redis', verdict: 'invalid', kinds: ['partition-leader'], reason: /was acknowledged, but/ },
   { args: 'nats', verdict: 'invalid', kinds: ['power-loss-all'], reason: /was acknowledged, but/ },
@@ -36,7 +40,8 @@ const EXAMPLES: readonly Example[] = [
 function evidenceOf(kind: string): RegExp {
   if (kind === 'kill') return /of n\d (was|were) gone after the kill/;
   if (kind === 'pause') return /of n\d (was|were) stopped at the start and at the end/;
-  if (kind.startsWith('partition')) return /n\d→n\d.* carried [1-9].* before and lost [1-9].* during the fault/;
+  if (kind.startsWith('partition'))
+    return /n\d→n\d.* carried [1-9].* before and lost [1-9].* during the fault/;
   return /n1/;
 }
 
@@ -64,7 +69,9 @@ for (const { args, verdict, kinds, reason } of EXAMPLES) {
       expect(code).toBe(exitCodeOf(verdict));
       if (reason !== undefined) expect(results.reasons.join('\n')).toMatch(reason);
       for (const kind of kinds) {
-        const fault = results.faults.windows.find((each) => each.kind === kind && each.status === 'installed');
+        const fault = results.faults.windows.find(
+          (each) => each.kind === kind && each.status === 'installed',
+        );
         expect(fault?.evidence ?? 'none', `${kind}${summary}`).toMatch(evidenceOf(kind));
       }
     },

@@ -91,9 +91,9 @@ export function toStoreOperation({ f, key, value }: Invocation): StoreOperation 
       return { f: 'delete', key };
     case 'write':
     case 'put':
-      return { f: 'put', key, value: String(value as Value) };
+      return { f: 'put', key, value: `${value as string | number}` };
     case 'append':
-      return { f: 'append', key, value: String(value as Value) };
+      return { f: 'append', key, value: `${value as string | number}` };
     case 'cas': {
       const [expected, next] = value as readonly [Value, Value];
       return { f: 'cas', key, expected: expected === null ? null : String(expected), value: String(next) };

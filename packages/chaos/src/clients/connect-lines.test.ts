@@ -6,7 +6,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { connectLines } from './connect-lines.ts';
 
 async function serve(onSocket: (socket: Socket) => void): Promise<{ host: string; port: number }> {
-  const server = createServer((socket) => onSocket(socket.on('error', () => undefined))).listen(0, '127.0.0.1');
+  const server = createServer((socket) => onSocket(socket.on('error', () => undefined))).listen(
+    0,
+    '127.0.0.1',
+  );
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };

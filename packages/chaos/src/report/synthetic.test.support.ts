@@ -192,7 +192,7 @@ function judge(
   const key =
     stale === undefined ? '' : operations.find(({ invoke }) => invoke.index === stale[0])!.invoke.key;
   const value = (index: number): string =>
-    String(operations.find(({ invoke }) => invoke.index === index)?.invoke.value as string | undefined);
+    `${operations.find(({ invoke }) => invoke.index === index)?.invoke.value as string}`;
   return {
     verdict,
     reasons:

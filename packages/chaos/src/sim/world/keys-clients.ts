@@ -114,9 +114,7 @@ export class KeysClients {
     loop.enter();
     this.#open++;
     this.#recorder.invoke(number, invocation);
-    this.#world.note(
-      `client ${number} ${invocation.f} ${invocation.key} ${String(invocation.value as string | null)}`,
-    );
+    this.#world.note(`client ${number} ${invocation.f} ${invocation.key} ${invocation.value as string}`);
     const end = (completion: KeysCompletion): void => {
       this.#open--;
       this.#recorder.complete(number, completionOf(completion));
