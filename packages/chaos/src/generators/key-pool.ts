@@ -4,6 +4,8 @@ export interface KeyPoolOptions {
   readonly prefix: string;
   readonly keys: number;
   readonly operationsPerKey: number;
+  /** A key is also retired after this many calls of {@link KeyPool.noteIndeterminate}. Default: no limit. */
+  readonly indeterminatePerKey?: number | undefined;
   /** Stands between the numbers of slot and generation. Default: a dot. */
   readonly separator?: string;
 }
@@ -11,6 +13,7 @@ export interface KeyPoolOptions {
 interface Slot {
   generation: number;
   used: number;
+  indeterminate: number;
 }
 
 /**
@@ -26,6 +29,7 @@ export class KeyPool {
     // The first generations end one after another, so that not all keys are fresh at the same time.
     this.#slots = Array.from({ length: options.keys }, (_, slot) => ({
       generation: 0,
+      indeterminate: 0,
       used: Math.floor((options.operationsPerKey * slot) / options.keys / 2),
     }));
   }
@@ -36,7 +40,7 @@ export class KeyPool {
     const slot = this.#slots[at] as Slot;
     if (slot.used >= this.#options.operationsPerKey) {
       slot.generation++;
-      slot.used = 0;
+      slot.used = slot.indeterminate = 0;
     }
     slot.used++;
     return this.#name(at, slot.generation);
@@ -57,6 +61,13 @@ export class KeyPool {
   retire(key: string): void {
     const slot = this.#slotOf(key);
     if (slot !== undefined) slot.used = Infinity;
+  }
+
+  /** Counts a write of unknown outcome. */
+  noteIndeterminate(key: string): void {
+    const { indeterminatePerKey = Infinity } = this.#options;
+    const slot = this.#slotOf(key);
+    if (slot !== undefined && ++slot.indeterminate >= indeterminatePerKey) slot.used = Infinity;
   }
 
   /** Every key of every generation so far. */

@@ -28,9 +28,15 @@ export class KvWorkload implements StoreGenerator {
   readonly #seen = new Map<number, Map<string, Value>>();
   #tokens = 0;
 
-  constructor({ seed, prefix = 'k', keys = 8, operationsPerKey = 200 }: StoreGeneratorOptions) {
+  constructor({
+    seed,
+    prefix = 'k',
+    keys = 8,
+    operationsPerKey = 200,
+    indeterminatePerKey,
+  }: StoreGeneratorOptions) {
     this.#randoms = new ProcessRandoms(seed);
-    this.#pool = new KeyPool({ prefix, keys, operationsPerKey });
+    this.#pool = new KeyPool({ prefix, keys, operationsPerKey, indeterminatePerKey });
   }
 
   next(process: number): Invocation {
@@ -50,6 +56,7 @@ export class KvWorkload implements StoreGenerator {
   }
 
   observe(process: number, { f, key, value }: Invocation, completion: Completion): void {
+    if (completion.type === 'info') this.#pool.noteIndeterminate(key);
     if (completion.type !== 'ok') return;
     if (f === 'get') this.#see(process, key, completion.value as Value);
     else if (f === 'put') this.#see(process, key, value as Value);

@@ -10,6 +10,8 @@ export interface StoreGeneratorOptions {
   readonly keys?: number;
   /** A key is retired after this many operations, so that its history stays short. */
   readonly operationsPerKey?: number;
+  /** A key of `kv` is retired after this many indeterminate writes. Default: no limit. */
+  readonly indeterminatePerKey?: number;
 }
 
 /** The generator of `kv` or `register`. */

@@ -9,6 +9,12 @@ import { KEY_OPTIONS, parseOptions, type KeyOptions } from './options.ts';
 import type { StoreGeneratorOptions } from './store-generator.ts';
 import type { KeyWorkloadName, Workload } from './workload.ts';
 
+/**
+ * Each indeterminate append multiplies the states that the search must try. While all nodes are down there are dozens,
+ * which would leave the check undecided if they fell on a few keys.
+ */
+const INDETERMINATE_PER_KEY = 3;
+
 /** `kv` or `register` as a value. Their generators are classes, which the simulator drives directly. */
 export function storeWorkload(name: KeyWorkloadName, given?: KeyOptions): Workload {
   const options = parseOptions(name, z.strictObject(KEY_OPTIONS), given);
@@ -26,7 +32,7 @@ export function storeWorkload(name: KeyWorkloadName, given?: KeyOptions): Worklo
 }
 
 export function storeSource(name: KeyWorkloadName, options: StoreGeneratorOptions): OperationSource {
-  const generator = makeStoreGenerator(name, options);
+  const generator = makeStoreGenerator(name, { indeterminatePerKey: INDETERMINATE_PER_KEY, ...options });
   return {
     next({ process }) {
       const { value, ...rest } = generator.next(process);

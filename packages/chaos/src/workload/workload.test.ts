@@ -41,6 +41,16 @@ describe.each(KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
 });
 
 describe('kv', () => {
+  it('leaves a key after a few writes of unknown outcome, so that its check stays feasible', () => {
+    const workload = makeStoreGenerator('kv', { seed: 1, keys: 1, indeterminatePerKey: 3 });
+    const keys = Array.from({ length: 7 }, () => {
+      const invocation = workload.next(0);
+      workload.observe(0, invocation, { type: 'info' });
+      return invocation.key;
+    });
+    expect(keys).toEqual(['k0.0', 'k0.0', 'k0.0', 'k0.1', 'k0.1', 'k0.1', 'k0.2']);
+  });
+
   it('never writes the same value twice', () => {
     const workload = makeStoreGenerator('kv', { seed: 5 });
     const written = values(1000, () => workload.next(0))
