@@ -67,12 +67,12 @@ describe('filter', () => {
     const put = Array.from({ length: model.count }, (_, i) => operationAt(model, i)).find(
       ({ f, value }) => f === 'put' && Number(value) > 100,
     )!;
-    const { mask } = select(model, { ...everything, search: put.value as string });
+    const { mask } = select(model, { ...everything, search: `${put.value as number}` });
     expect(mask[put.number]).toBe(1);
     const half = select(model, {
       ...everything,
       functions: new Set(['put']),
-      search: (put.value as string).slice(1),
+      search: `${put.value as number}`.slice(1),
     });
     expect(half.mask[put.number]).toBe(0);
     expect(select(model, { ...everything, search: `,${'1'}` }).matches).toBeGreaterThan(0);
