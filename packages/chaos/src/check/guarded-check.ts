@@ -8,7 +8,7 @@ import type { Check, Checker, CheckerResult, ReportedResult } from '../checkers/
 import { violationSchema } from '../checkers/violation-schema.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import { withDeadline } from '../util/deadline.ts';
+import { MAX_TIMER_MS, withDeadline } from '../util/deadline.ts';
 import { formatDuration } from '../util/temporal.ts';
 import type { CheckReport } from './results.ts';
 
@@ -21,7 +21,6 @@ export interface CheckLimits {
 
 /** Further violations of a checker are counted, but not stored. */
 const MAX_VIOLATIONS = 1000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 const checkerResult = z
   .object({

@@ -1,11 +1,10 @@
 import type { Environment } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import { MAX_TIMER_MS } from '../util/deadline.ts';
 import { formatDuration } from '../util/temporal.ts';
 import type { Fault } from './fault.ts';
 
 const CALL_TIMEOUT_MS = 60_000;
-/** A timer of Node.js that is set to more fires at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Calls a function of a fault, which may throw at once or never settle. Rejects with `bad_test` when its time is up. */
 export async function callFault<Result>(

@@ -1,13 +1,11 @@
 import { setMaxListeners } from 'node:events';
 
 import { ChaosError } from '../errors.ts';
-import { GRACE_MS } from '../util/deadline.ts';
+import { GRACE_MS, MAX_TIMER_MS } from '../util/deadline.ts';
 import { formatDuration } from '../util/temporal.ts';
 
 /** Shorter than the grace of a `withDeadline` around the call, so that the guard's error, which names the call, comes first. */
 const CALL_GRACE_MS = GRACE_MS / 2;
-/** A timer of Node.js that is set to more fires at once. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface CallLimits {
   readonly timeoutMs: number;

@@ -2,6 +2,8 @@ import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
 
 /** After the abort, `act` has this long to settle with its own result or error. */
 export const GRACE_MS = 100;
+/** A timer of Node.js that is set to more fires at once. */
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /**
  * Gives `act` a signal that is aborted after `milliseconds`, or when `signal` is, and waits no
