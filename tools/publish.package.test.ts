@@ -151,7 +151,7 @@ describe('all packages as one, as npm makes it when the repository is installed 
     await chaos.run('run --env sim --seeds 1 --duration 10s');
     await chaos.run('features --seed 1');
     await chaos.run('init');
-    await chaos.run('run chaos/test.mjs --nemesis none --time-limit 2 --min-operations 1');
+    await chaos.run('run chaos/test.mjs --nodes 1 --nemesis none --time-limit 2 --min-operations 1');
     // Its verdict depends on how busy this machine is.
     await (
       await chaos.start('hostile --time-limit 20s --seed 1 --only long-keys --json', /long-keys[\s\S]*\}\n/)
