@@ -35,6 +35,7 @@ export type HistoryErrorCode =
   | 'ALREADY_OPEN'
   | 'NOT_OPEN'
   | 'MISMATCHED_COMPLETION'
+  | 'DUPLICATE_WRITE'
   | 'EMPTY_HISTORY';
 
 /** A history that cannot be read. */

@@ -1,0 +1,103 @@
+import type { Verdict } from '../result.ts';
+import type { IsolationLevel } from './levels.ts';
+import type { Scalar, Transaction, TransactionModel } from './transaction.ts';
+
+/** A kind of cycle of dependencies, by Elle's name. */
+export type CycleType = 'G0' | 'G1c' | 'G-single-item' | 'G-nonadjacent-item' | 'G2-item';
+
+/** A kind of anomaly, by Elle's name where Elle has one. */
+export type AnomalyType =
+  | `${CycleType}${'' | '-process' | '-realtime'}`
+  | 'cyclic-versions'
+  | 'G1a'
+  | 'G1b'
+  | 'dirty-update'
+  | 'duplicate-elements'
+  | 'future-read'
+  | 'garbage-read'
+  | 'incompatible-order'
+  | 'internal'
+  | 'lost-update';
+
+/** One edge of a cycle: why a transaction must come before another. */
+export interface Dependency {
+  /** The ids of the two transactions. */
+  readonly from: number;
+  readonly to: number;
+  /**
+   * `ww`: `to` wrote a later version than `from`. `wr`: `to` read what `from` wrote. `rw`: `to` wrote a later version
+   * than `from` read. `process`: `to` followed in the same session. `realtime`: `to` began after `from` had completed.
+   */
+  readonly type: 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
+  /** With `ww`, `wr` and `rw`. */
+  readonly key?: Scalar;
+  /** The reason, with keys and values. */
+  readonly sentence: string;
+}
+
+/** An example of something that a level forbids. */
+export interface Anomaly {
+  readonly type: AnomalyType;
+  /** Its common name, such as `write skew`. */
+  readonly name: string;
+  /** The weakest levels that forbid this example; all that imply one of them do too. */
+  readonly violates: readonly IsolationLevel[];
+  /** What happened. */
+  readonly sentence: string;
+  /** The transactions of the cycle in its order, then all others that a sentence names. */
+  readonly transactions: readonly Transaction[];
+  /** Each edge ends where the next begins, and the last where the first begins. Missing if it is no cycle. */
+  readonly cycle?: readonly Dependency[];
+  /** Missing for a cycle. */
+  readonly key?: Scalar;
+  /** How often the history shows this kind. Cycles are not counted. */
+  readonly count?: number;
+}
+
+/** A sign that the test is at fault, and not the database. */
+export interface TestMistake {
+  readonly type: 'key-not-empty' | 'timeout-as-fail' | 'nothing-committed' | 'no-dependencies';
+  readonly sentence: string;
+}
+
+/**
+ * What is known about one level. `proved`: an execution at this level gives the history. `no-violation-found`: the
+ * history leaves the order of some writes open, and the checker found neither an anomaly nor such an execution.
+ * `unknown`: the history lacks what the level speaks of.
+ */
+export type LevelStatus = 'proved' | 'no-violation-found' | 'violated' | 'unknown';
+
+export interface IsolationStats {
+  readonly transactions: number;
+  /** How many of them have each outcome. */
+  readonly ok: number;
+  readonly fail: number;
+  readonly info: number;
+  readonly keys: number;
+  /** Edges of the types `ww`, `wr` and `rw`. */
+  readonly dependencies: number;
+  /** Milliseconds, without reading the history. */
+  readonly elapsed: number;
+}
+
+export interface IsolationResult {
+  /** Whether the history satisfies {@link IsolationResult.isolation}. */
+  readonly verdict: Verdict;
+  /** With `unknown`: no transaction is `ok`, or the level needs processes or invocations that the history lacks. */
+  readonly reason?: 'nothing-committed' | 'no-processes' | 'no-invocations';
+  /** Whether `valid` is proved; otherwise it means that no violation was found. False with the other verdicts. */
+  readonly proved: boolean;
+  readonly model: TransactionModel;
+  readonly isolation: IsolationLevel;
+  readonly levels: Readonly<Record<IsolationLevel, LevelStatus>>;
+  /** The weakest levels that are violated. */
+  readonly violated: readonly IsolationLevel[];
+  /** The strongest levels that are proved or have no violation. */
+  readonly holds: readonly IsolationLevel[];
+  /** The shortest example found of each kind that the level forbids. */
+  readonly anomalies: readonly Anomaly[];
+  /** The same for the kinds that the level allows, and another forbids. */
+  readonly allowed: readonly Anomaly[];
+  readonly mistakes: readonly TestMistake[];
+  readonly stats: IsolationStats;
+}
