@@ -58,6 +58,7 @@ export type { CellInput, CellKey, CellOutput, CellState, RefusedCas, Value } fro
 export { HistoryReader, parseHistory, readHistory } from './history/history.ts';
 export { readHistoryStream } from './history/bytes.ts';
 export type { History, HistoryCodec, ReadOptions } from './history/history.ts';
+export type { TextOptions } from './history/event-reader.ts';
 export { EVENT_ORDERS } from './history/clock-order.ts';
 export type { EventOrder } from './history/clock-order.ts';
 export { NIL_MEANINGS } from './history/pairing.ts';
@@ -67,6 +68,29 @@ export { HISTORY_FORMATS } from './history/format.ts';
 export type { HistoryFormat } from './history/format.ts';
 export { HistoryTextError } from './history/place.ts';
 export type { Place } from './history/place.ts';
+
+export {
+  parseTransactions,
+  readTransactions,
+  readTransactionStream,
+} from './isolation/read/read-transactions.ts';
+export { TransactionRecorder } from './isolation/read/transaction-recorder.ts';
+export type { TransactionOptions } from './isolation/read/transaction-recorder.ts';
+export { impliesLevel, ISOLATION_LEVELS, parseIsolationLevel } from './isolation/levels.ts';
+export type { IsolationLevel, IsolationLevelName } from './isolation/levels.ts';
+export type {
+  Anomaly,
+  AnomalyType,
+  CycleType,
+  Dependency,
+  IsolationResult,
+  IsolationStats,
+  LevelStatus,
+  TestMistake,
+} from './isolation/result.ts';
+export { TRANSACTION_MODELS } from './isolation/transaction.ts';
+export type { Scalar, Step, Transaction, TransactionModel } from './isolation/transaction.ts';
+export type { TransactionHistory } from './isolation/transaction-history.ts';
 
 export { ArgumentError, HistoryError, ModelError, PorcupineError } from './errors.ts';
 export type { HistoryErrorCode } from './errors.ts';

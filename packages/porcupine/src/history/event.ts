@@ -32,11 +32,8 @@ export interface HistoryEvent {
 
 /** Validates the fields that all events have, whatever the model. */
 export function readEvent(raw: RawEvent, position: number): HistoryEvent {
-  const { value, line, locate } = raw;
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw problem(raw, 'INVALID_EVENT', 'an event (a JSON object)', show(value));
-  }
-  const fields = value as Record<string, unknown>;
+  const { line, locate } = raw;
+  const fields = readFields(raw);
   const event = {
     line,
     index: readIndex(fields, raw, position),
@@ -55,6 +52,13 @@ export function readEvent(raw: RawEvent, position: number): HistoryEvent {
     if (fields.current !== undefined) refuseRounded(raw, 'current', fields.current);
   }
   return event;
+}
+
+export function readFields(raw: RawEvent): Record<string, unknown> {
+  const { value } = raw;
+  if (typeof value === 'object' && value !== null && !Array.isArray(value))
+    return value as Record<string, unknown>;
+  throw problem(raw, 'INVALID_EVENT', 'an event (a JSON object)', show(value));
 }
 
 /** The field that an error of this kind is about. */
@@ -83,6 +87,7 @@ export function problem(
 /** A value as it goes into an error message: JSON, cut short. */
 export function show(value: unknown): string {
   if (value === undefined) return 'nothing';
+  if (typeof value === 'bigint') return cut(`${value}n`);
   try {
     return cut(JSON.stringify(value));
   } catch {
@@ -102,14 +107,14 @@ export function printable(text: string): string {
 }
 
 /** Two values that are one after rounding would make a wrong verdict. */
-function refuseRounded(raw: RawEvent, field: string, value: unknown, depth = 0): void {
+export function refuseRounded(raw: RawEvent, field: string, value: unknown, depth = 0): void {
   if (Array.isArray(value) && depth < 3) for (const item of value) refuseRounded(raw, field, item, depth + 1);
   if (!Number.isInteger(value) || Number.isSafeInteger(value)) return;
   const expected = `integers in "${field}" within ±(2^53 - 1); write larger ones as strings`;
   throw problem(raw, 'INVALID_VALUE', expected, show(value), field);
 }
 
-function readIndex(fields: Record<string, unknown>, raw: RawEvent, position: number): number {
+export function readIndex(fields: Record<string, unknown>, raw: RawEvent, position: number): number {
   const { index } = fields;
   // Recorders that number events later put null or -1 here; likewise with times.
   if (index === undefined || index === null || index === -1) return position;
@@ -117,7 +122,7 @@ function readIndex(fields: Record<string, unknown>, raw: RawEvent, position: num
   throw problem(raw, 'INVALID_EVENT', '"index" to be a non-negative integer', show(index), 'index');
 }
 
-function readTime(fields: Record<string, unknown>, raw: RawEvent): number | undefined {
+export function readTime(fields: Record<string, unknown>, raw: RawEvent): number | undefined {
   const { time } = fields;
   if (time === undefined || time === null || time === -1) return undefined;
   if (typeof time === 'number' && Number.isFinite(time)) return time;
@@ -132,7 +137,7 @@ function readProcess(fields: Record<string, unknown>, raw: RawEvent): number | '
   throw problem(raw, 'INVALID_EVENT', expected, show(process), 'process');
 }
 
-function readType(fields: Record<string, unknown>, raw: RawEvent): EventType {
+export function readType(fields: Record<string, unknown>, raw: RawEvent): EventType {
   const { type } = fields;
   if (type === 'invoke' || type === 'ok' || type === 'fail' || type === 'info') return type;
   throw problem(raw, 'UNKNOWN_TYPE', '"type" to be invoke, ok, fail or info', show(type));

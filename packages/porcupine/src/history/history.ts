@@ -1,11 +1,11 @@
 import type { Operation } from '../operation.ts';
 import type { HistoryEvent, RawEvent } from './event.ts';
-import { historyParser } from './format.ts';
+import { EventReader } from './event-reader.ts';
+import type { TextOptions } from './event-reader.ts';
 import type { HistoryFormat } from './format.ts';
 import { Pairing } from './pairing.ts';
 import type { GrowingOperation, PairingOptions } from './pairing.ts';
 import { Times } from './times.ts';
-import { HistoryTextError } from './place.ts';
 
 /** How a model reads its operations from events. Both functions throw {@link HistoryError}. */
 export interface HistoryCodec<I, O> {
@@ -40,14 +40,7 @@ export interface History<I, O> {
   readonly format?: HistoryFormat;
 }
 
-export interface ReadOptions extends PairingOptions {
-  /** Default: the format that the text looks like. */
-  readonly format?: HistoryFormat;
-  /** Of bytes, such as `latin1`, as `TextDecoder` knows them. Default: told by the first bytes, or else UTF-8. */
-  readonly encoding?: string;
-  /** Characters of one line, or of one operation in EDN. Longer ones are refused. Default: 8 Mi. */
-  readonly maxEventLength?: number;
-}
+export interface ReadOptions extends PairingOptions, TextOptions {}
 
 /**
  * Reads a history from a text: one event per line in JSON, in the order in which they were observed, or another
@@ -80,24 +73,16 @@ export function readHistory<I, O>(events: Iterable<unknown>, codec: HistoryCodec
 /** Reads a history from a text that comes in pieces, of any size. */
 export class HistoryReader<I, O> {
   readonly #collector: Collector<I, O>;
-  readonly #parser: ReturnType<typeof historyParser>;
-  readonly #format: HistoryFormat | undefined;
-  #begun = false;
+  readonly #reader: EventReader;
 
   constructor(codec: HistoryCodec<I, O>, options: ReadOptions = {}) {
-    const { format, maxEventLength = 8 * 1024 * 1024 } = options;
-    this.#format = format;
     this.#collector = new Collector(codec, options);
-    this.#parser = historyParser(format, (event) => this.#collector.add(event), maxEventLength);
+    this.#reader = new EventReader((event) => this.#collector.add(event), options);
   }
 
   /** @throws {HistoryTextError} */
   write(text: string): void {
-    if (text === '') return;
-    // A byte order mark is not part of the first value.
-    const isMarked = !this.#begun && text.startsWith('\uFEFF');
-    this.#begun = true;
-    this.#parser.write(isMarked ? text.slice(1) : text);
+    this.#reader.write(text);
   }
 
   /**
@@ -106,16 +91,13 @@ export class HistoryReader<I, O> {
    * @throws {HistoryTextError}
    */
   end(): History<I, O> {
-    this.#parser.end();
-    const history = this.#collector.history();
-    const format = this.#format ?? this.#parser.format;
-    if (history.operations.length + history.failed.length + history.nemesis.length > 0)
-      return format === undefined ? history : { ...history, format };
-    throw new HistoryTextError('EMPTY_HISTORY', { line: 1, column: 1 }, 'at least one event', 'none');
+    const format = this.#reader.end();
+    return { ...this.#collector.history(), ...format };
   }
 }
 
-class Collector<I, O> {
+/** Makes a history of events. */
+export class Collector<I, O> {
   readonly #codec: HistoryCodec<I, O>;
   readonly #pairing: Pairing<I, O>;
   readonly #isByTime: boolean;

@@ -59,6 +59,7 @@ function readLine(text: string, line: number, from: number, independent: Indepen
     type,
     f,
     value: isTold ? readValue(text, line, at) : text.slice(at).trim(),
+    ...(type === 'fail' ? { error: text.slice(Math.max(at, text.indexOf('\t', at))).trim() } : {}),
   };
   return { line, locate, value: toOperation(event, independent, { line, locate }) };
 }

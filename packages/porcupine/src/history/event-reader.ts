@@ -1,0 +1,65 @@
+import { decodeText } from './encoding.ts';
+import type { RawEvent } from './event.ts';
+import { historyParser } from './format.ts';
+import type { HistoryFormat } from './format.ts';
+import { HistoryTextError } from './place.ts';
+
+/** How a history is written down. */
+export interface TextOptions {
+  /** Default: the format that the text looks like. */
+  readonly format?: HistoryFormat;
+  /** Of bytes, such as `latin1`, as `TextDecoder` knows them. Default: told by the first bytes, or else UTF-8. */
+  readonly encoding?: string;
+  /** Characters of one line, or of one operation in EDN. Longer ones are refused. Default: 8 Mi. */
+  readonly maxEventLength?: number;
+}
+
+/** Hands on the events of a text that comes in pieces, whatever they mean. */
+export class EventReader {
+  readonly #parser: ReturnType<typeof historyParser>;
+  readonly #format: HistoryFormat | undefined;
+  #begun = false;
+  #isEmpty = true;
+
+  constructor(emit: (event: RawEvent) => void, { format, maxEventLength = 8 * 1024 * 1024 }: TextOptions) {
+    const onEvent = (event: RawEvent): void => {
+      this.#isEmpty = false;
+      emit(event);
+    };
+    this.#format = format;
+    this.#parser = historyParser(format, onEvent, maxEventLength);
+  }
+
+  /** @throws {HistoryTextError} */
+  write(text: string): void {
+    if (text === '') return;
+    // A byte order mark is not part of the first value.
+    const isMarked = !this.#begun && text.startsWith('\uFEFF');
+    this.#begun = true;
+    this.#parser.write(isMarked ? text.slice(1) : text);
+  }
+
+  /**
+   * Tells that the text has ended, and answers the field `format` of its history.
+   *
+   * @throws {HistoryTextError} also if there was no event.
+   */
+  end(): { readonly format?: HistoryFormat } {
+    this.#parser.end();
+    if (this.#isEmpty)
+      throw new HistoryTextError('EMPTY_HISTORY', { line: 1, column: 1 }, 'at least one event', 'none');
+    const format = this.#format ?? this.#parser.format;
+    return format === undefined ? {} : { format };
+  }
+}
+
+/** Hands on the events of bytes that come in pieces, and answers the field `format` of their history. */
+export async function readEventStream(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  emit: (event: RawEvent) => void,
+  options: TextOptions,
+): Promise<{ readonly format?: HistoryFormat }> {
+  const reader = new EventReader(emit, options);
+  for await (const text of decodeText(chunks, options.encoding)) reader.write(text);
+  return reader.end();
+}

@@ -1,0 +1,73 @@
+import { problem, readEvent, readIndex, readTime, show } from '../../history/event.ts';
+import type { HistoryEvent, RawEvent } from '../../history/event.ts';
+import type { History } from '../../history/history.ts';
+import { Times } from '../../history/times.ts';
+
+type Fields = Record<string, unknown>;
+export type Process = number | string | undefined;
+
+/**
+ * Numbers events and pairs invocations with completions, as leniently as histories of transactions need it: `index`,
+ * `process` and invocations may be missing.
+ */
+export class EventPairing<Open extends { readonly call: number }> {
+  readonly #nemesis: HistoryEvent[] = [];
+  readonly #times = new Times();
+  /** By process. An entry stays when it is closed, since deleting is slow. */
+  readonly #open = new Map<number | string, Open | undefined>();
+  /** The open invocations without a process, the oldest first. */
+  readonly #anonymous = new Set<Open>();
+  #index = -1;
+
+  /** Gives the next event its index, which is greater than all before it. Answers nothing for one of the nemesis. */
+  number(fields: Fields, raw: RawEvent): number | undefined {
+    const index = Math.max(readIndex(fields, raw, 0), this.#index + 1);
+    this.#index = index;
+    this.#times.add(index, readTime(fields, raw));
+    if (fields['process'] !== 'nemesis') return index;
+    this.#nemesis.push(
+      readEvent({ ...raw, value: { ...fields, f: fields['f'] ?? 'nemesis', index } }, index),
+    );
+    return undefined;
+  }
+
+  open(process: Process, open: Open, raw: RawEvent): void {
+    if (process === undefined) return void this.#anonymous.add(open);
+    const before = this.#open.get(process);
+    if (before !== undefined) {
+      const expected = `process ${show(process)} to complete one transaction at a time`;
+      const found = `a second invocation while that of index ${before.call} is open`;
+      throw problem(raw, 'ALREADY_OPEN', expected, found);
+    }
+    this.#open.set(process, open);
+  }
+
+  /** The invocation that a completion of this process belongs to, if there is one. */
+  close(process: Process): Open | undefined {
+    if (process === undefined) {
+      const [oldest] = this.#anonymous;
+      if (oldest !== undefined) this.#anonymous.delete(oldest);
+      return oldest;
+    }
+    const open = this.#open.get(process);
+    this.#open.set(process, undefined);
+    return open;
+  }
+
+  /** The invocations that were never completed, in their order. */
+  unfinished(): Open[] {
+    const open = [...this.#open.values(), ...this.#anonymous];
+    return open.filter((each) => each !== undefined).sort((a, b) => a.call - b.call);
+  }
+
+  /** What the events tell besides transactions. */
+  background(): Pick<History<unknown, unknown>, 'nemesis' | 'time'> {
+    return { nemesis: this.#nemesis, ...this.#times.asField() };
+  }
+}
+
+export function readSession({ process = null }: Fields, raw: RawEvent): Process {
+  if (process === null) return undefined;
+  if (typeof process === 'string' || Number.isSafeInteger(process)) return process as number | string;
+  throw problem(raw, 'INVALID_EVENT', '"process" to be an integer or a string', show(process), 'process');
+}

@@ -1,0 +1,179 @@
+import { ArgumentError, HistoryError } from '../../errors.ts';
+import { problem, readFields, readType, show } from '../../history/event.ts';
+import type { RawEvent } from '../../history/event.ts';
+import { IndependentKeys } from '../../history/independent.ts';
+import type { TransactionHistory } from '../transaction-history.ts';
+import { TransactionTable } from '../transaction-table.ts';
+import { TRANSACTION_MODELS } from '../transaction.ts';
+import type { Step, Transaction, TransactionModel } from '../transaction.ts';
+import { EventPairing, readSession } from './event-pairing.ts';
+import type { Process } from './event-pairing.ts';
+import { stepFunction, StepReader } from './step-reader.ts';
+
+/** What the events of a history of transactions mean. */
+export interface TransactionOptions {
+  readonly model: TransactionModel;
+  /**
+   * The field of `ok` events that holds the transaction's place in the database's commit order, such as a revision or
+   * a timestamp: a number, a bigint or a string of digits.
+   */
+  readonly commitOrder?: string | undefined;
+}
+
+type Fields = Record<string, unknown>;
+
+interface Invocation {
+  readonly process: Process;
+  readonly call: number;
+  readonly line: number;
+  /** The field `key`, which a completion need not repeat. */
+  readonly key: unknown;
+  readonly steps: readonly Step[];
+}
+
+const NO_STEPS: readonly Step[] = [];
+/** The key of single operations that name none. */
+const ONLY_KEY = 'value';
+
+/** Makes a history of transactions of events that come one by one, in the order in which they happened. */
+export class TransactionRecorder {
+  readonly #table: TransactionTable;
+  readonly #steps: StepReader;
+  readonly #commitOrder: string | undefined;
+  readonly #pairing = new EventPairing<Invocation>();
+  readonly #independent = new IndependentKeys();
+  #position = 0;
+  #firstOkLine: number | undefined;
+  #history: TransactionHistory | undefined;
+
+  /** @throws {ArgumentError} */
+  constructor(options: TransactionOptions) {
+    const { model, commitOrder } = (options as TransactionOptions | undefined) ?? {};
+    if (model === undefined || !TRANSACTION_MODELS.includes(model))
+      throw new ArgumentError(`expected the model ${TRANSACTION_MODELS.join(' or ')}, found ${show(model)}`);
+    if (commitOrder !== undefined && (typeof commitOrder !== 'string' || commitOrder === ''))
+      throw new ArgumentError(`expected the commit order as the name of a field, found ${show(commitOrder)}`);
+    this.#table = new TransactionTable(model);
+    this.#steps = new StepReader(model);
+    this.#commitOrder = commitOrder?.replace(/^:/, '');
+  }
+
+  /** @throws {HistoryError} whose `line` is the position of the event, from 1. The recorder is unusable then. */
+  add(event: unknown): void {
+    if (this.#history !== undefined)
+      throw new ArgumentError('expected no event after the end of the history');
+    this.addRaw({ line: ++this.#position, value: event });
+  }
+
+  /** @internal */
+  addRaw(raw: RawEvent): void {
+    const fields = this.#independent.separate(readFields(raw), raw);
+    const index = this.#pairing.number(fields, raw);
+    if (index === undefined) return;
+    const type = readType(fields, raw);
+    const process = readSession(fields, raw);
+    if (type !== 'invoke') return this.#complete(type, process, index, fields, raw);
+    const key = fields['key'] ?? null;
+    const steps = this.#readSteps(fields, key, false, raw);
+    this.#pairing.open(process, { process, call: index, line: raw.line, key, steps }, raw);
+  }
+
+  /**
+   * The history. Transactions that are still open have an unknown outcome.
+   *
+   * @throws {HistoryError}
+   */
+  end(): TransactionHistory {
+    if (this.#history !== undefined) return this.#history;
+    const table = this.#table;
+    for (const { process, call, line, steps } of this.#pairing.unfinished())
+      table.add({ process, outcome: 'info', call, return: undefined, line, steps });
+    if (this.#commitOrder !== undefined && this.#firstOkLine !== undefined && table.commit.size === 0) {
+      const expected = `the commit order in the field ${show(this.#commitOrder)} of ok events`;
+      throw new HistoryError('INVALID_EVENT', this.#firstOkLine, expected, 'no event that has it');
+    }
+    this.#history = { table, ...this.#pairing.background() };
+    return this.#history;
+  }
+
+  #complete(
+    outcome: Transaction['outcome'],
+    process: Process,
+    index: number,
+    fields: Fields,
+    raw: RawEvent,
+  ): void {
+    const invocation = this.#pairing.close(process);
+    const key = fields['key'] ?? invocation?.key ?? null;
+    let steps = invocation?.steps ?? NO_STEPS;
+    let { line } = raw;
+    let commit: Transaction['commit'];
+    if (outcome === 'ok') {
+      steps = this.#readAnswer(fields, key, steps, raw);
+      commit = this.#commitOrder === undefined ? undefined : readCommit(fields, this.#commitOrder, raw);
+      this.#firstOkLine ??= line;
+    } else if (invocation !== undefined && (steps.length > 0 || !Array.isArray(fields['value']))) {
+      line = invocation.line;
+    } else steps = this.#readSteps(fields, key, false, raw);
+    const error = outcome === 'fail' ? readError(fields['error']) : undefined;
+    this.#table.add({ process, outcome, call: invocation?.call, return: index, line, steps, commit, error });
+  }
+
+  #readAnswer(fields: Fields, key: unknown, invoked: readonly Step[], raw: RawEvent): readonly Step[] {
+    // Where nothing was read, recorders may leave the value out.
+    if (!Array.isArray(fields['value']) && invoked.length > 0 && invoked.every(isWrite)) return invoked;
+    const steps = this.#readSteps(fields, key, true, raw);
+    if (invoked.length === 0 || haveSameWrites(invoked, steps)) return steps;
+    const expected = `the writes that were invoked, ${show(invoked.filter(isWrite))}`;
+    throw problem(raw, 'MISMATCHED_COMPLETION', expected, show(steps.filter(isWrite)), 'value');
+  }
+
+  #readSteps(fields: Fields, key: unknown, isOk: boolean, raw: RawEvent): readonly Step[] {
+    const { f, value = null } = fields;
+    if (f !== 'txn' && stepFunction(f) !== undefined && !beginsWithStep(value))
+      return this.#steps.read([[f, key ?? ONLY_KEY, value]], null, isOk, raw);
+    if (Array.isArray(value)) return this.#steps.read(value, key, isOk, raw);
+    if (value === null && !isOk) return NO_STEPS;
+    const expected = '"value" to be the steps of a transaction, such as [["r", key, value]]';
+    throw problem(raw, 'INVALID_VALUE', expected, show(fields['value']));
+  }
+}
+
+/** Whether the value of an event looks like the steps of a transaction, and not like that of a single operation. */
+export function beginsWithStep(value: unknown): boolean {
+  return Array.isArray(value) && Array.isArray(value[0]) && stepFunction(value[0][0]) !== undefined;
+}
+
+function isWrite(step: Step): boolean {
+  return step[0] !== 'r';
+}
+
+function haveSameWrites(a: readonly Step[], b: readonly Step[]): boolean {
+  for (let i = 0, j = 0; ; i++, j++) {
+    while (i < a.length && !isWrite(a[i]!)) i++;
+    while (j < b.length && !isWrite(b[j]!)) j++;
+    if (i === a.length || j === b.length) return i === a.length && j === b.length;
+    if (a[i]![1] !== b[j]![1] || a[i]![2] !== b[j]![2]) return false;
+  }
+}
+
+function readCommit(fields: Fields, name: string, raw: RawEvent): Transaction['commit'] {
+  const commit = Object.hasOwn(fields, name) ? (fields[name] ?? undefined) : undefined;
+  if (commit === undefined || typeof commit === 'bigint') return commit;
+  if (typeof commit === 'number' && Math.abs(commit) <= Number.MAX_SAFE_INTEGER) return commit;
+  // An integer of EDN that is too large for a number arrives as its text.
+  if (typeof commit === 'string' && /^\d+N?$/.test(commit)) return BigInt(commit.replace('N', ''));
+  const expected = `${show(name)} to be a number within ±(2^53 - 1), or a string of digits`;
+  throw problem(raw, 'INVALID_VALUE', expected, show(commit), name);
+}
+
+function readError(error: unknown): string | undefined {
+  if (error === undefined || error === null) return undefined;
+  if (error instanceof Error) return error.message;
+  if (typeof error === 'string') return error;
+  try {
+    return JSON.stringify(error);
+  } catch {
+    return undefined;
+  }
+}
