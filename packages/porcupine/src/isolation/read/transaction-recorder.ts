@@ -18,6 +18,8 @@ export interface TransactionOptions {
    * a timestamp: a number, a bigint or a string of digits.
    */
   readonly commitOrder?: string | undefined;
+  /** Whether a history is refused in which no `ok` event has that field, as its name is likely wrong. Default: true. */
+  readonly requireCommitOrder?: boolean | undefined;
 }
 
 type Fields = Record<string, unknown>;
@@ -40,6 +42,7 @@ export class TransactionRecorder {
   readonly #table: TransactionTable;
   readonly #steps: StepReader;
   readonly #commitOrder: string | undefined;
+  readonly #requiresCommit: boolean;
   readonly #pairing = new EventPairing<Invocation>();
   readonly #independent = new IndependentKeys();
   #position = 0;
@@ -48,7 +51,11 @@ export class TransactionRecorder {
 
   /** @throws {ArgumentError} */
   constructor(options: TransactionOptions) {
-    const { model, commitOrder } = (options as TransactionOptions | undefined) ?? {};
+    const {
+      model,
+      commitOrder,
+      requireCommitOrder = true,
+    } = (options as TransactionOptions | undefined) ?? {};
     if (model === undefined || !TRANSACTION_MODELS.includes(model))
       throw new ArgumentError(`expected the model ${TRANSACTION_MODELS.join(' or ')}, found ${show(model)}`);
     if (commitOrder !== undefined && (typeof commitOrder !== 'string' || commitOrder === ''))
@@ -56,6 +63,7 @@ export class TransactionRecorder {
     this.#table = new TransactionTable(model);
     this.#steps = new StepReader(model);
     this.#commitOrder = commitOrder?.replace(/^:/, '');
+    this.#requiresCommit = requireCommitOrder && commitOrder !== undefined;
   }
 
   /** @throws {HistoryError} whose `line` is the position of the event, from 1. The recorder is unusable then. */
@@ -88,7 +96,7 @@ export class TransactionRecorder {
     const table = this.#table;
     for (const { process, call, line, steps } of this.#pairing.unfinished())
       table.add({ process, outcome: 'info', call, return: undefined, line, steps });
-    if (this.#commitOrder !== undefined && this.#firstOkLine !== undefined && table.commit.size === 0) {
+    if (this.#requiresCommit && this.#firstOkLine !== undefined && table.commit.size === 0) {
       const expected = `the commit order in the field ${show(this.#commitOrder)} of ok events`;
       throw new HistoryError('INVALID_EVENT', this.#firstOkLine, expected, 'no event that has it');
     }
