@@ -92,6 +92,12 @@ export { TRANSACTION_MODELS } from './isolation/transaction.ts';
 export type { Scalar, Step, Transaction, TransactionModel } from './isolation/transaction.ts';
 export type { TransactionHistory } from './isolation/transaction-history.ts';
 
+export { checkBank, checkBankStream } from './invariants/check-bank.ts';
+export type { BankOptions } from './invariants/check-bank.ts';
+export { findBankFault } from './invariants/find-bank-fault.ts';
+export { checkLongFork } from './invariants/check-long-fork.ts';
+export type { InvariantResult, InvariantViolation } from './invariants/invariant-result.ts';
+
 export { ArgumentError, HistoryError, ModelError, PorcupineError } from './errors.ts';
 export type { HistoryErrorCode } from './errors.ts';
 

@@ -15,6 +15,8 @@ export interface HistoryCodec<I, O> {
   readOutput(input: I, completion: HistoryEvent): O;
   /** Whether a value `[key, value]` is taken apart, if the first operation has one. EDN always is. */
   readonly separatesKeys?: boolean;
+  /** With `separatesKeys`: whether the value `[key, expected, new]` of a `cas` is taken apart too. */
+  readonly readsFlatCas?: boolean;
   /**
    * Puts several operations in place of one that does not take effect at one point; answers the same if there is none.
    *

@@ -12,20 +12,30 @@ export class IndependentKeys {
   /** By process: an `info` or a `fail` may have put an error in place of the value. */
   readonly #invoked = new Map<unknown, unknown>();
   readonly #expected: string;
+  readonly #readsFlatCas: boolean;
 
-  /** @param expected what a value is that has its key, in the words of the format. */
-  constructor(expected = '"value" to be [key, value]') {
+  /**
+   * @param expected what a value is that has its key, in the words of the format.
+   * @param readsFlatCas whether a compare-and-set may be `[key, expected, new]`. Otherwise that is left to the model.
+   */
+  constructor({ expected = '"value" to be [key, value]', readsFlatCas = false } = {}) {
     this.#expected = expected;
+    this.#readsFlatCas = readsFlatCas;
   }
 
   /** The same fields if there is nothing to take out. */
   separate<T extends Fields>(event: T, raw: Pick<RawEvent, 'line' | 'locate'>): T {
     if (this.#independent === false || event['process'] === 'nemesis' || (event['key'] ?? null) !== null)
       return event;
-    const { value } = event;
+    const flat = isFlatCas(event['f'], event['value']) ? event['value'] : undefined;
+    const value = flat !== undefined && this.#readsFlatCas ? [flat[0], flat.slice(1)] : event['value'];
     if (event['type'] !== 'invoke') return this.#independent === true ? this.#complete(event, value) : event;
     this.#independent ??= isKeyed(event['f'], value);
     if (!this.#independent) return event;
+    if (flat !== undefined && !this.#readsFlatCas) {
+      this.#invoked.set(event['process'], flat[0]);
+      return event;
+    }
     if (!isKeyed(event['f'], value)) {
       throw problem(raw, 'INVALID_VALUE', `${this.#expected}, as in the first operation`, show(value));
     }
@@ -40,6 +50,15 @@ export class IndependentKeys {
     const isAnswer = isKeyed(event['f'], value) || typeof value[1] === 'boolean';
     return isAnswer ? { ...event, key, value: value[1] as unknown } : { ...event, key };
   }
+}
+
+function isFlatCas(f: unknown, value: unknown): value is readonly [string | number, unknown, unknown] {
+  return (
+    f === 'cas' &&
+    Array.isArray(value) &&
+    value.length === 3 &&
+    ['string', 'number'].includes(typeof value[0])
+  );
 }
 
 function isKeyed(f: unknown, value: unknown): value is readonly [string | number, unknown] {

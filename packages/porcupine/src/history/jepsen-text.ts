@@ -14,7 +14,7 @@ const OPERATION = /\s*(\d+|:?nemesis)\s+:([\w-]+)\s+:?([\w./*+!?<>=-]+)[ \t]*/y;
 
 /** `history.txt`, as Jepsen leaves it: `0 :invoke :write 1`, with tabs between the fields, an error last. */
 export function jepsenTextParser(emit: (event: RawEvent) => void, limit: number): TextParser {
-  const independent = new IndependentKeys(EXPECTED);
+  const independent = new IndependentKeys({ expected: EXPECTED });
   return new LineSplitter((text, line) => {
     if (text.trim() !== '') emit(readLine(text, line, 0, independent));
   }, limit);
@@ -22,7 +22,7 @@ export function jepsenTextParser(emit: (event: RawEvent) => void, limit: number)
 
 /** `jepsen.log`: the same operations among other messages, which are passed over. */
 export function jepsenLogParser(emit: (event: RawEvent) => void, limit: number): TextParser {
-  const independent = new IndependentKeys(EXPECTED);
+  const independent = new IndependentKeys({ expected: EXPECTED });
   return new LineSplitter((text, line) => {
     LOGGED.lastIndex = 0;
     if (LOGGED.test(text)) emit(readLine(text, line, LOGGED.lastIndex, independent));

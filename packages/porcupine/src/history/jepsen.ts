@@ -19,7 +19,7 @@ export type RawFields = Record<string, unknown>;
  * - `:fail` means that the operation did not happen. A compare-and-set that is `:ok` has won.
  */
 export function jepsenParser(emit: (event: RawEvent) => void, limit: number): TextParser {
-  const independent = new IndependentKeys(':value to be [key value]');
+  const independent = new IndependentKeys({ expected: ':value to be [key value]' });
   return ednParser(emit, limit, (fields, raw) => {
     const event = toFields(fields);
     return toOperation(event, independent, raw);

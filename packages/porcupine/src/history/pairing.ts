@@ -49,7 +49,8 @@ export class Pairing<I, O> {
   constructor(codec: HistoryCodec<I, O>, options: PairingOptions = {}) {
     this.#codec = codec;
     this.#options = options;
-    this.#independent = codec.separatesKeys === true ? new IndependentKeys() : undefined;
+    const { separatesKeys = false, readsFlatCas = false } = codec;
+    this.#independent = separatesKeys ? new IndependentKeys({ readsFlatCas }) : undefined;
   }
 
   /** Greater than the id of any operation so far. */

@@ -204,8 +204,8 @@ describe('what Jepsen writes', () => {
     expect(verdictOf(writes, 'register')).toBe('valid');
     const several = edn('( 0 invoke txn :value [[:append 7 1] [:r 7 nil]] )');
     expect(() => parseHistory(several, listAppend)).toThrow(
-      /^line 1, column 42: .*transactions.*Elle.*\[":r",7,null\]/,
+      /^line 1, column 42: .*transactions.*--isolation.*\[":r",7,null\]/,
     );
-    expect(() => verdictOf(several, 'queue')).toThrow('Elle');
+    expect(() => verdictOf(several, 'queue')).toThrow('--isolation');
   });
 });

@@ -22,10 +22,10 @@ export function oneOperation(event: HistoryEvent): HistoryEvent {
   return { ...event, f: FUNCTIONS[name] ?? name, fields: { ...event.fields, key: whole, value: argument } };
 }
 
-/** Says that transactions are not checked here, and where they are. */
+/** Says that transactions are not checked for linearizability, and how they are checked. */
 export function refuseTransaction(event: HistoryEvent): HistoryError {
   const expected =
-    'single operations: transactions of several are not checked here. Elle does, as in ' +
-    'elle-cli --model list-append FILE';
+    'single operations: transactions of several are checked for isolation, as in ' +
+    '--model list-append or rw-register with --isolation serializable';
   return problem(event, 'UNKNOWN_FUNCTION', expected, `the transaction ${show(event.fields.value)}`, 'value');
 }

@@ -35,7 +35,7 @@ export class EventPairing<Open extends { readonly call: number }> {
     if (process === undefined) return void this.#anonymous.add(open);
     const before = this.#open.get(process);
     if (before !== undefined) {
-      const expected = `process ${show(process)} to complete one transaction at a time`;
+      const expected = `process ${show(process)} to complete one operation at a time`;
       const found = `a second invocation while that of index ${before.call} is open`;
       throw problem(raw, 'ALREADY_OPEN', expected, found);
     }

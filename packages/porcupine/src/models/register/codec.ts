@@ -18,6 +18,7 @@ export function cellCodec(dialect: CellDialect): HistoryCodec<CellInput, CellOut
     readInput: (invocation) => readInput(dialect, oneOperation(invocation)),
     readOutput: (input, completion) => readOutput(input, oneOperation(completion)),
     separatesKeys: true,
+    readsFlatCas: true,
   };
 }
 
@@ -42,7 +43,12 @@ function readCas(event: HistoryEvent, key: CellKey): CellInput {
     const [expected, value] = pair as [unknown, unknown];
     if ((expected === null || isValue(expected)) && isValue(value)) return { f: 'cas', key, expected, value };
   }
-  throw problem(event, 'INVALID_VALUE', '"value" of a cas to be [expected, new]', show(pair));
+  throw problem(
+    event,
+    'INVALID_VALUE',
+    '"value" of a cas to be [expected, new], or [key, expected, new] if all operations have keys',
+    show(pair),
+  );
 }
 
 function readRequiredKey(event: HistoryEvent): CellKey {

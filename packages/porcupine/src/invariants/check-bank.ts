@@ -1,0 +1,153 @@
+import { ArgumentError } from '../errors.ts';
+import { readEventStream } from '../history/event-reader.ts';
+import type { TextOptions } from '../history/event-reader.ts';
+import { problem, readFields, readType, show } from '../history/event.ts';
+import type { RawEvent } from '../history/event.ts';
+import { EventPairing, readSession } from '../isolation/read/event-pairing.ts';
+import { findBankFault, totalOf } from './find-bank-fault.ts';
+import type { Balances } from './find-bank-fault.ts';
+import type { InvariantResult, InvariantViolation } from './invariant-result.ts';
+
+export interface BankOptions {
+  /** What the balances add up to. Default: what they do in the first read that finds a balance in every account. */
+  readonly total?: number | undefined;
+  /** Whether a balance may be below 0. Default: false. */
+  readonly negativeBalances?: boolean | undefined;
+}
+
+interface Read {
+  readonly id: number;
+  readonly line: number;
+  readonly balances: Balances;
+}
+
+const NAMES = {
+  'unexpected-key': 'unknown account',
+  'missing-account': 'missing account',
+  'nil-balance': 'missing balance',
+  'wrong-total': 'wrong total',
+  'negative-value': 'negative balance',
+} as const;
+
+const SHOWN_ACCOUNTS = 20;
+
+/**
+ * Checks the events of Jepsen's bank workload: transfers move money and make none, so every read finds the same total.
+ *
+ * @throws {HistoryError} whose `line` is the position in the sequence, from 1.
+ */
+export function checkBank(events: Iterable<unknown>, options: BankOptions = {}): InvariantResult {
+  const bank = new Bank(options);
+  let line = 0;
+  for (const value of events) bank.add({ line: ++line, value });
+  return bank.check();
+}
+
+/**
+ * {@link checkBank} for the bytes of a file.
+ *
+ * @throws {HistoryError} naming the line and what was expected there.
+ */
+export async function checkBankStream(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  options: BankOptions & TextOptions = {},
+): Promise<InvariantResult> {
+  const bank = new Bank(options);
+  await readEventStream(chunks, (event) => bank.add(event), options);
+  return bank.check();
+}
+
+class Bank {
+  readonly #options: BankOptions;
+  readonly #pairing = new EventPairing<{ readonly call: number }>();
+  readonly #reads: Read[] = [];
+  readonly #inTransfers = new Set<string>();
+
+  constructor(options: BankOptions) {
+    if (options.total !== undefined && !Number.isSafeInteger(options.total))
+      throw new ArgumentError(`expected the total to be an integer, found ${show(options.total)}`);
+    this.#options = options;
+  }
+
+  add(raw: RawEvent): void {
+    const fields = readFields(raw);
+    const index = this.#pairing.number(fields, raw);
+    if (index === undefined) return;
+    const { f, value } = fields;
+    const [type, process] = [readType(fields, raw), readSession(fields, raw)];
+    if (f !== 'read' && f !== 'transfer')
+      throw problem(raw, 'UNKNOWN_FUNCTION', '"f" to be one of read, transfer', show(f));
+    if (f === 'transfer') this.#noteAccounts(value);
+    if (type === 'invoke') return this.#pairing.open(process, { call: index }, raw);
+    const id = this.#pairing.close(process)?.call ?? index;
+    if (f === 'read' && type === 'ok')
+      this.#reads.push({ id, line: raw.line, balances: readBalances(value, raw) });
+  }
+
+  check(): InvariantResult {
+    const reads = this.#reads;
+    const common = { model: 'bank', reads: reads.length } as const;
+    const first = reads.find(({ balances }) => isComplete(balances));
+    const { total = first && totalOf(first.balances), negativeBalances = false } = this.#options;
+    if (total === undefined || reads.length === 0)
+      return { verdict: 'unknown', reason: 'no-reads', ...common, anomalies: [] };
+    const accounts = [...new Set([...Object.keys((first ?? reads[0]!).balances), ...this.#inTransfers])];
+    const source =
+      this.#options.total === undefined ? ` The total is that of the read in line ${first!.line}.` : '';
+    const anomalies = new Map<string, InvariantViolation>();
+    for (const { id, line, balances } of reads) {
+      const fault = findBankFault(balances, { accounts, total, negativeBalances });
+      if (fault === undefined) continue;
+      const { type, what } = fault;
+      const example = anomalies.get(type) ?? {
+        type,
+        name: NAMES[type],
+        sentence: `The read in line ${line} ${what}: ${describe(balances)}.${type === 'wrong-total' ? source : ''}`,
+        operations: [id],
+        count: 0,
+      };
+      anomalies.set(type, { ...example, count: example.count + 1 });
+    }
+    return {
+      verdict: anomalies.size > 0 ? 'invalid' : 'valid',
+      ...common,
+      total,
+      anomalies: [...anomalies.values()],
+    };
+  }
+
+  #noteAccounts(transfer: unknown): void {
+    const { from, to } = (transfer ?? {}) as { readonly from?: unknown; readonly to?: unknown };
+    for (const account of [from, to]) {
+      if (typeof account !== 'string' && typeof account !== 'number') continue;
+      // A keyword loses its colon as the key of a map, and keeps it as a value.
+      this.#inTransfers.add(String(account).replace(/^:/, ''));
+    }
+  }
+}
+
+/** Fractions are refused, as their sum depends on rounding. */
+function readBalances(value: unknown, raw: RawEvent): Balances {
+  if (typeof value === 'object') {
+    const balances: Readonly<Record<string, unknown>> = { ...value };
+    const amounts = Object.values(balances).filter((balance) => balance !== null);
+    const isExact =
+      amounts.every(Number.isSafeInteger) &&
+      Number.isSafeInteger((amounts as number[]).reduce((sum, amount) => sum + Math.abs(amount), 0));
+    if (isExact) return balances as Balances;
+  }
+  const expected =
+    '"value" of a read to be the balance of each account, as integers that add up to less than 2^53';
+  throw problem(raw, 'INVALID_VALUE', expected, show(value));
+}
+
+function isComplete(balances: Balances): boolean {
+  const amounts = Object.values(balances);
+  return amounts.length > 0 && !amounts.includes(null);
+}
+
+function describe(balances: Balances): string {
+  const entries = Object.entries(balances);
+  const shown = entries.slice(0, SHOWN_ACCOUNTS).map(([account, balance]) => `${account}: ${balance}`);
+  return `{${shown.join(', ')}${entries.length > SHOWN_ACCOUNTS ? ', …' : ''}}`;
+}
