@@ -105,7 +105,8 @@ export { runCheckCommand } from './check-command.ts';
 export { adviseOn, requireSuccess } from './advice.ts';
 export type { AdviceOptions } from './advice.ts';
 
-export { renderPicture } from './picture/render.ts';
+export { renderIsolationPicture, renderPicture } from './picture/render.ts';
+export type { IsolationPictureOptions } from './picture/encode-isolation.ts';
 export { pictureTime } from './picture/encode.ts';
 export type { PictureOptions, PictureSource } from './picture/encode.ts';
 export type { Annotation } from './picture/annotations.ts';

@@ -1,6 +1,6 @@
 /**
  * What pages that draw histories of operations are made of: a time line on a canvas that can be zoomed and walked
- * through, an overview of it, pictures of few intervals, and the controls around them. For browsers; the styles are
+ * through, an overview of it, pictures of few intervals and of cycles, and the controls around them. For browsers; the styles are
  * in `base.css`. Exported for the pages of the other Seaworthy packages only.
  *
  * @internal
@@ -16,6 +16,11 @@ export { factsOf } from './description.ts';
 export type { Description } from './description.ts';
 export { disclosure, listOthers } from './disclosure.ts';
 export { button, h, section, svg } from './dom.ts';
+export { drawEdges } from './draw-edges.ts';
+export { makeExample } from './example.ts';
+export type { EdgeType, Example } from './example.ts';
+export { drawExample } from './example-picture.ts';
+export type { ExampleLinks } from './example-picture.ts';
 export { callout, drawChoice, outline, toSpan, toX } from './frame.ts';
 export type { Box, PlotFrame } from './frame.ts';
 export { clip, count, digits, duration, key, moment, plural, visible } from './format.ts';
@@ -23,12 +28,15 @@ export { drawIntervals } from './interval-picture.ts';
 export type { Interval, IntervalBand, IntervalMoment } from './interval-picture.ts';
 export { attachKeys, keyTable, viewKeys } from './keyboard.ts';
 export type { KeyHelp } from './keyboard.ts';
+export { drawLevels, levelFacts } from './level-table.ts';
 export { Minimap } from './minimap.ts';
 export type { MinimapContent } from './minimap.ts';
 export { Pane } from './pane.ts';
 export type { Point, Shown } from './pane.ts';
 export { attachPointer } from './pointer.ts';
 export { lowerBound } from './search.ts';
+export { describeStep, MOST_STEPS, withRest } from './steps.ts';
+export type { TransactionStep } from './steps.ts';
 export { onThemeChange, readBaseTheme, reducedMotion, styleReader } from './theme.ts';
 export type { BaseTheme, StyleReader } from './theme.ts';
 export { verdictBadge } from './verdict.ts';

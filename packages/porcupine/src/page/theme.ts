@@ -1,5 +1,6 @@
 import { faultClasses } from './colours.ts';
 import type { FaultClass } from './colours.ts';
+import type { EdgeType } from './example.ts';
 
 /** Colours of the pictures. They come from the style sheet, so that light, dark and print are decided in one place. */
 export interface BaseTheme {
@@ -15,6 +16,7 @@ export interface BaseTheme {
   /** By outcome (ok, fail, info), then by shade. */
   readonly outcomes: readonly (readonly string[])[];
   readonly faults: Readonly<Record<FaultClass, string>>;
+  readonly edges: Readonly<Record<EdgeType, string>>;
   /** Of leaders or terms, to be taken in turn. */
   readonly terms: readonly string[];
   readonly font: string;
@@ -48,6 +50,13 @@ export function readBaseTheme({ get, list }: StyleReader, shades: number): BaseT
     accent: get('accent'),
     outcomes: [list('ok', shades), list('fail', shades), list('info', shades)],
     faults: Object.fromEntries(faults) as Record<FaultClass, string>,
+    edges: {
+      ww: get('edge-ww'),
+      wr: get('edge-wr'),
+      rw: get('edge-rw'),
+      process: get('edge-order'),
+      realtime: get('edge-order'),
+    },
     terms: list('term', 6),
     font: get('font'),
   };

@@ -1,4 +1,6 @@
 import type { Inference } from '../explain/infer.ts';
+import type { IsolationResult } from '../isolation/result.ts';
+import type { Example } from '../page/example.ts';
 import type { Verdict } from '../result.ts';
 
 /** What the page is given to show. Times are points on the line of calls and returns. */
@@ -17,7 +19,32 @@ export interface PictureData {
   readonly annotations: readonly AnnotationData[];
   /** Milliseconds since the start, for every point at which an operation was called or returned, in order. */
   readonly times: readonly number[] | null;
+  /** Set if the operations are transactions. There are no partitions and no states then. */
+  readonly transactions?: TransactionsData;
 }
+
+/** What the check of an isolation level adds to a picture. */
+export interface TransactionsData extends Pick<
+  IsolationResult,
+  'isolation' | 'levels' | 'violated' | 'holds' | 'proved' | 'stats'
+> {
+  readonly examples: readonly Example[];
+  /** The level forbids the first so many examples, and allows the others. */
+  readonly forbidden: number;
+  readonly mistakes: readonly string[];
+  /** In the whole history. */
+  readonly processCount: number;
+  /** The names of the numbers in {@link OperationColumns.process}; `null` stands for no process. */
+  readonly processes: readonly (string | null)[];
+  /** Why transactions failed, by number of operation. */
+  readonly errors: Readonly<Record<number, string>>;
+}
+
+/** Between the steps in the text of a transaction. No step contains it, and a canvas draws the line break as a space. */
+export const STEP_SEPARATOR = ';\n';
+
+/** A transaction without an invocation is drawn from its completion, and ends before the next event. */
+export const UNRECORDED_LENGTH = 0.5;
 
 export const outcomes = ['ok', 'fail', 'info'] as const;
 export type Outcome = (typeof outcomes)[number];

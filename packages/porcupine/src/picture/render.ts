@@ -1,4 +1,9 @@
+import type { IsolationResult } from '../isolation/result.ts';
+import type { TransactionHistory } from '../isolation/transaction-history.ts';
 import type { CheckResult, Verdict } from '../result.ts';
+import type { PictureData } from './data.ts';
+import { encodeIsolationPicture } from './encode-isolation.ts';
+import type { IsolationPictureOptions } from './encode-isolation.ts';
 import { encodePicture } from './encode.ts';
 import type { PictureOptions, PictureSource } from './encode.ts';
 import { escapeHtml, escapeJson } from './html.ts';
@@ -18,10 +23,33 @@ export function renderPicture<S, I, O>(
   options: PictureOptions<S, I, O>,
 ): string {
   const data = encodePicture(source, result, options);
-  const title = escapeHtml(`${words[data.verdict]}: ${data.title}`);
   const sentences = data.partitions.flatMap(({ violation }) =>
     violation === null ? [] : [violation.sentence],
   );
+  return renderPage(data, sentences);
+}
+
+/**
+ * The same page about a history of transactions: which isolation levels hold, each anomaly with its cycle, and the
+ * transactions on the time line. Of more than 20,000 transactions it holds the first, the last, and those around the
+ * anomalies.
+ *
+ * @param result what `checkIsolation` returned for this history.
+ */
+export function renderIsolationPicture(
+  history: TransactionHistory,
+  result: IsolationResult,
+  options: IsolationPictureOptions = {},
+): string {
+  const data = encodeIsolationPicture(history, result, options);
+  const { examples, forbidden, mistakes } = data.transactions!;
+  const told = examples.slice(0, forbidden).flatMap((example) => [example, ...example.edges]);
+  return renderPage(data, [...mistakes, ...told.map(({ sentence }) => sentence)]);
+}
+
+/** @param sentences are shown where scripts do not run. */
+function renderPage(data: PictureData, sentences: readonly string[]): string {
+  const title = escapeHtml(`${words[data.verdict]}: ${data.title}`);
   return `<!doctype html>
 <html lang="en">
 <head>

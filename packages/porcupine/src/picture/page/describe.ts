@@ -1,10 +1,11 @@
 import type { Inference } from '../../explain/infer.ts';
 import { factsOf } from '../../page/index.ts';
 import type { Description } from '../../page/index.ts';
+import { STEP_SEPARATOR, UNRECORDED_LENGTH } from '../data.ts';
 import type { Placed } from './annotations.ts';
 import type { Context } from './context.ts';
 import * as format from './format.ts';
-import { keyOf, ok, outcomeOf, placeOf, textOf } from './model.ts';
+import { keyOf, ok, outcomeOf, placeOf, processName, textOf } from './model.ts';
 import type { Model } from './model.ts';
 
 const outcomeWords = {
@@ -21,7 +22,7 @@ const inferenceWords: Readonly<Record<Inference, string>> = {
 
 export function describeOperation(context: Context, number: number): Description {
   const { model } = context;
-  const { operations, times } = model.data;
+  const { operations } = model.data;
   const end = operations.return[number] ?? null;
   const inference = operations.inferred[number];
   const key = keyOf(model, number);
@@ -36,16 +37,47 @@ export function describeOperation(context: Context, number: number): Description
       ...stateFacts(model, number),
       ['called', at(model, operations.call[number]!, model.call[number]!)],
       ['returned', end === null ? 'never' : at(model, end, model.return[number]!)],
-      [
-        'took',
-        times === null || end === null
-          ? undefined
-          : format.duration(times[model.return[number]!]! - times[model.call[number]!]!),
-      ],
+      ['took', took(model, number)],
       ['during', during(context, number)],
       ['id', String(operations.id[number])],
     ]),
   };
+}
+
+export function describeTransaction(context: Context, number: number): Description {
+  const { model } = context;
+  const { operations, transactions } = model.data;
+  const [id, end] = [operations.id[number]!, operations.return[number] ?? null];
+  const text = textOf(model, number);
+  const steps = text.slice(text.indexOf(' ') + 1).split(STEP_SEPARATOR);
+  const begin = at(model, id, model.call[number]!);
+  const names = model.examples
+    .filter((example) => example.operations.includes(number))
+    .map(({ name }) => name);
+  return {
+    heading: `T${id}`,
+    mark: `mark-${outcomeOf(model, number)}`,
+    facts: factsOf([
+      ...steps.map((step, i) => [i === 0 ? 'steps' : '', step] as const),
+      ['outcome', outcomeWords[outcomeOf(model, number)]],
+      ['error', transactions?.errors[number]],
+      ['part of', [...new Set(names)].join(', ')],
+      ['process', processName(model, model.process[number]!) ?? undefined],
+      ...(end === id + UNRECORDED_LENGTH
+        ? ([['completed', begin]] as const)
+        : ([
+            ['invoked', begin],
+            ['completed', end === null ? undefined : at(model, end, model.return[number]!)],
+            ['took', took(model, number)],
+          ] as const)),
+      ['during', during(context, number)],
+    ]),
+  };
+}
+
+function took({ data: { times, operations }, call, return: end }: Model, number: number): string | undefined {
+  if (times === null || operations.return[number] === null) return undefined;
+  return format.duration(times[end[number]!]! - times[call[number]!]!);
 }
 
 /** Where it stands in an order, and the states there. */

@@ -3,6 +3,7 @@ import * as format from './format.ts';
 import { rowsInSight, rowTop } from './frame.ts';
 import type { Frame } from './frame.ts';
 import { axisHeight, gutter, padRight } from './layout.ts';
+import { info } from './model.ts';
 import { colourOf } from './annotations.ts';
 
 /** What lasts, as a shade over all lanes, so that what happened under it is seen to. */
@@ -23,8 +24,7 @@ export function drawViolationBands(frame: Frame): void {
   const { ctx, context, layout } = frame;
   const { theme } = context;
   ctx.fillStyle = fade(theme.alarm, 0.07);
-  for (const partition of violationsShown(frame)) {
-    const { from, to } = extentOf(frame, partition);
+  for (const { from, to } of marksShown(frame)) {
     const span = toSpan(frame, from, to);
     if (span !== undefined) ctx.fillRect(span.x, axisHeight, span.width, layout.height);
   }
@@ -33,17 +33,12 @@ export function drawViolationBands(frame: Frame): void {
 /** A flag on the axis for each violation; where flags would cover each other, the first one stands. */
 export function drawViolationFlags(frame: Frame): void {
   const { ctx, context } = frame;
-  const { model, theme } = context;
+  const { theme } = context;
   ctx.font = `600 10.5px ${theme.font}`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   let free = -Infinity;
-  const flags = violationsShown(frame)
-    .map((partition) => ({
-      kind: model.data.partitions[partition]!.violation!.kind,
-      ...extentOf(frame, partition),
-    }))
-    .sort((a, b) => a.from - b.from);
+  const flags = marksShown(frame).sort((a, b) => a.from - b.from);
   for (const { kind, from, to } of flags) {
     const span = toSpan(frame, from, to);
     if (span === undefined) continue;
@@ -56,6 +51,27 @@ export function drawViolationFlags(frame: Frame): void {
     ctx.fillText(kind, span.x + 5, 9);
     free = span.x + width + 4;
   }
+}
+
+/** The violations that are looked at, on the axis. */
+function marksShown(frame: Frame): { kind: string; from: number; to: number }[] {
+  const { model, filter, axis } = frame.context;
+  const examples = model.examples.filter(({ isForbidden }, i) =>
+    filter.example === undefined ? isForbidden : i === filter.example,
+  );
+  const end = (number: number): number =>
+    model.outcome[number] === info ? axis.begin(number) : axis.finish(number);
+  return [
+    ...violationsShown(frame).map((partition) => ({
+      kind: model.data.partitions[partition]!.violation!.kind,
+      ...extentOf(frame, partition),
+    })),
+    ...examples.map(({ name, operations }) => ({
+      kind: name,
+      from: Math.min(...operations.map((number) => axis.begin(number))),
+      to: Math.max(...operations.map(end)),
+    })),
+  ];
 }
 
 /** Those of partitions that are looked at. */
@@ -95,7 +111,8 @@ export function drawAxis(frame: Frame): void {
 export function labelAt({ context: { axis, model } }: Frame, place: number, step: number): string {
   if (axis.scale === 'time') return format.moment(place, step);
   const point = model.points[Math.min(axis.rankAt(place - 0.5), model.points.length - 1)];
-  return point === undefined ? '' : String(Math.round(point * 100) / 100);
+  if (point === undefined) return '';
+  return String(model.noun === 'transaction' ? Math.floor(point) : Math.round(point * 100) / 100);
 }
 
 /** The names of lanes and processes, left of the axis. */
@@ -115,7 +132,7 @@ export function drawGutter(frame: Frame): void {
     if (label !== '') {
       ctx.fillStyle = context.theme.lineSoft;
       ctx.fillRect(8, Math.round(top), gutter - 8, 1);
-      drawLabel(frame, `process ${label}`, top + layout.rowHeight / 2);
+      drawLabel(frame, label, top + layout.rowHeight / 2);
     }
   }
   ctx.restore();

@@ -51,13 +51,18 @@ export function forWide(frame: Frame, width: number, act: (number: number, box: 
   const { first, last } = rowsInSight(frame);
   for (let at = first; at < last; at++) {
     const row = rows[at]!;
-    const y = rowTop(frame, at) + 3;
+    const y = rowTop(frame, at) + layout.pad;
     for (let i = firstReaching(row, axis, from); i < row.operations.length; i++) {
       const begin = axis.begin(row.operations[i]!);
       if (begin > to) break;
       const wide = (drawnEnd(row, model, axis, i) - begin) * scale;
       if (wide < width) continue;
-      act(row.operations[i]!, { x: toX(frame, begin), y, width: wide, height: layout.rowHeight - 6 });
+      act(row.operations[i]!, {
+        x: toX(frame, begin),
+        y,
+        width: wide,
+        height: layout.rowHeight - 2 * layout.pad,
+      });
     }
   }
 }
@@ -65,10 +70,16 @@ export function forWide(frame: Frame, width: number, act: (number: number, box: 
 /** Draws what is in view. The work grows with what is visible and the pixels there are, not with the history. */
 export function drawOperations(frame: Frame): void {
   const { first, last } = rowsInSight(frame);
-  const { theme } = frame;
+  const { theme, layout } = frame;
   const cells = new Cells(frame, [...cellColours(theme), theme.alarm]);
   for (let row = first; row < last; row++) {
-    drawRow(frame, frame.context.rows[row]!, cells, rowTop(frame, row) + 3, frame.layout.rowHeight - 6);
+    drawRow(
+      frame,
+      frame.context.rows[row]!,
+      cells,
+      rowTop(frame, row) + layout.pad,
+      layout.rowHeight - 2 * layout.pad,
+    );
   }
 }
 

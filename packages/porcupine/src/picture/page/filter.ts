@@ -5,6 +5,9 @@ import type { Model } from './model.ts';
 export interface Filter {
   /** Number of a partition. */
   readonly partition: number | undefined;
+  /** Number of an anomaly of transactions, and of the one edge of it that is looked at. */
+  readonly example: number | undefined;
+  readonly edge: number | undefined;
   readonly process: number | undefined;
   readonly types: ReadonlySet<string>;
   readonly outcomes: ReadonlySet<string>;
@@ -16,6 +19,8 @@ export interface Filter {
 
 export const everything: Filter = {
   partition: undefined,
+  example: undefined,
+  edge: undefined,
   process: undefined,
   types: new Set(),
   outcomes: new Set(),
@@ -36,10 +41,13 @@ export function select(model: Model, filter: Filter): Selection {
   const search = filter.search.trim().toLowerCase();
   const inText = operations.texts.map((text) => search === '' || mentions(text, search));
   const inKey = partitions.map(({ key }) => search !== '' && key?.toLowerCase() === search);
+  const inExample =
+    filter.example === undefined ? undefined : new Set(model.examples[filter.example]!.operations);
   const mask = new Uint8Array(model.count);
   let matches = 0;
   for (let i = 0; i < model.count; i++) {
     if (filter.partition !== undefined && model.partition[i] !== filter.partition) continue;
+    if (inExample?.has(i) === false) continue;
     if (filter.process !== undefined && model.process[i] !== filter.process) continue;
     if (!type[model.type[i]!]! || !outcome[model.outcome[i]!]!) continue;
     if (!inText[operations.text[i]!]! && inKey[model.partition[i]!] !== true) continue;

@@ -30,8 +30,8 @@ export function boxOf(frame: Frame, number: number): Box | undefined {
   const width = Math.max((spot.to - spot.from) * frame.scale, 2);
   return {
     x: toX(frame, spot.from),
-    y: rowTop(frame, spot.row) + 3,
+    y: rowTop(frame, spot.row) + frame.layout.pad,
     width,
-    height: frame.layout.rowHeight - 6,
+    height: frame.layout.rowHeight - 2 * frame.layout.pad,
   };
 }

@@ -6,19 +6,36 @@ import type { Model } from './model.ts';
 
 /** The verdict and why, and the key figures. */
 export function makeHeader(model: Model): HTMLElement {
-  const { title, verdict, model: name } = model.data;
+  return makeMasthead(model.data, 'Linearizability', reason(model), facts(model));
+}
+
+type Facts = readonly (readonly [name: string, text: string])[];
+
+/** @param property what was checked. */
+export function makeMasthead(
+  { title, verdict, model }: PictureData,
+  property: string,
+  sentence: string,
+  pairs: Facts,
+): HTMLElement {
   return h(
     'header',
     { class: `masthead verdict-${verdict}` },
-    h('p', { class: 'overline' }, `Linearizability, model ${format.visible(name)}`),
+    h('p', { class: 'overline' }, `${property}, model ${format.visible(model)}`),
     h('h1', {}, format.visible(title)),
     h(
       'div',
       { class: 'verdict', attributes: { role: 'status' } },
       verdictBadge(verdict),
-      h('p', { class: 'reason' }, format.visible(reason(model))),
+      h('p', { class: 'reason' }, format.visible(sentence)),
     ),
-    facts(model),
+    h(
+      'dl',
+      { class: 'facts' },
+      ...pairs
+        .filter(([, text]) => text !== '')
+        .map(([name, text]) => h('div', {}, h('dt', {}, name), h('dd', {}, format.visible(text)))),
+    ),
   );
 }
 
@@ -42,23 +59,16 @@ function reason({ data, violations }: Model): string {
   return sentence ?? 'No order of the operations explains all results.';
 }
 
-function facts(model: Model): HTMLElement {
+function facts(model: Model): Facts {
   const { data } = model;
-  const pairs = [
+  return [
     ['Operations', outcomeCounts(model)],
     ['Processes', format.count(new Set(model.process).size)],
     ['Partitions', partitionCounts(data)],
     ['Methods', methods(data)],
     ['Checked in', format.duration(data.elapsed)],
     ['Unknown outcomes', inferenceCounts(data)],
-  ] as const;
-  return h(
-    'dl',
-    { class: 'facts' },
-    ...pairs
-      .filter(([, text]) => text !== '')
-      .map(([name, text]) => h('div', {}, h('dt', {}, name), h('dd', {}, format.visible(text)))),
-  );
+  ];
 }
 
 function outcomeCounts({ count, outcome }: Model): string {

@@ -1,8 +1,9 @@
 import { attachKeys, lowerBound, viewKeys } from '../../page/index.ts';
 import type { KeyHelp } from '../../page/index.ts';
+import type { Model } from './model.ts';
 import type { Timeline } from './timeline.ts';
 
-export const keys: KeyHelp = [
+const keys: KeyHelp = [
   ['+ −', 'zoom in, zoom out'],
   ['← →', 'to the left, to the right'],
   ['Home', 'everything'],
@@ -13,6 +14,14 @@ export const keys: KeyHelp = [
   ['Esc', 'let go'],
   ['/', 'search'],
 ];
+
+/** Transactions have no order to walk along. */
+export function keysOf({ noun }: Model): KeyHelp {
+  if (noun === 'operation') return keys;
+  return keys
+    .filter(([key]) => key !== '] [')
+    .map(([key, text]) => [key, text.replace('operation', noun).replace('violation', 'anomaly')]);
+}
 
 /** Everything that the pointer does on the timeline, from the keyboard. */
 export function attachKeyboard(timeline: Timeline, focusSearch: () => void, nextViolation: () => void): void {

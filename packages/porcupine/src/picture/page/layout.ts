@@ -1,4 +1,5 @@
 import type { AnnotationLane } from './annotations.ts';
+import type { Context } from './context.ts';
 
 /** Left of the axis, where lanes have their names. */
 export const gutter = 84;
@@ -19,13 +20,15 @@ export interface Layout {
   /** Where the rows begin when they are not scrolled. */
   readonly top: number;
   readonly rowHeight: number;
+  /** Above and below the bars of a row. */
+  readonly pad: number;
   /** Of everything, the rows that are out of sight included. */
   readonly full: number;
   /** Of what is seen at once. */
   readonly height: number;
 }
 
-export function layOut(lanes: readonly AnnotationLane[], rows: number, windowHeight: number): Layout {
+export function layOut({ lanes, rows: { length: rows }, model }: Context, windowHeight: number): Layout {
   let top = axisHeight;
   const annotations = lanes.flatMap((lane) =>
     lane.rows.map((_, row) => {
@@ -36,7 +39,16 @@ export function layOut(lanes: readonly AnnotationLane[], rows: number, windowHei
   );
   top += titleHeight;
   const room = Math.max(windowHeight * 0.72 - top, 260);
-  const rowHeight = Math.max(14, Math.min(26, Math.floor(room / Math.max(rows, 1))));
+  // Arrows between transactions need room between the rows.
+  const tallest = model.examples.length === 0 ? 26 : rows <= 6 ? 60 : 42;
+  const rowHeight = Math.max(14, Math.min(tallest, Math.floor(room / Math.max(rows, 1))));
   const full = top + Math.max(rows, 1) * rowHeight + 8;
-  return { annotations, top, rowHeight, full, height: Math.min(full, top + room) };
+  return {
+    annotations,
+    top,
+    rowHeight,
+    pad: Math.max(3, (rowHeight - 20) / 2),
+    full,
+    height: Math.min(full, top + room),
+  };
 }

@@ -25,7 +25,12 @@ function contentOf({ theme, model, selection, annotations, axis }: Context): Min
         colour: colourOf(theme, annotation),
         alpha: annotation.data.kind === 'fault' ? FAULT : 0,
       })),
-    alarms: model.violations.map((partition) => axis.finish(partitions[partition]!.violation!.culprit)),
+    alarms: [
+      ...model.violations.map((partition) => axis.finish(partitions[partition]!.violation!.culprit)),
+      ...model.examples
+        .filter(({ isForbidden, operations }) => isForbidden && operations.length > 0)
+        .map(({ operations }) => axis.begin(Math.max(...operations))),
+    ],
     count: model.count,
     mask: selection.mask,
     outcome: model.outcome,

@@ -1,3 +1,5 @@
+import { lowerBound, visible } from '../../page/index.ts';
+import type { EdgeType } from '../../page/index.ts';
 import { outcomes } from '../data.ts';
 import type { OrderData, Outcome, PictureData } from '../data.ts';
 
@@ -15,12 +17,25 @@ export interface Model {
   readonly type: Int32Array;
   readonly partition: Int32Array;
   readonly outcome: Uint8Array;
-  /** Operations in the main order of their partition. */
+  /** Operations in the main order of their partition; all, if they are transactions. */
   readonly placed: Uint8Array;
   /** Operations that the search of their partition could not place, though time allows. */
   readonly blocked: Uint8Array;
   /** Numbers of partitions that were found invalid and are explained, in the order of their violations. */
   readonly violations: readonly number[];
+  /** The anomalies of a history of transactions. */
+  readonly examples: readonly PlacedExample[];
+  /** What the page calls an operation. */
+  readonly noun: 'operation' | 'transaction';
+}
+
+/** An anomaly of transactions, by numbers of operations. */
+interface PlacedExample {
+  readonly name: string;
+  readonly isForbidden: boolean;
+  readonly operations: readonly number[];
+  /** The operations of an edge are its beginning and its end, as far as the picture has them. */
+  readonly edges: readonly { readonly type: EdgeType; readonly operations: readonly number[] }[];
 }
 
 /** Positions in {@link outcomes}. */
@@ -36,7 +51,7 @@ export function makeModel(data: PictureData): Model {
   const points = Float64Array.from(distinct).sort();
   const rank = new Map<number, number>();
   points.forEach((point, i) => rank.set(point, i));
-  const placed = new Uint8Array(count);
+  const placed = new Uint8Array(count).fill(data.transactions === undefined ? 0 : 1);
   const blocked = new Uint8Array(count);
   for (const { orders } of data.partitions) {
     for (const number of orders[0]?.operations ?? []) placed[number] = 1;
@@ -56,7 +71,33 @@ export function makeModel(data: PictureData): Model {
     placed,
     blocked,
     violations: sortViolations(data),
+    examples: placeExamples(data),
+    noun: data.transactions === undefined ? 'operation' : 'transaction',
   };
+}
+
+function placeExamples({ transactions, operations: { id: ids } }: PictureData): PlacedExample[] {
+  const numbersOf = (wanted: readonly number[]): number[] =>
+    wanted.flatMap((id) => {
+      const number = lowerBound(ids.length, id, (i) => ids[i]!);
+      return ids[number] === id ? [number] : [];
+    });
+  return (transactions?.examples ?? []).map((example, i) => ({
+    name: example.name,
+    isForbidden: i < transactions!.forbidden,
+    operations: numbersOf(example.transactions.map(({ id }) => id)),
+    edges: example.edges.map(({ from, to, type }) => ({ type, operations: numbersOf([from, to]) })),
+  }));
+}
+
+/** The name of a process; `null` for the lane of transactions that have none. */
+export function processName({ data: { transactions } }: Model, process: number): string | null {
+  return transactions === undefined ? String(process) : transactions.processes[process]!;
+}
+
+export function laneName(model: Model, process: number): string {
+  const name = processName(model, process);
+  return name === null ? 'no process' : `process ${visible(name)}`;
 }
 
 /** First comes what was complete first. */

@@ -1,8 +1,8 @@
-import { callout, drawChoice, h, outline, Pane } from '../../page/index.ts';
+import { callout, drawChoice, drawEdges, h, outline, Pane } from '../../page/index.ts';
 import type { Description, Point, Shown } from '../../page/index.ts';
 import type { OrderData } from '../data.ts';
 import type { Context } from './context.ts';
-import { describeAnnotation, describeOperation } from './describe.ts';
+import { describeAnnotation, describeOperation, describeTransaction } from './describe.ts';
 import { drawAnnotations, drawProcessAnnotations } from './draw-annotations.ts';
 import {
   drawAxis,
@@ -38,7 +38,7 @@ export class Timeline extends Pane<Target> {
   constructor(context: Context) {
     super(context.view, gutter, padRight, labelOf(context));
     this.context = context;
-    this.#layout = layOut(context.lanes, context.rows.length, window.innerHeight);
+    this.#layout = layOut(context, window.innerHeight);
     this.#spacer = h('div');
     this.#scroller = h(
       'div',
@@ -95,7 +95,7 @@ export class Timeline extends Pane<Target> {
   }
 
   #relayOut(): void {
-    this.#layout = layOut(this.context.lanes, this.context.rows.length, window.innerHeight);
+    this.#layout = layOut(this.context, window.innerHeight);
     const { full, height } = this.#layout;
     this.#scroller.style.height = `${height}px`;
     this.#spacer.style.height = `${full}px`;
@@ -140,13 +140,39 @@ export class Timeline extends Pane<Target> {
       if (order !== undefined) drawPath(frame, order);
       drawLabels(frame);
       for (const partition of context.model.violations) this.#markViolation(frame, partition);
+      this.#markExample(frame);
     });
     this.within(frame, 0, height, () => drawViolationFlags(frame));
   }
 
   #markViolation(frame: Frame, partition: number): void {
+    this.#mark(frame, this.context.model.data.partitions[partition]!.violation!.operations);
+  }
+
+  /** The anomaly that is looked at, with its edges; or else the transactions of all that the level forbids. */
+  #markExample(frame: Frame): void {
+    const { model, filter, selection } = this.context;
+    if (filter.example === undefined) {
+      this.#mark(
+        frame,
+        model.examples.flatMap(({ isForbidden, operations }) => (isForbidden ? operations : [])),
+      );
+      return;
+    }
+    const { operations, edges } = model.examples[filter.example]!;
+    this.#mark(frame, filter.edge === undefined ? operations : edges[filter.edge]!.operations);
+    const drawn = edges.flatMap(({ type, operations: ends }, position) => {
+      const [from, to] = ends.map((number) =>
+        selection.mask[number] === 1 ? boxOf(frame, number) : undefined,
+      );
+      const isShown = from !== undefined && to !== undefined && (filter.edge ?? position) === position;
+      return isShown ? [{ from, to, type, position }] : [];
+    });
+    drawEdges(frame, drawn);
+  }
+
+  #mark(frame: Frame, operations: readonly number[]): void {
     const { model, theme, selection } = this.context;
-    const { operations } = model.data.partitions[partition]!.violation!;
     for (const number of operations) {
       const box = selection.mask[number] === 1 ? boxOf(frame, number) : undefined;
       if (box === undefined || box.x > frame.right || box.x + box.width < frame.left) continue;
@@ -203,9 +229,9 @@ export class Timeline extends Pane<Target> {
   }
 
   protected describe(target: Target): Description {
-    return target.kind === 'operation'
-      ? describeOperation(this.context, target.number)
-      : describeAnnotation(this.context, target.annotation);
+    if (target.kind === 'annotation') return describeAnnotation(this.context, target.annotation);
+    const describe = this.context.model.noun === 'operation' ? describeOperation : describeTransaction;
+    return describe(this.context, target.number);
   }
 
   protected identify(target: Target): unknown {
@@ -228,6 +254,8 @@ export class Timeline extends Pane<Target> {
 
 function labelOf({ model, rows }: Context): string {
   const { verdict, partitions } = model.data;
+  if (model.noun === 'transaction')
+    return `${format.plural(model.count, 'transaction')} in ${format.plural(rows.length, 'lane')}; verdict ${verdict}.`;
   return (
     `${format.plural(model.count, 'operation')} in ${format.plural(rows.length, 'lane')}` +
     ` and ${format.plural(partitions.length, 'partition')}; verdict ${verdict}.` +

@@ -1,10 +1,12 @@
 import { button, chips, h, searchBox, select, walkButtons } from '../../page/index.ts';
 import { outcomes } from '../data.ts';
 import type { Context } from './context.ts';
+import { ExampleTour } from './example-tour.ts';
 import { everything } from './filter.ts';
 import type { Filter } from './filter.ts';
 import * as format from './format.ts';
 import { step } from './keyboard.ts';
+import { laneName } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import type { Tour } from './tour.ts';
 
@@ -17,18 +19,19 @@ export interface Toolbar {
 }
 
 /** Filters and search on the left, zoom on the right. */
-export function makeToolbar(context: Context, timeline: Timeline, tour: Tour): Toolbar {
+export function makeToolbar(context: Context, timeline: Timeline, tour: Tour | ExampleTour): Toolbar {
   const { model } = context;
   const { operations } = model.data;
   const key = keySelect(context);
+  const example = exampleSelect(context, tour);
   const processes = [...new Set(model.process)].sort((a, b) => a - b);
   const process = select(
     'Process',
     'all processes',
-    processes.map((number) => [String(number), `process ${number}`]),
+    processes.map((number) => [String(number), format.clip(laneName(model, number), 40)]),
   );
   const walk = (direction: 1 | -1): void => step(timeline, direction);
-  const search = searchBox('Search', 'Search operations by value or key', () => update(), walk);
+  const search = searchBox('Search', `Search ${model.noun}s by value or key`, () => update(), walk);
   const types = chips(
     'Types',
     operations.types.map(({ name }) => name),
@@ -40,6 +43,8 @@ export function makeToolbar(context: Context, timeline: Timeline, tour: Tour): T
   const update = (): void =>
     context.setFilter({
       partition: key.value === '' ? undefined : Number(key.value),
+      example: context.filter.example,
+      edge: context.filter.edge,
       process: process.value === '' ? undefined : Number(process.value),
       search: search.value,
       types: types.chosen(),
@@ -51,12 +56,13 @@ export function makeToolbar(context: Context, timeline: Timeline, tour: Tour): T
   const say = (): void => {
     const { filter, selection } = context;
     key.value = filter.partition === undefined ? '' : String(filter.partition);
+    example.value = filter.example === undefined ? '' : String(filter.example);
     process.value = filter.process === undefined ? '' : String(filter.process);
     if (search.value !== filter.search) search.value = filter.search;
     types.choose(filter.types);
     kinds.choose(filter.outcomes);
     alone.choose(new Set(filter.alone ? ['only these'] : []));
-    const all = format.plural(model.count, 'operation');
+    const all = format.plural(model.count, model.noun);
     found.textContent =
       selection.matches === model.count ? all : `${format.count(selection.matches)} of ${all}`;
     reset.hidden = isEmpty(filter);
@@ -71,6 +77,7 @@ export function makeToolbar(context: Context, timeline: Timeline, tour: Tour): T
       kinds.element,
       types.element,
       key,
+      example,
       process,
       search,
       walkButtons(walk),
@@ -102,7 +109,21 @@ function keySelect({ model }: Context): HTMLSelectElement {
   return element;
 }
 
-function zoomButtons(context: Context, timeline: Timeline, tour: Tour): HTMLElement {
+function exampleSelect(context: Context, tour: Tour | ExampleTour): HTMLSelectElement {
+  const examples = context.model.data.transactions?.examples ?? [];
+  const names = examples.map(
+    ({ name, type }, i) => [String(i), format.clip(name === type ? name : `${name} (${type})`, 48)] as const,
+  );
+  const element = select('Anomaly', 'all transactions', names);
+  element.hidden = examples.length === 0;
+  element.addEventListener('change', () => {
+    if (element.value === '') context.setFilter(everything);
+    else if (tour instanceof ExampleTour) tour.show(Number(element.value));
+  });
+  return element;
+}
+
+function zoomButtons(context: Context, timeline: Timeline, tour: Tour | ExampleTour): HTMLElement {
   const { view, model } = context;
   const scale = chips('Axis', ['time'], () => context.setScale(scale.chosen().size > 0 ? 'time' : 'order'));
   const { violations } = model;
@@ -127,6 +148,7 @@ function zoomButtons(context: Context, timeline: Timeline, tour: Tour): HTMLElem
 function isEmpty(filter: Filter): boolean {
   return (
     filter.partition === undefined &&
+    filter.example === undefined &&
     filter.process === undefined &&
     filter.search.trim() === '' &&
     filter.types.size === 0 &&

@@ -1,0 +1,191 @@
+import { button, h } from './dom.ts';
+import type { EdgeType, Example, ExampleEdge, ExampleTransaction } from './example.ts';
+import { count, plural } from './format.ts';
+
+/** What a click on a picture of an anomaly asks to see on the time line. */
+export interface ExampleLinks {
+  readonly all: () => void;
+  readonly transaction: (id: number) => void;
+  /** @param edge a position in {@link Example.edges}. */
+  readonly edge: (edge: number) => void;
+}
+
+/** A longer cycle is drawn as a column, with each sentence beside its arrow. */
+const LONGEST_RING = 6;
+
+const edgeNames: Readonly<Record<EdgeType, string>> = {
+  ww: 'write, then write',
+  wr: 'write, then read',
+  rw: 'read, then write',
+  process: 'order of a session',
+  realtime: 'order in real time',
+};
+
+const outcomeWords = { ok: 'committed', fail: 'failed', info: 'outcome unknown' } as const;
+
+/**
+ * An anomaly of transactions: its names, what happened, and its transactions as boxes, joined by arrows if they form a
+ * cycle. A closed one is drawn when it is opened.
+ */
+export function drawExample(
+  example: Example,
+  links: ExampleLinks,
+  { isOpen, allowedBy }: { readonly isOpen: boolean; readonly allowedBy?: string | undefined },
+): HTMLElement {
+  const summary = h(
+    'summary',
+    {},
+    h('h3', {}, example.name),
+    example.type !== example.name && h('span', { class: 'tag' }, example.type),
+    allowedBy !== undefined && h('span', { class: 'tag allowed' }, `allowed by ${allowedBy}`),
+    h('span', { class: 'hint' }, hintOf(example)),
+  );
+  const details = h('details', { class: 'example' }, summary);
+  const fill = (): void => details.append(...bodyOf(example, links));
+  details.open = isOpen;
+  if (isOpen) fill();
+  else details.addEventListener('toggle', fill, { once: true });
+  return details;
+}
+
+function hintOf({ violates, count: times, transactions, edges, omitted }: Example): string {
+  const size = edges.length < transactions.length ? edges.length : edges.length + omitted;
+  return [
+    violates.length > 0 && `Violates ${violates.join(', ')} and all stronger levels.`,
+    size > 0 && `A cycle of ${plural(size, 'transaction')}.`,
+    times !== undefined && times > 1 && `One of ${count(times)}.`,
+  ]
+    .filter((part) => part !== false)
+    .join(' ');
+}
+
+function bodyOf(example: Example, links: ExampleLinks): HTMLElement[] {
+  const { sentence, edges, transactions, omitted } = example;
+  const others = transactions.slice(edges.length);
+  return [
+    h('p', { class: 'example-sentence' }, sentence),
+    edges.length > 0 && drawCycle(example, links),
+    edges.length > 0 && others.length > 0 && h('p', { class: 'hint' }, 'Also named above:'),
+    others.length > 0 && h('div', { class: 'boxes' }, ...others.map((one) => drawBox(one, edges, links))),
+    omitted > 0 && h('p', { class: 'hint' }, `Left out: ${plural(omitted, 'further transaction')}.`),
+    button('Show in the timeline', links.all),
+  ].filter((part) => part !== false);
+}
+
+/** The style sheet lays the same elements out as a column, or as a ring where there is room. */
+function drawCycle({ edges, transactions }: Example, links: ExampleLinks): HTMLElement {
+  const size = edges.length;
+  const isRing = size >= 2 && size <= LONGEST_RING;
+  const parts = edges.flatMap((edge, i) => {
+    const box = drawBox(transactions[i]!, edges, links);
+    const arrow = drawArrow(edge, i, links);
+    if (isRing) placeInRing(box, arrow, i, size);
+    return [box, arrow];
+  });
+  const isClosed = edges.at(-1)!.to === edges[0]!.from;
+  return h(
+    'div',
+    { class: isRing ? 'cycle ring' : 'cycle' },
+    h(
+      'div',
+      {
+        class: `cycle-graph edge-${edges.at(-1)!.type}${isClosed ? ' closed' : ''}`,
+        attributes: { role: 'group', 'aria-label': 'The cycle: each transaction must come before the next' },
+      },
+      ...parts,
+    ),
+    isRing &&
+      h(
+        'ol',
+        { class: 'cycle-reasons' },
+        ...edges.map((edge, i) =>
+          h(
+            'li',
+            { class: `edge-${edge.type}` },
+            h('span', { class: 'edge-number' }, String(i + 1)),
+            h(
+              'div',
+              {},
+              button(`T${edge.from} before T${edge.to}`, () => links.edge(i), { class: 'link' }),
+              h('span', { class: 'hint' }, ` ${edgeNames[edge.type]}`),
+              h('p', {}, edge.sentence),
+            ),
+          ),
+        ),
+      ),
+  );
+}
+
+/**
+ * Clockwise on a grid whose odd rows and columns hold boxes: from the top left to the right, down, and up again on the
+ * left. The bottom box of an odd number takes the whole row.
+ */
+function placeInRing(box: HTMLElement, arrow: HTMLElement, i: number, size: number): void {
+  const rows = Math.ceil(size / 2);
+  const isRight = i >= 1 && i <= rows;
+  const row = 2 * (isRight ? i - 1 : (size - i) % size) + 1;
+  const isWide = size % 2 === 1 && i === rows;
+  box.style.setProperty('--area', `${row} / ${isWide ? '1 / auto / 4' : isRight ? 3 : 1}`);
+  const [direction, area] =
+    i === 0
+      ? ['right', '1 / 2']
+      : i < rows
+        ? ['down', `${row + 1} / 3`]
+        : i === rows && !isWide
+          ? ['left', `${row} / 2`]
+          : ['up', `${row - 1} / 1`];
+  arrow.style.setProperty('--area', area);
+  arrow.classList.add(direction);
+  arrow.classList.toggle('paired', size === 2);
+}
+
+function drawArrow(edge: ExampleEdge, i: number, links: ExampleLinks): HTMLElement {
+  const label = edge.key === null ? edge.type : `${edge.type} ${edge.key}`;
+  const link = button('', () => links.edge(i), {
+    class: 'edge-label',
+    title: edge.sentence,
+    attributes: {
+      'aria-label': `${i + 1}, ${label}: T${edge.from} before T${edge.to}. Show in the timeline`,
+    },
+  });
+  link.append(h('span', { class: 'edge-number' }, String(i + 1)), h('span', { class: 'edge-text' }, label));
+  return h('div', { class: `arrow edge-${edge.type}` }, link, h('p', {}, edge.sentence));
+}
+
+function drawBox(
+  { id, outcome, details, steps }: ExampleTransaction,
+  edges: readonly ExampleEdge[],
+  links: ExampleLinks,
+): HTMLElement {
+  const attributes = { 'aria-label': `T${id}: show in the timeline` };
+  // The whole box takes clicks, its button's among them; a drag that selects text is none.
+  const click = (event: Event): void => {
+    if (event.target instanceof HTMLButtonElement || getSelection()?.isCollapsed !== false)
+      links.transaction(id);
+  };
+  return h(
+    'div',
+    { class: `box outcome-${outcome ?? 'info'}`, on: { click } },
+    h(
+      'p',
+      { class: 'box-head' },
+      h('button', { class: 'link', attributes: { type: 'button', ...attributes } }, `T${id}`),
+      outcome !== null && h('span', { class: 'box-outcome' }, outcomeWords[outcome]),
+      h('span', { class: 'hint' }, details),
+    ),
+    h(
+      'ol',
+      { class: 'steps' },
+      ...steps.map((step) =>
+        h(
+          'li',
+          { class: `step-${step.kind}` },
+          h(step.kind === 'key' ? 'strong' : 'span', {}, step.text),
+          ...step.edges.map((i) =>
+            h('span', { class: `edge-number edge-${edges[i]!.type}`, title: `edge ${i + 1}` }, String(i + 1)),
+          ),
+        ),
+      ),
+    ),
+  );
+}

@@ -1,0 +1,68 @@
+import { h } from './dom.ts';
+
+type Status = 'proved' | 'no-violation-found' | 'violated' | 'unknown';
+
+/** What a check of transactions knows about the isolation levels, by their names. */
+export interface Levels {
+  /** The one that was asked for. */
+  readonly isolation: string;
+  readonly levels: Readonly<Record<string, Status>>;
+  readonly violated: readonly string[];
+  readonly holds: readonly string[];
+}
+
+const COLUMNS = ['plain', 'strong session', 'strong (real time)'];
+
+/** A level implies those above it and left of it. Causal includes the order of sessions. */
+const ROWS: readonly (readonly [name: string, ...levels: (string | undefined)[]])[] = [
+  row('read-uncommitted'),
+  row('read-committed'),
+  row('read-atomic'),
+  ['causal', undefined, 'causal', 'strong-causal'],
+  row('snapshot-isolation'),
+  row('repeatable-read'),
+  ['serializable', 'serializable', 'strong-session-serializable', 'strict-serializable'],
+];
+
+const WORDS: Readonly<Record<Status, readonly [sign: string, words: string]>> = {
+  proved: ['✓', 'proved'],
+  'no-violation-found': ['○', 'no violation found'],
+  violated: ['✕', 'violated'],
+  unknown: ['?', 'unknown'],
+};
+
+function row(base: string): readonly [string, ...string[]] {
+  return [base.replace('-', ' '), base, `strong-session-${base}`, `strong-${base}`];
+}
+
+/** All levels in a grid, from the weakest at the top left to the strongest at the bottom right. */
+export function drawLevels({ isolation, levels }: Levels): HTMLElement {
+  const cell = (level: string | undefined): HTMLElement => {
+    const status = level === undefined ? undefined : levels[level];
+    if (level === undefined || status === undefined) return h('td');
+    const [sign, words] = WORDS[status];
+    return h(
+      'td',
+      { class: `level-${status}${level === isolation ? ' asked' : ''}`, title: level },
+      h('span', { attributes: { 'aria-hidden': 'true' } }, `${sign} `),
+      words,
+      level === isolation && h('span', { class: 'visually-hidden' }, ', the level that was checked'),
+    );
+  };
+  const head = (scope: string, text: string): HTMLElement => h('th', { attributes: { scope } }, text);
+  return h(
+    'table',
+    { class: 'levels' },
+    h('caption', { class: 'hint' }, `Levels grow stronger downward and to the right. Framed: ${isolation}.`),
+    h('thead', {}, h('tr', {}, h('td'), ...COLUMNS.map((name) => head('col', name)))),
+    h('tbody', {}, ...ROWS.map(([name, ...cells]) => h('tr', {}, head('row', name), ...cells.map(cell)))),
+  );
+}
+
+/** The borders of what holds, as facts by name. */
+export function levelFacts({ holds, violated }: Levels): (readonly [name: string, text: string])[] {
+  return [
+    ['Strongest that hold', holds.join(', ') || 'none'],
+    ['Weakest violated', violated.join(', ') || 'none'],
+  ];
+}
