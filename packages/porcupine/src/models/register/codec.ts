@@ -43,12 +43,9 @@ function readCas(event: HistoryEvent, key: CellKey): CellInput {
     const [expected, value] = pair as [unknown, unknown];
     if ((expected === null || isValue(expected)) && isValue(value)) return { f: 'cas', key, expected, value };
   }
-  throw problem(
-    event,
-    'INVALID_VALUE',
-    '"value" of a cas to be [expected, new], or [key, expected, new] if all operations have keys',
-    show(pair),
-  );
+  const isFlat = Array.isArray(pair) && pair.length === 3;
+  const other = isFlat ? ', or [key, expected, new] if all operations have keys' : '';
+  throw problem(event, 'INVALID_VALUE', `"value" of a cas to be [expected, new]${other}`, show(pair));
 }
 
 function readRequiredKey(event: HistoryEvent): CellKey {
