@@ -74,6 +74,7 @@ export {
   readTransactions,
   readTransactionStream,
 } from './isolation/read/read-transactions.ts';
+export { checkIsolation } from './isolation/check-isolation.ts';
 export { TransactionRecorder } from './isolation/read/transaction-recorder.ts';
 export type { TransactionOptions } from './isolation/read/transaction-recorder.ts';
 export { impliesLevel, ISOLATION_LEVELS, parseIsolationLevel } from './isolation/levels.ts';

@@ -11,7 +11,7 @@ export function describeState(state: CellState): string {
 }
 
 /** As it would stand in a program, and not too long. */
-export function describeValue(value: Value): string {
+export function describeValue(value: Value | boolean): string {
   return shorten(JSON.stringify(value));
 }
 
@@ -19,7 +19,7 @@ export function describeValue(value: Value): string {
 const SHOWN = 12;
 
 /** `[1, 2, 3]` */
-export function describeValues(values: readonly Value[], open: string, close: string): string {
+export function describeValues(values: readonly (Value | boolean)[], open: string, close: string): string {
   const shown = values.length > 2 * SHOWN ? [...values.slice(0, SHOWN), ...values.slice(-SHOWN)] : values;
   return shorten(`${open}${shown.map((value) => JSON.stringify(value)).join(', ')}${close}`);
 }

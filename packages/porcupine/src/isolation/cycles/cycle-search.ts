@@ -1,0 +1,107 @@
+import type { Subgraph } from '../graph/graph.ts';
+import { ALL_EDGES, Kind, kindOf, levelOf } from '../graph/labels.ts';
+import type { EdgeFilter } from '../graph/labels.ts';
+import { invariant } from '../invariant.ts';
+import type { IsolationLevel } from '../levels.ts';
+import { NONE } from '../transaction-table.ts';
+import type { Analysis } from '../versions/analysis.ts';
+import type { CycleKind } from './classify.ts';
+import { orderEdge, readEdge } from './edge.ts';
+import type { Edge } from './edge.ts';
+import type { Examples } from './examples.ts';
+import { PathFinder } from './path-finder.ts';
+
+// The limits count steps, so that no machine gets another answer. They choose the example, and never the verdict.
+const STEPS_PER_KIND = 2_000_000;
+const STEPS_PER_SEED = 10_000;
+/** What naming a cycle costs, in steps. */
+const STEPS_PER_CYCLE = 500;
+/** So many edges of a long cycle are tried for a shorter one. */
+const RETRIED_EDGES = 3;
+
+/** What to look for: cycles that start with an edge of `seeds` and go on by `rest`. */
+export interface Wanted {
+  readonly kind: CycleKind;
+  readonly seeds: EdgeFilter;
+  readonly rest: EdgeFilter;
+}
+
+/** Searches a graph all of whose edges lie on cycles, and hands what it finds to the examples. */
+export class CycleSearch {
+  readonly #analysis: Analysis;
+  readonly #graph: Subgraph;
+  readonly #examples: Examples;
+  readonly #finder: PathFinder;
+
+  constructor(analysis: Analysis, graph: Subgraph, examples: Examples) {
+    [this.#analysis, this.#graph, this.#examples] = [analysis, graph, examples];
+    this.#finder = new PathFinder(graph);
+  }
+
+  /** Tries one edge after another, each for a shorter cycle of the kind than the best so far. */
+  findShortest({ kind, seeds, rest }: Wanted): void {
+    const { size, first, label } = this.#graph;
+    const least = kind === 'G-nonadjacent-item' ? 4 : 2;
+    let end = this.#finder.steps + STEPS_PER_KIND;
+    let best = Infinity;
+    for (let node = 0; node < size; node++) {
+      for (let seed = first[node]!; seed < first[node + 1]!; seed++) {
+        if (seeds[label[seed]!] === 0) continue;
+        if (best <= least || this.#finder.steps > end) return;
+        const path = this.#finder.cycleThrough(node, seed, rest, best - 1, STEPS_PER_SEED);
+        if (path === undefined) continue;
+        end -= STEPS_PER_CYCLE;
+        const cycle = this.#examples.offer(this.#edgesOf(path));
+        if (cycle.kind === kind) best = Math.min(best, cycle.edges.length);
+      }
+    }
+  }
+
+  /** Every cycle of the graph violates this level, so the search finds one, however long it is. */
+  requireViolation(level: IsolationLevel): void {
+    if (this.#graph.size === 0 || this.#examples.isViolated(level)) return;
+    const path = this.#finder.cycleThrough(0, 0, ALL_EDGES, Infinity, Infinity);
+    invariant(path !== undefined, 'a cycle in a strongly connected component');
+    const { edges } = this.#examples.offer(this.#edgesOf(path));
+    for (const at of this.#mostBackward(path)) {
+      const source = this.#graph.target[path.at(at - 1)!]!;
+      const shorter = this.#finder.cycleThrough(source, path[at]!, ALL_EDGES, edges.length - 1, Infinity);
+      if (shorter !== undefined) this.#examples.offer(this.#edgesOf(shorter));
+    }
+    invariant(this.#examples.isViolated(level), `a cycle that ${level} forbids`);
+  }
+
+  /** The positions of the edges that lead furthest back in the history. The other edges are mostly as they should be. */
+  #mostBackward(path: readonly number[]): number[] {
+    const entered = this.#transactionsOn(path);
+    return entered
+      .map(({ at, row }, index) => ({ at, distance: entered.at(index - 1)!.row - row }))
+      .sort((a, b) => b.distance - a.distance)
+      .slice(0, RETRIED_EDGES)
+      .map(({ at }) => at);
+  }
+
+  /** The positions of the edges that enter a transaction, with its row. */
+  #transactionsOn(path: readonly number[]): { readonly at: number; readonly row: number }[] {
+    const { row, target, label } = this.#graph;
+    return path
+      .map((edge, at) => ({ at, row: kindOf(label[edge]!) === Kind.inner ? NONE : row[target[edge]!]! }))
+      .filter((entered) => entered.row !== NONE);
+  }
+
+  /** A way through extra nodes becomes one edge, of the kind that leaves them. */
+  #edgesOf(path: readonly number[]): Edge[] {
+    const entered = this.#transactionsOn(path);
+    return entered.map(({ at, row: to }, index): Edge => {
+      const from = entered.at(index - 1)!.row;
+      const label = this.#graph.label[path[at]!]!;
+      const cause = this.#graph.cause[path[at]!]!;
+      const kind = kindOf(label);
+      if (kind === Kind.wr) return readEdge(from, to, cause);
+      if (kind === Kind.process) return orderEdge('process', from, to);
+      if (kind === Kind.realtime) return orderEdge('realtime', from, to);
+      const type = kind === Kind.ww ? 'ww' : kind === Kind.rw ? 'rw' : 'conflict';
+      return { type, from, to, level: levelOf(label), fact: this.#analysis.order.at(cause) };
+    });
+  }
+}

@@ -1,0 +1,59 @@
+import type { TransactionModel } from '../transaction.ts';
+import type { Evidence, VersionPair } from './evidence.ts';
+import { listWithout, wrote } from './verify.ts';
+import { describeWrite, nameOf, show, verbOf } from './words.ts';
+
+/** Why the source of an edge comes before its target, without a full stop. */
+export function describeEdge(model: TransactionModel, edge: Evidence): string {
+  const [from, to] = [nameOf(edge.from), nameOf(edge.to)];
+  switch (edge.type) {
+    case 'process':
+      return `${from} completed before process ${show(edge.to.process!)} began ${to}`;
+    case 'realtime':
+      return `${from} completed before ${to} began`;
+    case 'wr':
+      return `${from} ${describeWrite(model, edge.key, edge.value)}, and ${to} read it`;
+    case 'ww': {
+      const first = `${from} ${describeWrite(model, edge.key, edge.earlier)}`;
+      return `${first} before ${to} ${verbOf(model)} ${show(edge.later)}: ${describeReason(model, edge)}`;
+    }
+    case 'rw': {
+      const [key, later] = [show(edge.key), show(edge.later)];
+      if (edge.because.kind === 'missing') {
+        const list = show(listWithout(edge.from, edge.key, edge.later)!);
+        return `${from} read ${list} from key ${key}, without the ${later} that ${to} appended`;
+      }
+      if (edge.earlier === null)
+        return `${from} found key ${key} empty, without the ${later} that ${to} wrote`;
+      const read = `${from} read ${show(edge.earlier)} from key ${key}`;
+      return `${read}, which ${to} overwrote with ${later}: ${describeReason(model, edge)}`;
+    }
+    case 'conflict': {
+      const both = `${from} and ${to} both wrote key ${show(edge.key)}, so one must see the other`;
+      return `${both}, and ${describeEdge(model, { ...edge, type: 'rw' })}`;
+    }
+  }
+}
+
+function describeReason(model: TransactionModel, { key, earlier, later, because }: VersionPair): string {
+  switch (because.kind) {
+    case 'initial':
+    case 'missing':
+      return 'every key starts empty';
+    case 'listed':
+      return `${nameOf(because.reader)} read them in this order`;
+    case 'unread':
+      return `${nameOf(because.reader)} read the list with ${show(earlier)} and without ${show(later)}`;
+    case 'commit-order':
+      return `the database numbered their commits ${because.first.commit} and ${because.second.commit}`;
+    case 'path': {
+      const { first, path, second } = because;
+      if (path.length === 0) return `${nameOf(second)} read ${show(earlier)} before it wrote ${show(later)}`;
+      return [
+        `${nameOf(first)} ${wrote(first, key, earlier) ? 'wrote' : 'read'} ${show(earlier)}`,
+        ...path.map((edge) => describeEdge(model, edge)),
+        `${nameOf(second)} ${wrote(second, key, later) ? 'wrote' : 'read'} ${show(later)}`,
+      ].join('; ');
+    }
+  }
+}

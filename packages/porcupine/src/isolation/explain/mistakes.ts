@@ -1,0 +1,78 @@
+import type { TestMistake } from '../result.ts';
+import { NONE, Outcome } from '../transaction-table.ts';
+import type { Analysis } from '../versions/analysis.ts';
+import { nameOf, show } from './words.ts';
+
+/** Errors after which a client cannot know the outcome. A timeout while waiting for a lock is a certain failure. */
+const INDEFINITE =
+  /time[ds]?[ _-]?out|deadline|connection.{0,20}(?:reset|closed|lost|terminated)|ECONNRESET|EPIPE|broken pipe|socket|unknown|indeterminate|ambiguous/i;
+
+export const NOTHING_COMMITTED: TestMistake = {
+  type: 'nothing-committed',
+  sentence:
+    'No transaction committed, so the history says nothing about the database. Look at the errors of the client.',
+};
+
+export const NO_DEPENDENCIES: TestMistake = {
+  type: 'no-dependencies',
+  sentence:
+    'No transaction read or overwrote what another wrote, so the history says little. Use fewer keys, and read them.',
+};
+
+/** Signs that a violation is the fault of the test. The history cannot prove them, so they change no verdict. */
+export function suspectMistakes(analysis: Analysis): TestMistake[] {
+  return [keyNotEmpty(analysis), timeoutAsFail(analysis)].filter((mistake) => mistake !== undefined);
+}
+
+function timeoutAsFail({ table, findings }: Analysis): TestMistake | undefined {
+  for (const { first } of findings.of('aborted')) {
+    const row = table.row.data[first]!;
+    const error = table.error.get(row) ?? '';
+    if (!INDEFINITE.test(error) || /\block/i.test(error)) continue;
+    return {
+      type: 'timeout-as-fail',
+      sentence:
+        `${nameOf(table.at(row))} is recorded as fail with the error ${show(error)}, and its write was read. ` +
+        'A transaction may commit after a timeout or a lost connection: record it as info.',
+    };
+  }
+  return undefined;
+}
+
+function keyNotEmpty(analysis: Analysis): TestMistake | undefined {
+  const { table } = analysis;
+  const read = readOfEarlierData(analysis);
+  if (read === undefined) return undefined;
+  const [, key, value] = table.stepAt(read);
+  return {
+    type: 'key-not-empty',
+    sentence:
+      `Key ${show(key)} seems not to have started empty: ${nameOf(table.at(table.row.data[read]!))} read ${show(value)}, ` +
+      'which the test had not written. Remove the data of earlier runs, or record the first writes too.',
+  };
+}
+
+/** A read of garbage that is older than the writes of the test, or of anything before the first of them began. */
+function readOfEarlierData({ table, findings, lists }: Analysis): number | undefined {
+  const [call, end, rows, keys] = [table.call.data, table.return.data, table.row.data, table.key.data];
+  const firstCall = new Float64Array(table.keys.length).fill(Infinity);
+  const firstCommit = firstCall.slice();
+  for (let step = 0; step < table.row.length; step++) {
+    if (table.isWrite.data[step] === 0) continue;
+    const [row, key] = [rows[step]!, keys[step]!];
+    firstCall[key] = Math.min(firstCall[key]!, call[row]!);
+    if (table.outcome.data[row] === Outcome.ok) firstCommit[key] = Math.min(firstCommit[key]!, end[row]!);
+  }
+  const garbage = findings
+    .of('garbage')
+    .find(({ read, first }) =>
+      lists === undefined ? table.idOf(rows[read]!) < firstCommit[keys[read]!]! : first === 0,
+    );
+  if (garbage !== undefined) return garbage.read;
+  for (let step = 0; step < table.row.length; step++) {
+    const isEmpty = lists === undefined ? table.value[step] === null : table.list.data[step] === NONE;
+    if (table.isWrite.data[step] === 0 && !isEmpty && end[rows[step]!]! < firstCall[keys[step]!]!)
+      return step;
+  }
+  return undefined;
+}

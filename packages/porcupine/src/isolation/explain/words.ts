@@ -1,0 +1,27 @@
+import { describeValue, describeValues } from '../../values/words.ts';
+import type { Scalar, Transaction, TransactionModel } from '../transaction.ts';
+
+/** `T12` */
+export function nameOf({ id }: Pick<Transaction, 'id'>): string {
+  return `T${id}`;
+}
+
+/** A key, a value, or what a read found. */
+export function show(value: Scalar | readonly Scalar[] | null): string {
+  if (value === null) return 'nothing';
+  return typeof value === 'object' ? describeValues(value, '[', ']') : describeValue(value);
+}
+
+/** `appended 5 to key 7`, `wrote 5 to key 7` */
+export function describeWrite(model: TransactionModel, key: Scalar, value: Scalar | null): string {
+  return `${verbOf(model)} ${show(value)} to key ${show(key)}`;
+}
+
+export function verbOf(model: TransactionModel): string {
+  return model === 'list-append' ? 'appended' : 'wrote';
+}
+
+/** `a, b and c` */
+export function enumerate(words: readonly string[]): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}

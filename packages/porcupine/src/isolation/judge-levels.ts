@@ -1,0 +1,56 @@
+import type { Found } from './find-anomalies.ts';
+import { hasSchedule } from './graph/schedule.ts';
+import { Base, impliesLevel, ISOLATION_LEVELS, Order, partsOf } from './levels.ts';
+import type { IsolationLevel } from './levels.ts';
+import type { IsolationResult, LevelStatus } from './result.ts';
+import { NONE, Outcome } from './transaction-table.ts';
+import type { TransactionTable } from './transaction-table.ts';
+import type { Analysis } from './versions/analysis.ts';
+
+/** Says of each level what is known, and tries to prove those that no anomaly violates. */
+export function judgeLevels(analysis: Analysis, found: Found): Record<IsolationLevel, LevelStatus> {
+  const gaps = gapsOf(analysis.table);
+  const violated = found.anomalies.flatMap(({ violates }) => violates);
+  const isViolated = (level: IsolationLevel): boolean =>
+    violated.some((weaker) => impliesLevel(level, weaker));
+  const statuses = new Map<IsolationLevel, LevelStatus>();
+
+  function isProved(level: IsolationLevel): boolean {
+    const { base, order } = partsOf(level);
+    // Repeatable read has the same executions as serializable, which was tried before it.
+    if (base === Base.repeatableRead) return false;
+    if (base >= Base.snapshotIsolation)
+      return isCommitOrderUsed && hasSchedule(analysis, found.graph, { base, order });
+    // The rules for lists at read uncommitted use only the longest read of each key.
+    if (base === Base.readUncommitted && analysis.lists !== undefined) return false;
+    return base <= (found.exactUpTo ?? NONE);
+  }
+
+  function statusOf(level: IsolationLevel): LevelStatus {
+    if (isViolated(level)) return 'violated';
+    const stronger = [...statuses]
+      .filter(([other]) => impliesLevel(other, level))
+      .map(([, status]) => status);
+    if (stronger.includes('proved')) return 'proved';
+    if (gaps[partsOf(level).order] !== undefined)
+      return stronger.includes('no-violation-found') ? 'no-violation-found' : 'unknown';
+    return isProved(level) ? 'proved' : 'no-violation-found';
+  }
+
+  const isCommitOrderUsed = found.exactUpTo !== undefined;
+  for (const level of ISOLATION_LEVELS.toReversed()) statuses.set(level, statusOf(level));
+  return Object.fromEntries([...statuses].reverse()) as Record<IsolationLevel, LevelStatus>;
+}
+
+/** What the history lacks to be judged at the levels of each order. */
+export function gapsOf(table: TransactionTable): Record<Order, IsolationResult['reason']> {
+  const outcomes = table.outcome.view();
+  const gap = outcomes.includes(Outcome.ok) ? undefined : 'nothing-committed';
+  const lacks = (column: Int32Array | Float64Array): boolean =>
+    outcomes.some((outcome, row) => outcome === Outcome.ok && column[row] === NONE);
+  return {
+    [Order.none]: gap,
+    [Order.session]: gap ?? (lacks(table.session.data) ? 'no-processes' : undefined),
+    [Order.realtime]: gap ?? (lacks(table.call.data) ? 'no-invocations' : undefined),
+  };
+}

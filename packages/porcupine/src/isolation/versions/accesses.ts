@@ -1,0 +1,57 @@
+import { NONE } from '../transaction-table.ts';
+import type { TransactionTable } from '../transaction-table.ts';
+
+/** A transaction with more keys than this gets a map to find them. */
+const SCANNED = 16;
+
+/** What other transactions can tell of each one: for every key that it uses, the version it read and the one it wrote. */
+export class Accesses {
+  /** By row: its accesses end where those of the next begin. */
+  readonly first: Int32Array;
+  readonly row: Int32Array;
+  readonly key: Int32Array;
+  /** The version that it read of others, if that has a place in the version order. */
+  readonly read: Int32Array;
+  /** Its last write. */
+  readonly write: Int32Array;
+  /** Reads that show a committed write and have no place in the version order. Each belongs to an anomaly. */
+  readonly otherReads: { readonly row: number; readonly version: number }[] = [];
+  length = 0;
+  readonly #byKey = new Map<number, Map<number, number>>();
+
+  constructor(table: TransactionTable) {
+    const steps = table.row.length;
+    this.first = new Int32Array(table.length + 1);
+    this.row = new Int32Array(steps);
+    this.key = new Int32Array(steps);
+    this.read = new Int32Array(steps).fill(NONE);
+    this.write = new Int32Array(steps).fill(NONE);
+  }
+
+  add(row: number, key: number): number {
+    this.row[this.length] = row;
+    this.key[this.length] = key;
+    return this.length++;
+  }
+
+  countOf(row: number): number {
+    return this.first[row + 1]! - this.first[row]!;
+  }
+
+  /** The access of a transaction to a key, or {@link NONE}. */
+  find(row: number, key: number): number {
+    const from = this.first[row]!;
+    const to = this.first[row + 1]!;
+    if (to - from <= SCANNED) {
+      for (let access = from; access < to; access++) if (this.key[access] === key) return access;
+      return NONE;
+    }
+    let byKey = this.#byKey.get(row);
+    if (byKey === undefined) {
+      byKey = new Map();
+      for (let access = from; access < to; access++) byKey.set(this.key[access]!, access);
+      this.#byKey.set(row, byKey);
+    }
+    return byKey.get(key) ?? NONE;
+  }
+}

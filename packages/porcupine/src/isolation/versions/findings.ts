@@ -1,0 +1,39 @@
+import { NONE } from '../transaction-table.ts';
+
+/** The anomalies that need no graph. */
+export type FindingKind =
+  | 'garbage'
+  | 'duplicate'
+  | 'own-write'
+  | 'aborted'
+  | 'dirty-update'
+  | 'intermediate'
+  | 'incompatible'
+  | 'append-order'
+  | 'future'
+  | 'non-repeatable'
+  | 'lost-update';
+
+/** A read that shows an anomaly, and the steps that it conflicts with. For garbage in a list, `first` is its position. */
+export interface Finding {
+  readonly read: number;
+  readonly first: number;
+  readonly second: number;
+}
+
+/** So many of a kind are searched for signs of a mistake of the test. */
+const KEPT = 1_000;
+
+export class Findings {
+  readonly byKind = new Map<FindingKind, { readonly examples: Finding[]; count: number }>();
+
+  add(kind: FindingKind, read: number, first = NONE, second = NONE): void {
+    const found = this.byKind.get(kind) ?? { examples: [], count: 0 };
+    this.byKind.set(kind, found);
+    if (found.count++ < KEPT) found.examples.push({ read, first, second });
+  }
+
+  of(kind: FindingKind): readonly Finding[] {
+    return this.byKind.get(kind)?.examples ?? [];
+  }
+}

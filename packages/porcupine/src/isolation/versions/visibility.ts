@@ -1,0 +1,66 @@
+import { NONE } from '../transaction-table.ts';
+import type { Analysis } from './analysis.ts';
+import { Reason } from './version-order.ts';
+import type { Fact } from './version-order.ts';
+
+/** That the transaction `second` read the version `earlier`, although it had to see `later`, which `first` wrote. */
+export type MissedWrite = Fact;
+
+/** So many are kept, to choose the shortest example from. */
+export const MAX_MISSED = 16;
+
+/**
+ * Holds a read to a write that its transaction must see: the read shows that write or a later one (Biswas and Enea
+ * 2019). The order of a list tells whether it does. For a register this is a further fact about its order.
+ */
+export function requireVisible(
+  { accesses, writes, lists, order }: Analysis,
+  access: number,
+  write: number,
+  reason: Reason,
+  missed: MissedWrite[],
+): void {
+  const read = accesses.read[access]!;
+  if (read === NONE || read === write) return;
+  const first = writes.writerOf(write);
+  const second = accesses.row[access]!;
+  if (!writes.isInitial(read)) {
+    if (lists === undefined) return order.add(write, read, reason, first, second);
+    const position = lists.position[write]!;
+    if (position !== NONE && position < lists.position[read]!) return;
+  }
+  if (missed.length < MAX_MISSED)
+    missed.push({ earlier: read, later: write, reason: Reason.initial, first, second });
+}
+
+/** Read atomic: a transaction that reads one write of another must see all of them. */
+export function findFracturedReads(analysis: Analysis): MissedWrite[] {
+  const { accesses, writes, lists, order, table } = analysis;
+  const missed: MissedWrite[] = [];
+  const lastReader = new Int32Array(table.length).fill(NONE);
+
+  function see(access: number, source: number): void {
+    if (access === NONE || source === NONE || accesses.write[source] === NONE) return;
+    const write = accesses.write[source]!;
+    requireVisible(analysis, access, write, Reason.readAfterRead, missed);
+    const own = accesses.write[access]!;
+    if (lists === undefined && own !== NONE && accesses.read[access] === NONE)
+      order.add(write, own, Reason.writtenAfterRead, accesses.row[source], accesses.row[access]);
+  }
+
+  for (let access = 0; access < accesses.length; access++) {
+    const reader = accesses.row[access]!;
+    const writer = accesses.read[access] === NONE ? NONE : writes.writerOf(accesses.read[access]!);
+    if (writer === NONE || lastReader[writer] === reader) continue;
+    lastReader[writer] = reader;
+    // Going through the keys of the smaller one bounds the time by n^1.5 (Møldrup and Pavlogiannis 2025, AWDIT).
+    if (accesses.countOf(writer) < accesses.countOf(reader)) {
+      for (let source = accesses.first[writer]!; source < accesses.first[writer + 1]!; source++)
+        see(accesses.find(reader, accesses.key[source]!), source);
+    } else {
+      for (let own = accesses.first[reader]!; own < accesses.first[reader + 1]!; own++)
+        see(own, accesses.find(writer, accesses.key[own]!));
+    }
+  }
+  return missed;
+}
