@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 
 import type { CheckerResult } from '../checkers/checker.ts';
 import { isOfKeys, type HistoryEvent } from '../history/event.ts';
+import { describeViolation } from './describe-findings.ts';
 import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import { HistoryTally } from './history-tally.ts';
 import { checkInvariants } from './invariants.ts';
@@ -134,6 +135,6 @@ function conclude(
 function violationsOf({ name, model, verdict, violations, reason }: CheckReport): string[] {
   if (verdict !== 'invalid') return [];
   const label = model === undefined ? name : 'not linearizable';
-  if (violations.length > 0) return violations.map(({ sentence }) => `${label}: ${sentence}`);
+  if (violations.length > 0) return violations.map((one) => `${label}: ${describeViolation(one)}`);
   return [model === undefined ? `${name}: ${reason ?? 'the history is invalid'}` : label];
 }

@@ -5,7 +5,7 @@ import { createContext, Script } from 'node:vm';
 import { z } from 'zod';
 
 import type { Check, Checker, CheckerResult, ReportedResult } from '../checkers/checker.ts';
-import { violationSchema } from '../checkers/violation-schema.ts';
+import { ISOLATION_FIELDS, violationSchema } from '../checkers/violation-schema.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { MAX_TIMER_MS, withDeadline } from '../util/deadline.ts';
@@ -28,6 +28,7 @@ const checkerResult = z
     violations: z.array(violationSchema).default([]),
     reason: z.string().optional(),
     counts: z.record(z.string(), z.number()).optional(),
+    ...ISOLATION_FIELDS,
   })
   .refine(({ verdict, violations }) => verdict === 'invalid' || violations.length === 0, {
     path: ['verdict'],

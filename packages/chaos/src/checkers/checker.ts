@@ -1,3 +1,5 @@
+import type { AnomalyType, Dependency, IsolationLevel, IsolationResult } from '@seaworthy/porcupine';
+
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
@@ -10,6 +12,20 @@ export interface CheckerViolation {
   readonly key?: string;
   /** Set if no smaller set of `operations` shows it. */
   readonly minimal?: boolean;
+  /** Of an anomaly of transactions: its kind by Elle's name, and its common name, such as `write skew`. */
+  readonly type?: AnomalyType;
+  readonly name?: string;
+  /** The weakest isolation levels that forbid it. */
+  readonly violates?: readonly IsolationLevel[];
+  /** Its edges, if it is a cycle. `from` and `to` are among `operations`. */
+  readonly cycle?: readonly Dependency[];
+}
+
+/** What a history of transactions tells about all isolation levels. */
+export interface IsolationFindings
+  extends Pick<IsolationResult, 'proved' | 'levels' | 'violated' | 'holds' | 'mistakes'> {
+  /** The level that the verdict is about. */
+  readonly level: IsolationLevel;
 }
 
 export interface CheckerResult {
@@ -20,6 +36,9 @@ export interface CheckerResult {
   readonly reason?: string;
   /** Figures for the summary, such as `{ acknowledged: 1200, lost: 3 }`. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** Anomalies that the isolation level allows: one example of each kind. */
+  readonly allowed?: readonly CheckerViolation[];
+  readonly isolation?: IsolationFindings;
 }
 
 /** A violation as a test's checker may report it: a sentence, alone or with the operations that show it. */

@@ -7,6 +7,7 @@ const KEPT = 10;
 export class Findings {
   readonly #counts: Record<string, number>;
   readonly #violations: CheckerViolation[] = [];
+  readonly #allowed: CheckerViolation[] = [];
 
   /** `shown`: the counts that the result has even if they are zero. */
   constructor(...shown: readonly string[]) {
@@ -26,9 +27,15 @@ export class Findings {
     if (this.count(kind) <= KEPT) this.#violations.push(violation);
   }
 
+  /** Counts an anomaly that the isolation level allows, and keeps the first of its kind. */
+  allow(kind: string, anomaly: CheckerViolation): void {
+    if (this.count(kind) === 1) this.#allowed.push(anomaly);
+  }
+
   /** `doubt`: why the verdict is `unknown` if nothing was violated. */
   result(doubt?: string): CheckerResult {
-    const found = { violations: this.#violations, counts: this.#counts };
+    const allowed = this.#allowed.length === 0 ? {} : { allowed: this.#allowed };
+    const found = { violations: this.#violations, counts: this.#counts, ...allowed };
     if (this.isViolated) return { verdict: 'invalid', ...found };
     return doubt === undefined
       ? { verdict: 'valid', ...found }

@@ -5,6 +5,7 @@ import { ChaosError } from '../errors.ts';
 import { NEMESIS_NAMES } from '../nemesis/faults/index.ts';
 import { list, SETTINGS, whole } from '../run/settings.ts';
 import { describeUnknown, nearestName } from '../util/unknown-names.ts';
+import { isolationLevel } from '../workload/options.ts';
 import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 
@@ -53,6 +54,7 @@ const fields = {
   variant: SETTINGS.name,
   client: z.string().min(1, 'expected a program'),
   consistency: oneOf(['eventual', 'linearizable']),
+  isolation: isolationLevel,
   interval: SETTINGS.interval,
   overlap: SETTINGS.overlap,
   diskSize: SETTINGS.diskSize,

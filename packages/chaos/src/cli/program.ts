@@ -23,7 +23,7 @@ import { findPath, startFolder } from './files.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
 import { initCommand } from './init-command.ts';
 import { liveCommand, type LiveOptions } from './live-command.ts';
-import { flagOf } from './options.ts';
+import { flagOf, FLAGS, readSettings } from './options.ts';
 import { runCommand } from './run-command.ts';
 import { addRun } from './run-flags.ts';
 import { createStoreServer } from './serve-command.ts';
@@ -133,14 +133,17 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .argument('<run>', 'directory of the run')
     .option('--test <file>', 'test file of the run, if it has a workload of its own')
     .option('--variant <name>', 'with --test: a test that the file exports by name')
-    .action(async (path: string, { test, variant }: { test?: string; variant?: string }) => {
+    .option('--isolation <level>', 'judge transactions by this level in place of that of the run')
+    .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
+      const { test, variant } = flags;
+      const { isolation } = readSettings({ isolation: flags.isolation }, FLAGS);
       if (test === undefined && variant !== undefined)
         throw new ChaosError('bad_arguments', '--variant: requires --test');
       const folder = new RunFolder(resolve(path));
       const definition = test === undefined ? undefined : await loadTest(findPath(test), variant);
       // The run knows a built-in workload better than the file does: flags may have changed it.
       const workload = typeof definition?.workload === 'object' ? workloadOf(definition) : undefined;
-      const { experiment, results } = await analyzeRun(folder, { workload });
+      const { experiment, results } = await analyzeRun(folder, { workload, isolation });
       print(summarize(experiment, results, folder.file('report')));
       exit(exitCodeOf(results.verdict));
     });

@@ -40,6 +40,10 @@ export function addRun(program: Command): Command {
       '--consistency <name>',
       'promise of set, queue and counter: eventual, linearizable (default: eventual)',
     )
+    .option(
+      '--isolation <level>',
+      'promise of list-append, rw-register and bank, such as read-committed, snapshot-isolation or serializable (default: strict-serializable)',
+    )
     .option('--client <program>', 'client in any language, which answers lines of JSON')
     .option('--concurrency <number>', 'number of client processes (default: three per node)')
     .option('--rate <number>', 'operations per second, in total (default: 100; of Seaworthy: 200)')

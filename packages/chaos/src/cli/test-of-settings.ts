@@ -3,6 +3,7 @@ import { loadTest } from '../test-file/load-test.ts';
 import type { TestDefinition } from '../test-file/test-definition.ts';
 import { toExperiment } from '../test-file/to-experiment.ts';
 import { definedOf } from '../util/defined-of.ts';
+import { ISOLATION_WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import { examplePath, findPath, isFile } from './files.ts';
 import { EXAMPLE_SYSTEMS, faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';
@@ -34,14 +35,17 @@ export async function testOfSettings(
       ['workload'],
       `requires --client, since that of the example ${system} serves only its own`,
     );
-  const test = override(base, settings);
+  const { isolation: _level, ...levelless } = base;
+  // The test's own level does not apply to a workload that has none.
+  const keepsLevel = settings.workload === undefined || ISOLATION_WORKLOAD_NAMES.includes(settings.workload);
+  const test = override(keepsLevel ? base : levelless, settings);
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }
 
 function override(base: Partial<TestDefinition>, settings: RunSettings): TestDefinition {
   const { name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys } = settings;
-  const { minOperations, diskSize, port } = settings;
+  const { minOperations, diskSize, port, isolation } = settings;
   const { compose: _compose, ssh: _ssh, env: _env, ...placeless } = base;
   const place = definedOf({
     env: settings.env,
@@ -57,7 +61,7 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
     ...place,
     ...{ client, workload },
     ...definedOf({ name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys }),
-    ...definedOf({ minOperations, diskSize, port, nemesis: nemesisOf(base, settings) }),
+    ...definedOf({ minOperations, diskSize, port, isolation, nemesis: nemesisOf(base, settings) }),
   };
 }
 

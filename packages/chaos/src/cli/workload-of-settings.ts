@@ -1,19 +1,25 @@
 import { ChaosError } from '../errors.ts';
+import { atIsolation } from '../run/recorded-workload.ts';
 import type { TestDefinition } from '../test-file/test-definition.ts';
 import { builtInWorkload } from '../workload/resolve-workload.ts';
+import { workloads } from '../workload/workloads.ts';
 import type { BuiltInWorkloadName } from '../workload/workload.ts';
 import type { RunSettings } from './options.ts';
 
 const WITH_CONSISTENCY = ['set', 'queue', 'counter'];
 
-/** The workload that `--workload` and `--consistency` make of a test's own. */
+/** The workload that `--workload`, `--consistency` and `--isolation` make of a test's own. */
 export function workloadOfSettings(
-  { workload: named, consistency }: RunSettings,
+  { workload: named, consistency, isolation }: RunSettings,
   own?: TestDefinition['workload'],
 ): TestDefinition['workload'] | undefined {
   const workload = (named as BuiltInWorkloadName | undefined) ?? own;
+  if (consistency === undefined && isolation !== undefined) {
+    const found = typeof workload === 'string' ? builtInWorkload(workload) : workload;
+    return atIsolation(found ?? workloads.kv(), isolation, '--isolation');
+  }
   if (consistency === undefined) return workload;
-  if (typeof workload === 'string' && WITH_CONSISTENCY.includes(workload))
+  if (isolation === undefined && typeof workload === 'string' && WITH_CONSISTENCY.includes(workload))
     return builtInWorkload(workload, { consistency });
-  throw new ChaosError('bad_arguments', `--consistency: requires --workload ${WITH_CONSISTENCY.join(', ')}`);
+  throw new ChaosError('bad_arguments', `--consistency: requires --workload ${WITH_CONSISTENCY.join(', ')}${isolation === undefined ? '' : ', and no --isolation'}`);
 }

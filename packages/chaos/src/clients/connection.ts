@@ -1,3 +1,5 @@
+import type { IsolationLevel } from '@seaworthy/porcupine';
+
 import type { Endpoint } from '../environment/endpoint.ts';
 import type { Operation, Outcome } from '../history/operation.ts';
 
@@ -8,6 +10,8 @@ export interface ConnectionContext<Port extends string = string> {
   readonly nodes: readonly Endpoint<Port>[];
   /** The timeout of an operation. */
   readonly timeoutMs: number;
+  /** The isolation level that the workload's transactions need, if it names one. */
+  readonly isolation?: IsolationLevel;
   /** The folder of the run, for logs. */
   readonly directory?: string;
 }

@@ -16,6 +16,7 @@ const schema = z.strictObject({
   value: z.unknown().optional(),
   error: z.string().nullish(),
   node: z.string().nullish(),
+  commit: z.union([z.number(), z.string()], 'expected a whole number').nullish(),
   id: z.unknown().optional(),
   f: z.unknown().optional(),
   key: z.unknown().optional(),
@@ -29,7 +30,7 @@ export function parseAnswer(line: string, request: ProgramRequest): Outcome {
     const problem = [...path.map(String), message].join(': ');
     throw new Error(`answered ${quote(line)}, which is not like {"type":"ok","value":1} (${problem})`);
   }
-  const { type, value, error, node } = parsed.data;
+  const { type, value, error, node, commit = null } = parsed.data;
   for (const field of ['id', 'f', 'key'] as const) {
     if ((parsed.data[field] ?? request[field]) !== request[field])
       throw new Error(
@@ -41,6 +42,7 @@ export function parseAnswer(line: string, request: ProgramRequest): Outcome {
     ...(value === undefined ? {} : { value: value as Json }),
     ...(error ? { error } : {}),
     ...(node ? { node } : {}),
+    ...(commit === null ? {} : { commit }),
   };
 }
 

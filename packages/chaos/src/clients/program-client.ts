@@ -52,5 +52,6 @@ function variablesOf(node: Endpoint, context: ConnectionContext): Record<string,
     CHAOS_NODES: context.nodes.map(({ id, host, port }) => `${id}=${host}:${port}`).join(' '),
     CHAOS_PROCESS: String(context.process),
     CHAOS_TIMEOUT_MS: String(context.timeoutMs),
+    CHAOS_ISOLATION: context.isolation ?? '',
   };
 }

@@ -38,6 +38,8 @@ export interface OperationEvent {
   /** The node that was asked, or that answered. */
   readonly node?: string;
   readonly revision?: number;
+  /** Of a transaction: its place in the commit order that the database reports; a string beyond 2^53. */
+  readonly commit?: number | string;
   /** With a refused `cas`: the value that was there instead. */
   readonly current?: Value;
   readonly error?: string;

@@ -18,4 +18,6 @@ export interface Outcome {
   readonly error?: string;
   /** The node that answered. Default: the node of the connection. */
   readonly node?: string;
+  /** Of a transaction that is `ok`: its place in the commit order, if the database reports one. A whole number. */
+  readonly commit?: number | bigint | string | undefined;
 }

@@ -37,6 +37,7 @@ export interface Completion {
   readonly value?: OperationEvent['value'];
   readonly node?: string;
   readonly revision?: number;
+  readonly commit?: number | string;
   readonly current?: Exclude<OperationEvent['current'], undefined>;
   readonly error?: string;
   readonly answer?: KeysAnswer;

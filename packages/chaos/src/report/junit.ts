@@ -1,4 +1,5 @@
 import { allChecks, describeCounts } from '../check/all-checks.ts';
+import { describeEdges, describeIsolation, describeViolation } from '../check/describe-findings.ts';
 import type { CheckReport } from '../check/results.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 
@@ -15,12 +16,14 @@ interface TestCase {
 export function renderJunit(runs: readonly FinishedRun[], error?: string): string {
   const suites = runs.map(({ folder, experiment, results }) => {
     const doubts = { element: 'error', lines: results.reasons } as const;
+    const checks = allChecks(experiment, results);
     const cases: TestCase[] = [
-      ...allChecks(experiment, results).map(caseOf),
+      ...checks.map(caseOf),
       { name: 'conclusive', ...(results.verdict === 'unknown' ? { problem: doubts } : {}) },
     ];
     const again = experiment.command === undefined ? [] : [`Run again: ${experiment.command}`];
-    const output = [`Folder: ${folder.path}`, ...again];
+    const findings = checks.flatMap(describeIsolation).flatMap(({ label, line, details }) => [`${label}: ${line}`, ...details.map((detail) => `  ${detail}`)]);
+    const output = [...findings, `Folder: ${folder.path}`, ...again];
     return suite(`${experiment.name}, seed ${experiment.seed}`, cases, output);
   });
   if (error !== undefined)
@@ -34,7 +37,7 @@ function caseOf(check: CheckReport): TestCase {
   const { name, model, verdict, violations, reason, milliseconds } = check;
   const head = { name: model === undefined ? name : `${name} (${model})`, milliseconds };
   if (verdict === 'valid') return head;
-  const sentences = violations.map(({ sentence }) => sentence);
+  const sentences = violations.map((one) => [describeViolation(one), ...describeEdges(one)].join('\n  '));
   const lines = sentences.length > 0 ? sentences : [reason ?? (describeCounts(check) || verdict)];
   return { ...head, problem: { element: verdict === 'invalid' ? 'failure' : 'error', lines } };
 }

@@ -1,4 +1,5 @@
 import { allChecks, describeCounts } from '../check/all-checks.ts';
+import { describeIsolation, explainReasons, type Finding } from '../check/describe-findings.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 
 /** GitHub takes a summary of at most 1 MiB. */
@@ -25,14 +26,16 @@ export function renderMarkdown(runs: readonly FinishedRun[], error?: string): st
 }
 
 function details({ folder, experiment, results }: FinishedRun): string[] {
-  const checks = allChecks(experiment, results).map((check) => [
+  const all = allChecks(experiment, results);
+  const checks = all.map((check) => [
     code(check.name),
     check.verdict,
     code(describeCounts(check)),
   ]);
   const { firstViolationSeconds: first } = results;
   const facts = [
-    ...firstFew(results.reasons).map((reason) => code(reason)),
+    ...explainReasons(firstFew(results.reasons), all).map(item),
+    ...all.flatMap(describeIsolation).map((finding) => `${finding.label}: ${item(finding)}`),
     ...(first === undefined ? [] : [`First violation: ${first.toFixed(1)} s into the run`]),
     `Folder: ${code(folder.path)}`,
     ...(experiment.command === undefined ? [] : [`Run again: ${code(experiment.command, Infinity)}`]),
@@ -42,6 +45,10 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
     table(['check', 'verdict', 'counts'], checks),
     facts.map((fact) => `- ${fact}`).join('\n'),
   ];
+}
+
+function item({ line, details: lines }: Finding): string {
+  return [code(line), ...lines.map((detail) => `  - ${code(detail)}`)].join('\n');
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

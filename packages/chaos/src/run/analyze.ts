@@ -1,20 +1,24 @@
 import { existsSync } from 'node:fs';
 
+import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { HistoryCheck } from '../check/history-check.ts';
 import type { ExperimentRecord, Results } from '../check/results.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
 import { ChaosError, HistoryFormatError } from '../errors.ts';
+import { parseIsolation } from '../workload/options.ts';
 import type { Workload } from '../workload/workload.ts';
 import { checkAndReport } from './check-and-report.ts';
-import { workloadOfRecord } from './recorded-workload.ts';
+import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
 import type { RunFolder } from './run-folder.ts';
 
 export interface AnalyzeOptions {
   readonly timeLimitMs?: number | undefined;
   /** The workload of the run, if the test defined it. Its checkers may have changed since. */
   readonly workload?: Workload | undefined;
+  /** Judges a run of `list-append`, `rw-register` or `bank` by this level in place of its own. */
+  readonly isolation?: IsolationLevelName | undefined;
 }
 
 const text = z.string();
@@ -87,7 +91,9 @@ export async function analyzeRun(
       `the run in ${folder.path} did not finish, so it has no verdict${hasModel && experiment.isOwnWorkload !== true ? advice : ''}`,
     );
   }
-  const workload = workloadOfRecord(experiment, options.workload);
+  const level = parseIsolation(options.isolation);
+  const recorded = workloadOfRecord(experiment, options.workload);
+  const workload = level === undefined ? recorded : atIsolation(recorded, level, 'isolation');
   const samples = (await folder.readText('clocks')).split('\n').filter((line) => line !== '');
   const clocks = samples.map((line) => parse(folder, 'clocks', clockSample, line));
   const check = new HistoryCheck(checkersOf(workload), { timeLimitMs: options.timeLimitMs });

@@ -71,10 +71,11 @@ export class CompletionValidator {
   ofOperation(
     operation: Operation,
     returned: unknown,
-    { results = {}, reads = DEFAULT_READS }: Pick<Workload, 'results' | 'reads'>,
+    { results = {}, reads = DEFAULT_READS, isolation }: Pick<Workload, 'results' | 'reads' | 'isolation'>,
   ): Completion {
-    const common = commonFields(operation, returned);
+    let common: Completion = commonFields(operation, returned);
     if (common.type !== 'ok') return common;
+    if (isolation !== undefined && operation.f === 'txn') common = ofTransaction(operation, returned as Fields, common);
     const { value } = returned as Fields;
     const conversion = Object.hasOwn(results, operation.f) ? results[operation.f] : undefined;
     if ((conversion !== undefined || reads.includes(operation.f)) && operation.value === undefined)
@@ -148,6 +149,19 @@ function commonFields(invocation: Operation, returned: unknown): Common {
     ...(revision === null ? {} : { revision: Number(revision) }),
     ...(error === null ? {} : { error: error instanceof Error ? messageOf(error) : asText(error) }),
   };
+}
+
+/** Without a value, the reads of a transaction would count as reads of empty keys. */
+function ofTransaction(operation: Operation, { value, commit = null }: Fields, common: Completion): Completion {
+  const hasRead = [operation.value].flat().some((step) => Array.isArray(step) && step[0] === 'r');
+  if (hasRead && value === undefined)
+    throw mistake(operation, 'value', 'the same steps, with the value of each read filled in', value);
+  const { commit: _given, ...rest } = common;
+  if (commit === null) return rest;
+  const isWhole =
+    typeof commit === 'bigint' || Number.isSafeInteger(commit) || (typeof commit === 'string' && /^\d+$/.test(commit));
+  if (!isWhole) throw mistake(operation, 'commit', 'a whole number, as a string if it is beyond 2^53', commit);
+  return { ...rest, commit: toJson(BigInt(commit as bigint | number | string)) as number | string };
 }
 
 /** A missing value reaches the conversion as the operation's own, which is the default of an outcome. */

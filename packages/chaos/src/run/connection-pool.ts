@@ -1,11 +1,14 @@
 import { performance } from 'node:perf_hooks';
 
+import type { IsolationLevel } from '@seaworthy/porcupine';
+
 import type { Client, Connection } from '../clients/connection.ts';
 import { endpointOf, type Endpoint } from '../environment/endpoint.ts';
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Operation } from '../history/operation.ts';
 import { withDeadline } from '../util/deadline.ts';
+import { definedOf } from '../util/defined-of.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { showValue } from '../util/show-value.ts';
 import { LIFECYCLE_MS, RETRY_MS, type ClientPool } from './client-pool.ts';
@@ -16,6 +19,7 @@ export interface ConnectionPoolOptions {
   /** How long `setup` is retried. */
   readonly readyTimeoutMs: number;
   readonly directory: string | undefined;
+  readonly isolation: IsolationLevel | undefined;
   /** Receives each `bad_client` error, also one that comes after its deadline. */
   readonly onMisuse: (error: ChaosError) => void;
 }
@@ -137,13 +141,8 @@ export class ConnectionPool implements ClientPool {
   async #connect(process: number, now: AbortSignal): Promise<Connection> {
     const known = this.#connections.get(process);
     if (known !== undefined) return known;
-    const { client, operationTimeoutMs: timeoutMs, directory } = this.#options;
-    const context = {
-      process,
-      nodes: this.#nodes,
-      timeoutMs,
-      ...(directory === undefined ? {} : { directory }),
-    };
+    const { client, operationTimeoutMs: timeoutMs, directory, isolation } = this.#options;
+    const context = { process, nodes: this.#nodes, timeoutMs, ...definedOf({ directory, isolation }) };
     const opening = (async () => checkConnection(await client(this.#endpointOf(process), context)))();
     try {
       const connection = await this.#call(Math.max(CONNECT_MS, timeoutMs), now, () => opening);

@@ -1,6 +1,9 @@
+import type { IsolationLevel } from '@seaworthy/porcupine';
+
 import type { ExperimentRecord } from '../check/results.ts';
 import { ChaosError } from '../errors.ts';
 import { builtInWorkload } from '../workload/resolve-workload.ts';
+import { ISOLATION_WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import { defineWorkload, type Workload } from '../workload/workload.ts';
 import { workloads } from '../workload/workloads.ts';
 
@@ -10,16 +13,29 @@ type WorkloadFields = Pick<ExperimentRecord, 'model' | 'workloadOptions' | 'isOw
 export function recordOfWorkload(workload: Workload | undefined): WorkloadFields {
   const model = workload?.storeModel ?? 'kv';
   if (workload === undefined) return { model };
+  const workloadOptions = builtInOptions(workload);
+  return workloadOptions === undefined ? { model, isOwnWorkload: true } : { model, workloadOptions };
+}
+
+/** The workload with the checker for another isolation level. `source` names the option in a `bad_arguments` error. */
+export function atIsolation(workload: Workload, isolation: IsolationLevel, source: string): Workload {
+  const { name } = workload;
+  const known = ISOLATION_WORKLOAD_NAMES.includes(name) ? builtInOptions(workload) : undefined;
+  if (known === undefined)
+    throw new ChaosError(
+      'bad_arguments',
+      `${source}: requires one of the built-in workloads ${ISOLATION_WORKLOAD_NAMES.join(', ')}, with its own checker`,
+    );
+  const options = { ...known, isolation };
+  return { ...workload, isolation, options, checker: (builtInWorkload(name, options) as Workload).checker };
+}
+
+/** The options from which the workload's checkers can be made again, if they can. */
+function builtInOptions(workload: Workload): Workload['options'] {
   const { name, options } = workload;
   // A test may spread a built-in workload and replace its checker.
   const builtIn = options === undefined ? undefined : builtInWorkload(name, options);
-  if (
-    options === undefined ||
-    builtIn === undefined ||
-    sourceOfCheckers(builtIn) !== sourceOfCheckers(workload)
-  )
-    return { model, isOwnWorkload: true };
-  return { model, workloadOptions: options };
+  return builtIn !== undefined && sourceOfCheckers(builtIn) === sourceOfCheckers(workload) ? options : undefined;
 }
 
 function sourceOfCheckers({ checker }: Workload): string {

@@ -1,4 +1,5 @@
 import { describeCounts, workloadChecks } from '../check/all-checks.ts';
+import { describeIsolation, explainReasons } from '../check/describe-findings.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../check/results.ts';
 import { firstFew } from '../report/finished-run.ts';
 import { formatDuration } from '../util/temporal.ts';
@@ -13,12 +14,14 @@ const MAX_LINES = 30;
 /** A human-readable summary of a run. */
 export function summarize(experiment: ExperimentRecord, results: Results, report: string): string {
   const { operations, faults } = results;
+  const checks = workloadChecks(results);
   return [
     '',
     `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
-    ...firstFew(results.reasons, MAX_LINES).map((reason) => `  - ${reason}`),
+    ...explainReasons(firstFew(results.reasons, MAX_LINES), checks).flatMap(({ line, details }) => [`  - ${line}`, ...details.map((detail) => `      ${detail}`)]),
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
     ...checked(results).map((line, at) => `${at === 0 ? 'Checked:' : ''}`.padEnd(12) + line),
+    ...checks.flatMap(describeIsolation).flatMap(({ label, line, details }) => [`${label}:`.padEnd(12) + line, ...details.map((detail) => ' '.repeat(14) + detail)]),
     ...firstViolation(experiment, results),
     ...leaders(experiment, results),
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,

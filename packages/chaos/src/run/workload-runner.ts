@@ -85,6 +85,7 @@ export class WorkloadRunner {
             operationTimeoutMs,
             readyTimeoutMs,
             directory: options.directory,
+            isolation: workload.isolation,
             onMisuse,
           });
   }

@@ -1,3 +1,4 @@
+import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import type { Client } from '../clients/connection.ts';
@@ -10,6 +11,7 @@ import type { NemesisOptions } from '../nemesis/make-nemesis.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import { SETTINGS, whole } from '../run/settings.ts';
 import { parseDefinition } from '../util/parse-definition.ts';
+import { isolationLevel } from '../workload/options.ts';
 import type { BuiltInWorkloadName, Workload } from '../workload/workload.ts';
 
 /** A number of seconds, or a text such as `'90s'` or `'6h'`. */
@@ -24,6 +26,8 @@ export interface TestDefinition<Port extends string = string> {
   /** A function, or a program that speaks JSON lines: its path, or a list with its arguments. */
   readonly client: Client<Port> | string | readonly string[];
   readonly workload: BuiltInWorkloadName | Workload;
+  /** The level that the system promises, for the workloads `list-append`, `rw-register` and `bank`. */
+  readonly isolation?: IsolationLevelName;
   /** Names of faults and of their groups, and faults of your own. Default: all that fit. */
   readonly nemesis?: NonNullable<NemesisOptions['faults']> | Nemesis;
   /** How many, or their names; with `compose`, names of services. Default: 3, or one for each host of `ssh`. */
@@ -72,6 +76,7 @@ const schema = z
     nemesis: z.custom(isObject, "expected a list of faults, such as ['partition', 'kill']"),
     compose: z.custom(isTexts, 'expected the path of a compose file'),
     ssh: z.looseObject({ hosts: z.array(z.string()) }, "expected an object such as { hosts: ['db1'] }"),
+    isolation: isolationLevel,
     env: z.enum(ENVIRONMENT_CHOICES),
     operationTimeoutMs: milliseconds,
     startTimeoutMs: milliseconds,

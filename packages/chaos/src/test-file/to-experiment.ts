@@ -10,9 +10,11 @@ import { nemesis } from '../nemesis/make-nemesis.ts';
 import type { Nemesis } from '../nemesis/nemesis.ts';
 import { checkExperiment } from '../run/check-experiment.ts';
 import type { Experiment } from '../run/experiment.ts';
+import { atIsolation } from '../run/recorded-workload.ts';
 import { numberedNodes } from '../run/settings.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { describeUnknown } from '../util/unknown-names.ts';
+import { parseIsolation } from '../workload/options.ts';
 import { builtInWorkload } from '../workload/resolve-workload.ts';
 import { defineWorkload, type Workload } from '../workload/workload.ts';
 import { workloads } from '../workload/workloads.ts';
@@ -47,9 +49,10 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   return experiment;
 }
 
-export function workloadOf({ workload }: Pick<TestDefinition, 'workload'>): Workload {
+export function workloadOf({ workload, isolation }: Pick<TestDefinition, 'workload' | 'isolation'>): Workload {
   const found = typeof workload === 'string' ? builtInWorkload(workload) : defineWorkload(workload);
-  if (found !== undefined) return found;
+  const level = parseIsolation(isolation);
+  if (found !== undefined) return level === undefined ? found : atIsolation(found, level, 'isolation');
   throw new ChaosError(
     'bad_arguments',
     describeUnknown('workload', workload as string, Object.keys(workloads)),

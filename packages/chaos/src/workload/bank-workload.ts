@@ -1,10 +1,11 @@
+import { impliesLevel, type IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { BankCheck, type Balances } from '../checkers/bank-check.ts';
 import { gen } from '../generators/gen.ts';
 import type { GeneratorContext } from '../generators/generator.ts';
 import type { Json, Operation } from '../history/operation.ts';
-import { parseOptions } from './options.ts';
+import { isolationLevel, parseOptions } from './options.ts';
 import { wholeNumber } from './results.ts';
 import type { Workload } from './workload.ts';
 
@@ -15,6 +16,10 @@ export interface BankOptions {
   readonly balance?: number;
   /** Whether a balance may be negative. Default false. */
   readonly overdraft?: boolean;
+  /** The level that the system promises. What it allows is reported, but no violation. Default: nothing is allowed. */
+  readonly isolation?: IsolationLevelName;
+  /** Whether the client transfers by atomic increments, which keep the total from `read-atomic` up. Default false. */
+  readonly increments?: boolean;
 }
 
 const MAX_AMOUNT = 5;
@@ -24,12 +29,20 @@ const schema = z.strictObject({
   accounts: z.int().min(2).max(1000).optional(),
   balance: z.int().nonnegative().optional(),
   overdraft: z.boolean().optional(),
+  isolation: isolationLevel.optional(),
+  increments: z.boolean().optional(),
 });
 
 /** `transfer` between accounts, and `read` of all balances at once. `init` creates the accounts before any fault. */
 export function bankWorkload(given?: BankOptions): Workload {
   const options = parseOptions('bank', schema, given);
-  const { accounts = 5, balance = 100, overdraft = false } = options;
+  const { accounts = 5, balance = 100, overdraft = false, isolation, increments = false } = options;
+  const isBelow = (level: 'read-atomic' | 'snapshot-isolation'): boolean => isolation !== undefined && !impliesLevel(isolation, level);
+  // Below snapshot isolation, two transfers may both act on the same balance. Increments then lose no money, but may overdraw.
+  const allowed = {
+    'wrong totals': isBelow(increments ? 'read-atomic' : 'snapshot-isolation'),
+    overdrafts: isBelow('snapshot-isolation'),
+  };
   const initial = Object.fromEntries(Array.from({ length: accounts }, (_, account) => [account, balance]));
   const transfer = ({ random }: GeneratorContext): Operation => {
     const from = random.below(accounts);
@@ -39,10 +52,11 @@ export function bankWorkload(given?: BankOptions): Workload {
   return {
     name: 'bank',
     options,
+    ...(isolation === undefined ? {} : { isolation }),
     initial: { f: 'init', value: initial },
     generator: gen.mix([transfer, { f: 'read' }]),
     final: { f: 'read' },
-    checker: { name: 'bank', start: () => new BankCheck(initial, overdraft) },
+    checker: { name: isolation === undefined ? 'bank' : `bank at ${isolation}`, start: () => new BankCheck(initial, overdraft, allowed) },
     results: { read: (value) => balancesOf(value, initial) },
   };
 }

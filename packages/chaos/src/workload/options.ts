@@ -1,7 +1,9 @@
+import { ISOLATION_LEVELS, parseIsolationLevel, type IsolationLevel } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { definedOf, type Defined } from '../util/defined-of.ts';
 import { parseDefinition } from '../util/parse-definition.ts';
+import { showValue } from '../util/show-value.ts';
 
 export interface KeyOptions {
   /** How many keys are in use at a time. Default: the run's option `keys`, or that of the workload. */
@@ -33,6 +35,22 @@ export const CONSISTENCY_OPTIONS = {
   ...CONVERGENCE_OPTIONS,
   consistency: z.enum(['linearizable', 'eventual']).optional(),
 } as const;
+
+/** Reads any name of an isolation level. */
+export const isolationLevel: z.ZodType<IsolationLevel> = z.unknown().transform((given, context) => {
+  try {
+    return parseIsolationLevel(z.string().parse(given));
+  } catch {
+    const message = `expected one of ${ISOLATION_LEVELS.join(', ')}, found ${showValue(given)}`;
+    context.addIssue({ code: 'custom', message });
+    return z.NEVER;
+  }
+});
+
+/** The level that a field `isolation` names, if it is set. Throws `bad_arguments`. */
+export function parseIsolation(isolation: unknown): IsolationLevel | undefined {
+  return parseDefinition('options', z.object({ isolation: isolationLevel.optional() }), { isolation }).isolation;
+}
 
 /** Validates the options of a built-in workload, and leaves out those that are undefined. Throws `bad_arguments`. */
 export function parseOptions<Schema extends z.ZodObject>(

@@ -6,3 +6,5 @@ export const KEYS_WORKLOAD_NAMES: readonly KeysWorkloadName[] = ['txn', 'watch',
 export const WORKLOAD_NAMES: readonly WorkloadName[] = [
   ...new Set([...KEY_WORKLOAD_NAMES, ...KEYS_WORKLOAD_NAMES, ...(Object.keys(workloads) as WorkloadName[])]),
 ];
+/** The workloads that take an isolation level. */
+export const ISOLATION_WORKLOAD_NAMES: readonly string[] = ['list-append', 'rw-register', 'bank'];

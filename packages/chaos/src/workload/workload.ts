@@ -1,3 +1,4 @@
+import { ISOLATION_LEVELS, type IsolationLevel, type TransactionModel } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import type { Checkers } from '../checkers/checkers-of.ts';
@@ -19,7 +20,7 @@ export type KeyWorkloadName = 'kv' | 'register';
 export type KeysWorkloadName = 'txn' | 'watch' | 'lease' | 'lock';
 
 export type BuiltInWorkloadName =
-  KeyWorkloadName | 'set' | 'queue' | 'counter' | 'lock' | 'bank' | 'unique-ids' | 'log';
+  KeyWorkloadName | TransactionModel | 'set' | 'queue' | 'counter' | 'lock' | 'bank' | 'unique-ids' | 'log';
 
 export type WorkloadName = BuiltInWorkloadName | KeysWorkloadName;
 
@@ -48,6 +49,8 @@ export interface Workload {
    * conversion that throws ends the run with `bad_client`; its message says what was expected.
    */
   readonly results?: Readonly<Record<string, (value: Json, operation: Operation) => Json>>;
+  /** The isolation level that its transactions need. Clients learn it, so as to ask the database for it. */
+  readonly isolation?: IsolationLevel;
   /** The label of an operation in the report. */
   readonly describe?: (operation: CompletedOperation) => string;
   /** Of a built-in workload: the options from which `analyze` makes it again. */
@@ -78,6 +81,7 @@ const schema = z.strictObject({
   ),
   reads: z.array(z.string()).optional(),
   results: z.record(z.string(), functionSchema).optional(),
+  isolation: z.enum(ISOLATION_LEVELS).optional(),
   describe: functionSchema.optional(),
   options: z.record(z.string(), z.json()).optional(),
   storeModel: z.enum(['kv', 'register']).optional(),

@@ -7,6 +7,7 @@ import type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './optio
 import { queueWorkload } from './queue-workload.ts';
 import { setWorkload } from './set-workload.ts';
 import { storeWorkload } from './store-workload.ts';
+import { transactionWorkload, type TransactionOptions } from './transaction-workload.ts';
 import { uniqueIdsWorkload } from './unique-ids-workload.ts';
 import type { Workload } from './workload.ts';
 
@@ -21,4 +22,6 @@ export const workloads = {
   lock: (options?: LockOptions): Workload => lockWorkload(options),
   bank: (options?: BankOptions): Workload => bankWorkload(options),
   'unique-ids': (options?: Readonly<Record<string, Json>>): Workload => uniqueIdsWorkload(options),
+  'list-append': (options?: TransactionOptions): Workload => transactionWorkload('list-append', options),
+  'rw-register': (options?: TransactionOptions): Workload => transactionWorkload('rw-register', options),
 } as const;

@@ -1,0 +1,48 @@
+import type { CheckerResult, CheckerViolation } from '../checkers/checker.ts';
+
+/** A sentence, and the lines that explain it. */
+export interface Finding {
+  readonly line: string;
+  readonly details: readonly string[];
+}
+
+/** The sentence of a violation, after its names if it is an anomaly of transactions. */
+export function describeViolation({ sentence, type, name, violates }: CheckerViolation): string {
+  if (violates === undefined || name === undefined) return sentence;
+  const isRepeated = type === undefined || type === name.replaceAll(' ', '-');
+  return `${name}${isRepeated ? '' : ` (${type})`}: ${sentence}`;
+}
+
+/** One sentence for each edge of a cycle. */
+export function describeEdges({ cycle = [] }: CheckerViolation): string[] {
+  return cycle.map(({ type, sentence }) => `${type}: ${sentence}`);
+}
+
+/** The reasons of a run, each with the edges of its violation. */
+export function explainReasons(reasons: readonly string[], checks: readonly CheckerResult[]): Finding[] {
+  const cycles = checks.flatMap(({ violations }) => violations.filter(({ cycle }) => cycle !== undefined));
+  return reasons.map((line) => {
+    const violation = cycles.find((one) => line.endsWith(describeViolation(one)));
+    return { line, details: violation === undefined ? [] : describeEdges(violation) };
+  });
+}
+
+/** What a check of transactions found besides its violations, each with its label. */
+export function describeIsolation({
+  verdict,
+  isolation,
+  allowed = [],
+}: CheckerResult): (Finding & { readonly label: string })[] {
+  const { levels, holds = [], violated = [], mistakes = [] } = isolation ?? {};
+  const held = holds.map((level) => `${level} (${levels?.[level] === 'proved' ? 'proved' : 'no violation found'})`);
+  const facts = [
+    // An inconclusive run shows no level, and its mistake is the reason of its verdict.
+    ...(verdict === 'unknown' ? [] : mistakes.map(({ sentence }) => ['Mistake', sentence])),
+    ...(verdict === 'unknown' || held.length === 0 ? [] : [['Holds', held.join(', ')]]),
+    ...(violated.length === 0 ? [] : [['Violated', `${violated.join(', ')}, and all stronger levels`]]),
+  ];
+  return [
+    ...facts.map(([label = '', line = '']) => ({ label, line, details: [] })),
+    ...allowed.map((one) => ({ label: 'Allowed', line: describeViolation(one), details: describeEdges(one) })),
+  ];
+}

@@ -1,0 +1,97 @@
+import type { IsolationLevelName, Step, TransactionModel } from '@seaworthy/porcupine';
+import { z } from 'zod';
+
+import { isolation } from '../checkers/isolation.ts';
+import type { GeneratorSetting, OperationSource } from '../generators/generator.ts';
+import { TransactionGenerator, type TransactionShape } from '../generators/transaction-generator.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
+import type { Json, Operation } from '../history/operation.ts';
+import { definedOf } from '../util/defined-of.ts';
+import { isolationLevel, KEY_OPTIONS, parseOptions } from './options.ts';
+import { listOfElements, wholeNumber } from './results.ts';
+import type { Workload } from './workload.ts';
+
+export interface TransactionOptions extends TransactionShape {
+  /** The level that the system promises. Default `strict-serializable`. */
+  readonly isolation?: IsolationLevelName;
+}
+
+const KEYS_PER_FINAL_READ = 8;
+
+const schema = z.strictObject({
+  isolation: isolationLevel.optional(),
+  keys: KEY_OPTIONS.keys,
+  writesPerKey: z.int().positive().optional(),
+  maxSteps: z.int().min(1).max(1000).optional(),
+});
+
+/** `txn`: a list of steps that read and write lists or registers, as one transaction. */
+export function transactionWorkload(model: TransactionModel, given?: TransactionOptions): Workload {
+  const options = parseOptions(model, schema, given);
+  const { isolation: level = 'strict-serializable', ...shape } = options;
+  const start = ({ keys }: GeneratorSetting): OperationSource => {
+    const generator = new TransactionGenerator(model, { ...definedOf({ keys }), ...shape });
+    return { next: ({ random }) => ({ f: 'txn', value: generator.next(random) }) };
+  };
+  return {
+    name: model,
+    options,
+    isolation: level,
+    generator: { start },
+    final: { start: startFinalReads },
+    checker: isolation(model, level),
+    results: { txn: (value, operation) => answeredSteps(model, value, operation) },
+    describe,
+  };
+}
+
+/** Reads every key that a transaction has used, whichever generator made it. */
+function startFinalReads(): OperationSource {
+  const unread = new Set<Step[1]>();
+  return {
+    observe({ f, value, final }) {
+      if (f === 'txn' && !final && Array.isArray(value))
+        for (const [, key] of value as readonly Step[]) unread.add(key);
+    },
+    next() {
+      const steps: Step[] = [];
+      for (const key of unread) {
+        unread.delete(key);
+        if (steps.push(['r', key, null]) === KEYS_PER_FINAL_READ) break;
+      }
+      return steps.length === 0 ? null : { f: 'txn', value: steps };
+    },
+  };
+}
+
+/** A step that the client dropped, moved or changed would count as an anomaly of the system. */
+function answeredSteps(model: TransactionModel, value: Json, operation: Operation): Json {
+  const asked = operation.value as readonly Step[];
+  if (!Array.isArray(value) || value.length !== asked.length)
+    throw new TypeError('expected the same steps, with the value of each read filled in');
+  return asked.map((step, at) => {
+    const answer = (value as readonly Json[])[at];
+    const [f, key, found = null] = (Array.isArray(answer) && answer.length === 3 ? answer : []) as Json[];
+    if (f !== step[0] || !isSame(key, step[1]) || (f !== 'r' && !isSame(found, step[2]))) {
+      const form = step[0] === 'r' ? `["r",${JSON.stringify(step[1])},VALUE]` : JSON.stringify(step);
+      throw new TypeError(`expected ${form} as step ${at + 1}`);
+    }
+    if (f !== 'r') return step;
+    if (model === 'list-append') return [f, step[1], listOfElements(found)];
+    return [f, step[1], found === null ? null : wholeNumber(found, 'a whole number, or null for a missing key')];
+  });
+}
+
+/** A number may come back as a string. */
+function isSame(answered: Json | undefined, asked: Json): boolean {
+  return answered === asked || answered === JSON.stringify(asked);
+}
+
+function describe({ f, value, result }: CompletedOperation): string {
+  const steps = result ?? value;
+  if (f !== 'txn' || !Array.isArray(steps)) return `${f} ${JSON.stringify(steps)}`;
+  const words = (steps as readonly Step[]).map(([kind, key, one]) =>
+    kind === 'r' && result === null ? `r ${key}` : `${kind} ${key} ${JSON.stringify(one)}`,
+  );
+  return words.join(', ');
+}
