@@ -5,7 +5,7 @@ import { connectLines, defineTest } from '@seaworthy/chaos';
 
 // Debian keeps the server's programs off the PATH.
 const [version] = existsSync('/usr/lib/postgresql') ? readdirSync('/usr/lib/postgresql').slice(-1) : [];
-const bin = (name) => (version ? `/usr/lib/postgresql/${version}/bin/${name}` : name);
+export const bin = (name) => (version ? `/usr/lib/postgresql/${version}/bin/${name}` : name);
 
 const system = {
   name: 'postgres',

@@ -10,7 +10,7 @@ import { WORKLOAD_NAMES } from '../workload/workload-names.ts';
 import type { WorkloadName } from '../workload/workload.ts';
 
 /** Each is a test file in `examples`. */
-export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres'] as const;
+export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres', 'mariadb'] as const;
 export const SYSTEM_NAMES = ['seaworthy', 'naive', ...EXAMPLE_SYSTEMS] as const;
 export const API_NAMES = ['own', 'etcd'] as const;
 
