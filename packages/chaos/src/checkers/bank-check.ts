@@ -1,21 +1,28 @@
+import { findBankFault } from '@seaworthy/porcupine';
+
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import { OperationCheck } from './operation-check.ts';
 
 export type Balances = Readonly<Record<string, number>>;
 
+/** The kinds of anomalies that the isolation level allows. */
+type Allowed = Readonly<Record<string, boolean>>;
+
 /** Transfers move money and make none: every read finds the same accounts with the same total. */
 export class BankCheck extends OperationCheck {
   readonly #initial: Balances;
   readonly #allowsOverdraft: boolean;
+  readonly #allowed: Allowed;
   /** The processes that have read all accounts. The others may read a replica that the accounts have yet to reach. */
   readonly #informed = new Set<number>();
   #hasChanged = false;
   #hasFinalRead = false;
 
-  constructor(initial: Balances, allowsOverdraft: boolean) {
+  constructor(initial: Balances, allowsOverdraft: boolean, allowed: Allowed) {
     super('reads', 'transfers', 'wrong totals');
     this.#initial = initial;
     this.#allowsOverdraft = allowsOverdraft;
+    this.#allowed = allowed;
   }
 
   protected completed(operation: CompletedOperation): void {
@@ -31,11 +38,11 @@ export class BankCheck extends OperationCheck {
 
   #read({ process, index, final, result }: CompletedOperation): void {
     const balances = result as Balances;
-    const report = (kind: string, what: string): void =>
-      this.findings.violation(kind, {
-        sentence: `a read ${what}: ${JSON.stringify(balances)}.`,
-        operations: [index],
-      });
+    const report = (kind: string, what: string): void => {
+      const anomaly = { sentence: `a read ${what}: ${JSON.stringify(balances)}.`, operations: [index] };
+      if (this.#allowed[kind] === true) this.findings.allow(kind, anomaly);
+      else this.findings.violation(kind, anomaly);
+    };
     this.findings.count('reads');
     this.#hasFinalRead ||= final;
     const accounts = Object.keys(this.#initial);
@@ -46,10 +53,8 @@ export class BankCheck extends OperationCheck {
     }
     this.#informed.add(process);
     this.#hasChanged ||= accounts.some((account) => balances[account] !== this.#initial[account]);
-    const [found, total] = [sum(balances), sum(this.#initial)];
-    if (found !== total) report('wrong totals', `found a total of ${found} in place of ${total}`);
-    else if (!this.#allowsOverdraft && Object.values(balances).some((balance) => balance < 0))
-      report('overdrafts', 'found a negative balance');
+    const fault = findBankFault(balances, { accounts, total: sum(this.#initial), negativeBalances: this.#allowsOverdraft });
+    if (fault !== undefined) report(fault.type === 'negative-value' ? 'overdrafts' : 'wrong totals', fault.what);
   }
 }
 
