@@ -144,6 +144,8 @@ export {
 export { workloads } from './workload/workloads.ts';
 export type { ConsistencyOptions, ConvergenceOptions, KeyOptions } from './workload/options.ts';
 export type { BankOptions } from './workload/bank-workload.ts';
+export type { TransactionOptions } from './workload/transaction-workload.ts';
+export type { TransactionShape } from './generators/transaction-generator.ts';
 export type { LockOptions } from './workload/lock-workload.ts';
 export { gen } from './generators/gen.ts';
 export type {
@@ -155,7 +157,7 @@ export type {
   Wait,
 } from './generators/generator.ts';
 export type { PerKeyOptions } from './generators/per-key.ts';
-export type { ReportedResult, ReportedViolation } from './checkers/checker.ts';
+export type { IsolationFindings, ReportedResult, ReportedViolation } from './checkers/checker.ts';
 export type { CheckerFunction, Checkers } from './checkers/checkers-of.ts';
 export type { CompletedOperation } from './history/completed-operation.ts';
 
@@ -195,6 +197,7 @@ export {
   type ModelName,
 } from './check/linearizability.ts';
 export { linearizable, type LinearizableOptions } from './checkers/linearizable.ts';
+export { isolation, type IsolationOptions } from './checkers/isolation.ts';
 export { checkKeys, type KeysCheckInput, type KeysResults } from './check/revisions/check-keys.ts';
 export type { KeysCheck, KeysViolation } from './check/revisions/violation.ts';
 export { checkInvariants } from './check/invariants.ts';

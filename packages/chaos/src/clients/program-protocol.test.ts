@@ -17,6 +17,10 @@ describe('the answer of a client program', () => {
     expect(parseAnswer('{"type":"info","error":"lost"}', request)).toEqual({ type: 'info', error: 'lost' });
   });
 
+  it('may tell its place in the commit order', () => {
+    expect(parseAnswer('{"type":"ok","commit":"12"}', request)).toEqual({ type: 'ok', commit: '12' });
+  });
+
   it.each([
     ['connected!', /printed `connected!`, which is not one line of JSON/],
     ['[1]', /expected object/],

@@ -24,7 +24,7 @@ export function atIsolation(workload: Workload, isolation: IsolationLevel, sourc
   if (known === undefined)
     throw new ChaosError(
       'bad_arguments',
-      `${source}: requires one of the built-in workloads ${ISOLATION_WORKLOAD_NAMES.join(', ')}, with its own checker`,
+      `${source}: requires one of the built-in workloads ${ISOLATION_WORKLOAD_NAMES.join(', ')}, with its checker unchanged`,
     );
   const options = { ...known, isolation };
   return { ...workload, isolation, options, checker: (builtInWorkload(name, options) as Workload).checker };

@@ -1,6 +1,7 @@
 import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
+import { workloads } from '../workload/workloads.ts';
 import { defineTest } from './define-test.ts';
 import type { TestDefinition } from './test-definition.ts';
 import { toExperiment } from './to-experiment.ts';
@@ -24,6 +25,16 @@ describe('a test', () => {
     expect(toExperiment(definition, 0)).toMatchObject({
       ...{ nodes: ['a', 'b'], timeLimitSeconds: 21_600 },
       nemesis: { names: ['kill'] },
+    });
+  });
+
+  it('gives its isolation level to a workload, which keeps all else', () => {
+    const generator = { f: 'read' };
+    const workload = { ...workloads.bank({ accounts: 3, isolation: 'causal' }), generator };
+    const { definition } = defineTest({ ...TEST, workload, isolation: 'strong-serializable' });
+    expect(toExperiment(definition, 0).workload).toMatchObject({
+      ...{ generator, isolation: 'strict-serializable', checker: { name: 'bank at strict-serializable' } },
+      options: { accounts: 3, isolation: 'strict-serializable' },
     });
   });
 
@@ -58,6 +69,9 @@ describe('a test', () => {
     [{ nodes: ['../a'] }, 'test.nodes'],
     [{ compose: 'compose.yml' }, 'with compose, expected the names of its services'],
     [{ env: 'local', ssh: { hosts: ['db1'] } }, 'expected one of ssh and env, found both'],
+    [{ isolation: 'serializable' }, 'isolation: requires one of the built-in workloads list-append'],
+    [{ workload: 'bank', isolation: 'snapshot' }, 'test.isolation: expected one of read-uncommitted'],
+    [{ workload: { ...workloads.bank(), checker: () => [] }, isolation: 'causal' }, 'isolation: requires'],
     [{ port: 80 }, 'port: requires compose'],
   ])('with %o is refused where it is defined', (fields, message) => {
     const refusal = { code: 'bad_arguments', message: expect.stringContaining(message) as unknown };
@@ -77,7 +91,7 @@ describe('a test', () => {
       },
       ...{ port: true, ssh: true, env: true, timeLimit: true, interval: true, overlap: true, rate: true },
       ...{ concurrency: true, seed: true, keys: true, minOperations: true, diskSize: true },
-      ...{ operationTimeoutMs: true, startTimeoutMs: true },
+      ...{ operationTimeoutMs: true, startTimeoutMs: true, isolation: true },
     };
     const listed = ManualPage.read('reference/chaos-test-file.md').section('Fields').names();
     expect(listed).toEqual(Object.keys(fields).sort());

@@ -1,5 +1,3 @@
-import { setImmediate as turn } from 'node:timers/promises';
-
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { Step } from '@seaworthy/porcupine';
 import { describe, expect, it } from 'vitest';
@@ -10,16 +8,15 @@ import type { Json, Outcome } from '../history/operation.ts';
 import { judge, runWorkload } from '../run/run-workload.test.support.ts';
 import { workloads } from './workloads.ts';
 
-/** A database in memory that gives the level that it is asked for. `answer` may spoil its answers. */
+/** A database in memory. At snapshot isolation, a snapshot lacks the last two transactions. `answer` may spoil its answers. */
 function database(answer = (value: Json[][]): Outcome => ({ type: 'ok', value })): Client {
-  const committed = new Map<Json, Json>();
+  const states = [new Map<Json, Json>()];
   return (_node, { isolation }) => ({
-    async invoke({ value }) {
-      const snapshot = new Map(committed);
-      await turn();
+    invoke({ value }) {
       const steps = value as Json[][];
+      const committed = new Map(states.at(-1));
+      const seen = new Map(isolation === 'snapshot-isolation' ? states.slice(-3)[0] : committed);
       const written = steps.filter(([f]) => f !== 'r').map(([, key = null]) => key);
-      const seen = isolation === 'snapshot-isolation' ? snapshot : committed;
       if (written.some((key) => seen.get(key) !== committed.get(key))) return { type: 'fail' };
       for (const step of steps) {
         const [f, key = null, one = null] = step;
@@ -27,18 +24,19 @@ function database(answer = (value: Json[][]): Outcome => ({ type: 'ok', value })
         else seen.set(key, f === 'w' ? one : [...((seen.get(key) ?? []) as Json[]), one]);
       }
       for (const key of written) committed.set(key, seen.get(key) ?? null);
+      states.push(committed);
       return answer(steps);
     },
   });
 }
 
-/** Only the order of the processes decides which transactions overlap, so a run is the same on any machine. */
-const AT_ONCE = { ratePerSecond: Infinity };
+/** With one process, a run is the same on any machine. */
+const ALONE = { concurrency: 1 };
 
 describe.each(['list-append', 'rw-register'] as const)('%s', (model) => {
   it('is valid on a serial database, and reads every key in the end', async () => {
     const workload = workloads[model]({ keys: 3, writesPerKey: 4 });
-    const { events } = await runWorkload(workload, database(), 60, AT_ONCE);
+    const { events } = await runWorkload(workload, database(), 60, ALONE);
     const [result] = await judge(workload, events);
     expect(result).toMatchObject({ verdict: 'valid', isolation: { violated: [] }, allowed: [] });
     const keysOf = (isFinal: boolean): Json[][] =>
@@ -51,7 +49,7 @@ describe.each(['list-append', 'rw-register'] as const)('%s', (model) => {
 
   it('allows write skew at snapshot isolation, which is not serializable', async () => {
     const workload = workloads[model]({ isolation: 'snapshot-isolation', keys: 4 });
-    const { events } = await runWorkload(workload, database(), 200, AT_ONCE);
+    const { events } = await runWorkload(workload, database(), 200, ALONE);
     const skew = expect.arrayContaining([expect.objectContaining({ type: 'G2-item' })]) as unknown;
     expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid', allowed: skew }]);
     expect(await judge(workloads[model]({ isolation: 'serializable' }), events)).toMatchObject([
@@ -73,7 +71,7 @@ describe('a mistake of the client', () => {
     ['a commit that is no number', (value) => ({ value, commit: '0/16B3748' }), /commit of txn .*whole number/],
   ])('ends the run without a verdict: %s', async (_what, spoil, message) => {
     const client = database((value) => ({ type: 'ok', ...spoil(value) }));
-    await expect(runWorkload(workload, client, 20, AT_ONCE)).rejects.toMatchObject({
+    await expect(runWorkload(workload, client, 20, ALONE)).rejects.toMatchObject({
       code: 'bad_client',
       message: expect.stringMatching(message) as unknown,
     });
@@ -83,7 +81,7 @@ describe('a mistake of the client', () => {
     ['no read is filled in', (value) => ({ type: 'ok', value: withReads(value, null) }), /^no read returned a value/],
     ['only reads succeed', (value) => (value.every(([f]) => f === 'r') ? { type: 'ok', value: withReads(value, null) } : { type: 'fail' }), /depend/],
   ])('leaves the verdict unknown: %s', async (_what, answer, reason) => {
-    const { events } = await runWorkload(workload, database(answer), 30, AT_ONCE);
+    const { events } = await runWorkload(workload, database(answer), 30, ALONE);
     expect(await judge(workload, events)).toMatchObject([
       { verdict: 'unknown', isEarly: false, reason: expect.stringMatching(reason) as unknown },
     ]);
@@ -93,7 +91,7 @@ describe('a mistake of the client', () => {
     let commit = 2n ** 60n;
     const asText = (value: Json): Json => JSON.parse(JSON.stringify(value).replace(/\d+/g, '"$&"')) as Json;
     const client = database((value) => ({ type: 'ok', value: asText(value), commit: commit++ }));
-    const { events } = await runWorkload(workload, client, 20, AT_ONCE);
+    const { events } = await runWorkload(workload, client, 20, ALONE);
     expect(events.find(({ type }) => type === 'ok')?.commit).toBe(String(2n ** 60n));
     expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid' }]);
   });
