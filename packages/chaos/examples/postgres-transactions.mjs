@@ -6,7 +6,11 @@ import { load, sqlClient } from './sql-client.mjs';
 
 /** psql exits when it loses the connection. */
 async function connect({ host, port }, level) {
-  const psql = await connectLines([bin('psql'), '-XAtq', `postgresql://postgres@${host}:${port}?connect_timeout=4`]);
+  const psql = await connectLines([
+    bin('psql'),
+    '-XAtq',
+    `postgresql://postgres@${host}:${port}?connect_timeout=4`,
+  ]);
   async function query(statement) {
     psql.write(`${statement};\n\\echo END :SQLSTATE :LAST_ERROR_MESSAGE\n`);
     const rows = [];

@@ -8,7 +8,8 @@
 export const sqlClient = (connect, onConflict) => async (node, context) => {
   const { query, close } = await connect(node, context, sqlLevel(context.isolation));
   const read = async (k) => (await query(`SELECT v FROM txn WHERE k = ${k}`))[0] ?? null;
-  const write = (k, v, next = `'${v}'`) => query(`INSERT INTO txn VALUES (${k}, '${v}') ${onConflict} v = ${next}`);
+  const write = (k, v, next = `'${v}'`) =>
+    query(`INSERT INTO txn VALUES (${k}, '${v}') ${onConflict} v = ${next}`);
 
   const functions = {
     async txn(steps) {
@@ -62,4 +63,10 @@ function sqlLevel(isolation = 'serializable') {
 }
 
 /** Anomalies need transactions that overlap, so the clients hardly pause. */
-export const load = { workload: 'list-append', rate: 1000, concurrency: 10, minOperations: 100, timeLimit: 20 };
+export const load = {
+  workload: 'list-append',
+  rate: 1000,
+  concurrency: 10,
+  minOperations: 100,
+  timeLimit: 20,
+};

@@ -34,7 +34,9 @@ export function describeIsolation({
   allowed = [],
 }: CheckerResult): (Finding & { readonly label: string })[] {
   const { levels, holds = [], violated = [], mistakes = [] } = isolation ?? {};
-  const held = holds.map((level) => `${level} (${levels?.[level] === 'proved' ? 'proved' : 'no violation found'})`);
+  const held = holds.map(
+    (level) => `${level} (${levels?.[level] === 'proved' ? 'proved' : 'no violation found'})`,
+  );
   const facts = [
     // An inconclusive run shows no level, and its mistake is the reason of its verdict.
     ...(verdict === 'unknown' ? [] : mistakes.map(({ sentence }) => ['Mistake', sentence])),
@@ -43,6 +45,10 @@ export function describeIsolation({
   ];
   return [
     ...facts.map(([label = '', line = '']) => ({ label, line, details: [] })),
-    ...allowed.map((one) => ({ label: 'Allowed', line: describeViolation(one), details: describeEdges(one) })),
+    ...allowed.map((one) => ({
+      label: 'Allowed',
+      line: describeViolation(one),
+      details: describeEdges(one),
+    })),
   ];
 }

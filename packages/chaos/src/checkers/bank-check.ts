@@ -53,8 +53,13 @@ export class BankCheck extends OperationCheck {
     }
     this.#informed.add(process);
     this.#hasChanged ||= accounts.some((account) => balances[account] !== this.#initial[account]);
-    const fault = findBankFault(balances, { accounts, total: sum(this.#initial), negativeBalances: this.#allowsOverdraft });
-    if (fault !== undefined) report(fault.type === 'negative-value' ? 'overdrafts' : 'wrong totals', fault.what);
+    const fault = findBankFault(balances, {
+      accounts,
+      total: sum(this.#initial),
+      negativeBalances: this.#allowsOverdraft,
+    });
+    if (fault !== undefined)
+      report(fault.type === 'negative-value' ? 'overdrafts' : 'wrong totals', fault.what);
   }
 }
 

@@ -22,8 +22,10 @@ export interface CheckerViolation {
 }
 
 /** What a history of transactions tells about all isolation levels. */
-export interface IsolationFindings
-  extends Pick<IsolationResult, 'proved' | 'levels' | 'violated' | 'holds' | 'mistakes'> {
+export interface IsolationFindings extends Pick<
+  IsolationResult,
+  'proved' | 'levels' | 'violated' | 'holds' | 'mistakes'
+> {
   /** The level that the verdict is about. */
   readonly level: IsolationLevel;
 }

@@ -15,7 +15,12 @@ import { workloads } from '../workload/workloads.ts';
 import type { Checker } from './checker.ts';
 import { isolation } from './isolation.ts';
 
-type Call = Partial<Completion> & { readonly process: number; readonly value: Json; readonly f?: string; readonly final?: boolean };
+type Call = Partial<Completion> & {
+  readonly process: number;
+  readonly value: Json;
+  readonly f?: string;
+  readonly final?: boolean;
+};
 
 /** The calls of one group overlap, and the groups follow one another. */
 function history(...groups: readonly (readonly Call[])[]): readonly OperationEvent[] {
@@ -31,7 +36,11 @@ function history(...groups: readonly (readonly Call[])[]): readonly OperationEve
 /** Reads steps such as `r x [1], append y 2`. */
 function txn(process: number, text: string, more: Partial<Call> = {}): Call {
   const steps = text.split(', ').map((step) => step.split(' '));
-  return { process, value: steps.map(([f = '', key = '', value = '']) => [f, key, JSON.parse(value) as Json]), ...more };
+  return {
+    process,
+    value: steps.map(([f = '', key = '', value = '']) => [f, key, JSON.parse(value) as Json]),
+    ...more,
+  };
 }
 
 async function resultsOf(checker: Checker, events: readonly OperationEvent[]): Promise<Results> {
@@ -79,22 +88,30 @@ describe('isolation', () => {
   });
 
   it('is unknown if nothing committed', async () => {
-    const { checks } = await resultsOf(isolation('list-append'), history([txn(0, 'append x 1', { type: 'fail' })]));
-    expect(checks).toMatchObject([{ verdict: 'unknown', isolation: { mistakes: [{ type: 'nothing-committed' }] } }]);
+    const { checks } = await resultsOf(
+      isolation('list-append'),
+      history([txn(0, 'append x 1', { type: 'fail' })]),
+    );
+    expect(checks).toMatchObject([
+      { verdict: 'unknown', isolation: { mistakes: [{ type: 'nothing-committed' }] } },
+    ]);
   });
 
   it.each([
     ['ok', 'invalid'],
     ['info', 'valid'],
-  ] as const)('a stale read after an outcome %s of its process is %s within sessions', async (type, verdict) => {
-    const events = history(
-      [txn(0, 'append x 1')],
-      [txn(0, 'r y []', { type })],
-      [txn(0, 'r x []'), txn(1, 'r x [1]')],
-    );
-    const results = await resultsOf(isolation('list-append', 'strong-session-serializable'), events);
-    expect(results.verdict).toBe(verdict);
-  });
+  ] as const)(
+    'a stale read after an outcome %s of its process is %s within sessions',
+    async (type, verdict) => {
+      const events = history(
+        [txn(0, 'append x 1')],
+        [txn(0, 'r y []', { type })],
+        [txn(0, 'r x []'), txn(1, 'r x [1]')],
+      );
+      const results = await resultsOf(isolation('list-append', 'strong-session-serializable'), events);
+      expect(results.verdict).toBe(verdict);
+    },
+  );
 
   it.each([
     ['revision', 'valid'],
@@ -111,7 +128,9 @@ describe('isolation', () => {
     const events = history([txn(0, 'w x 1')], [txn(0, 'w x 1')]);
     await expect(resultsOf(isolation('rw-register'), events)).rejects.toMatchObject({
       code: 'bad_test',
-      message: expect.stringMatching(/event with index 3: .*a mistake of the test: 1 was written to key "x" before/) as unknown,
+      message: expect.stringMatching(
+        /event with index 3: .*a mistake of the test: 1 was written to key "x" before/,
+      ) as unknown,
     });
   });
 
@@ -127,12 +146,20 @@ it.each<[IsolationLevel | undefined, boolean, string, string]>([
   ['causal', false, 'valid', 'valid'],
   ['read-atomic', true, 'invalid', 'valid'],
   ['snapshot-isolation', false, 'invalid', 'invalid'],
-])('a bank at %s, by increments: %s, is %s with a wrong total and %s with an overdraft', async (level, increments, ...verdicts) => {
-  const bank = workloads.bank({ accounts: 2, increments, ...(level && { isolation: level }) });
-  const reads = [{ 0: 100, 1: 103 }, { 0: -1, 1: 201 }];
-  for (const [at, value] of reads.entries()) {
-    const [result] = await judge(bank, history([{ process: 0, f: 'read', value, final: true }]));
-    expect(result?.verdict).toBe(verdicts[at]);
-    expect(result?.verdict === 'valid' ? result.allowed : result?.violations).toMatchObject([{ operations: [0] }]);
-  }
-});
+])(
+  'a bank at %s, by increments: %s, is %s with a wrong total and %s with an overdraft',
+  async (level, increments, ...verdicts) => {
+    const bank = workloads.bank({ accounts: 2, increments, ...(level && { isolation: level }) });
+    const reads = [
+      { 0: 100, 1: 103 },
+      { 0: -1, 1: 201 },
+    ];
+    for (const [at, value] of reads.entries()) {
+      const [result] = await judge(bank, history([{ process: 0, f: 'read', value, final: true }]));
+      expect(result?.verdict).toBe(verdicts[at]);
+      expect(result?.verdict === 'valid' ? result.allowed : result?.violations).toMatchObject([
+        { operations: [0] },
+      ]);
+    }
+  },
+);

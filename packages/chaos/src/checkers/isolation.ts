@@ -157,7 +157,15 @@ function toCheckerResult(result: IsolationResult): CheckerResult {
   };
 }
 
-function toViolation({ type, name, violates, sentence, transactions, cycle, key }: Anomaly): CheckerViolation {
+function toViolation({
+  type,
+  name,
+  violates,
+  sentence,
+  transactions,
+  cycle,
+  key,
+}: Anomaly): CheckerViolation {
   return {
     ...{ type, name, violates, sentence },
     operations: transactions.map(({ id }) => id),

@@ -56,7 +56,10 @@ describe('bad arguments', () => {
     [['run', '--operators', '--system', 'naive'], /--operators: works with the system seaworthy/],
     [['run', '--api', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
     [['run', '--door', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
-    [['run', '--workload', 'bank', '--isolation', 'si'], /--isolation: expected one of read-uncommitted, .*"?si/],
+    [
+      ['run', '--workload', 'bank', '--isolation', 'si'],
+      /--isolation: expected one of read-uncommitted, .*"?si/,
+    ],
     [['run', '--isolation', 'serializable'], /--isolation: requires one of the built-in workloads/],
     [['run', '--system', 'postgres', '--isolation', 'causal'], /--isolation: requires one of/],
     [['run', '--system', 'mariadb', '--workload', 'set'], /--workload: requires --client/],

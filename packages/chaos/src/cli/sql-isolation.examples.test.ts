@@ -23,13 +23,35 @@ interface Example {
 }
 
 const EXAMPLES: readonly Example[] = [
-  { args: 'postgres --workload list-append --isolation serializable --nemesis kill-all,partition-one --time-limit 12 --interval 2', verdict: 'valid' },
-  { args: 'postgres --workload list-append --isolation read-committed', verdict: 'valid', shows: /lost update/, violates: 'snapshot-isolation' },
-  { args: 'postgres --workload rw-register --isolation snapshot-isolation', verdict: 'valid', shows: /write skew/, violates: 'repeatable-read' },
-  { args: 'postgres --workload bank --isolation read-committed', verdict: 'valid', shows: /found a total of/, violates: 'snapshot-isolation' },
+  {
+    args: 'postgres --workload list-append --isolation serializable --nemesis kill-all,partition-one --time-limit 12 --interval 2',
+    verdict: 'valid',
+  },
+  {
+    args: 'postgres --workload list-append --isolation read-committed',
+    verdict: 'valid',
+    shows: /lost update/,
+    violates: 'snapshot-isolation',
+  },
+  {
+    args: 'postgres --workload rw-register --isolation snapshot-isolation',
+    verdict: 'valid',
+    shows: /write skew/,
+    violates: 'repeatable-read',
+  },
+  {
+    args: 'postgres --workload bank --isolation read-committed',
+    verdict: 'valid',
+    shows: /found a total of/,
+    violates: 'snapshot-isolation',
+  },
   { args: 'mariadb --isolation serializable', verdict: 'valid' },
   { args: 'mariadb --isolation snapshot-isolation', verdict: 'invalid', shows: /lost update/ },
-  { args: 'mariadb --isolation snapshot-isolation --variant snapshot', verdict: 'valid', shows: /write skew/ },
+  {
+    args: 'mariadb --isolation snapshot-isolation --variant snapshot',
+    verdict: 'valid',
+    shows: /write skew/,
+  },
 ];
 
 for (const { args, verdict, shows, violates } of EXAMPLES) {
@@ -52,7 +74,9 @@ for (const { args, verdict, shows, violates } of EXAMPLES) {
       let last;
       for (const seconds of SECONDS) {
         const calm = args.includes('--nemesis') ? '' : ` --nemesis none --nodes 1 --time-limit ${seconds}`;
-        last = await command(`run --system ${args}${calm} --env namespaces --seed 1 --keys 4 --min-operations 20`);
+        last = await command(
+          `run --system ${args}${calm} --env namespaces --seed 1 --keys 4 --min-operations 20`,
+        );
         if (last.results.verdict !== 'unknown' && (shows?.test(last.summary) ?? true)) break;
         if (verdict === 'valid') expect(last.results.verdict, last.summary).not.toBe('invalid');
       }

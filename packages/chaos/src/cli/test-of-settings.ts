@@ -27,10 +27,16 @@ export async function testOfSettings(
   if (file !== undefined) refuseSettings(settings, ['system'], 'not together with a test file');
   else if (!isExample) refuseSettings(settings, ['system', 'variant'], 'not together with --compose');
   const transactional = transactionalExample(settings);
-  const path = file === undefined ? isExample && examplePath(`${transactional ?? system}.mjs`) : findPath(file);
+  const path =
+    file === undefined ? isExample && examplePath(`${transactional ?? system}.mjs`) : findPath(file);
   const base: Partial<TestDefinition> = path === false ? {} : await loadTest(path, variant);
   // An example's client would take the operations of another workload for its own, and a correct system would fail.
-  if (isExample && transactional === undefined && settings.client === undefined && settings.workload !== base.workload)
+  if (
+    isExample &&
+    transactional === undefined &&
+    settings.client === undefined &&
+    settings.workload !== base.workload
+  )
     refuseSettings(
       settings,
       ['workload'],
@@ -46,7 +52,8 @@ export async function testOfSettings(
 
 /** The example whose client serves the workload that the settings name, if that is one of transactions. */
 function transactionalExample({ system, workload, client }: RunSettings): string | undefined {
-  if (client !== undefined || workload === undefined || !ISOLATION_WORKLOAD_NAMES.includes(workload)) return undefined;
+  if (client !== undefined || workload === undefined || !ISOLATION_WORKLOAD_NAMES.includes(workload))
+    return undefined;
   return system === 'postgres' ? 'postgres-transactions' : system === 'mariadb' ? system : undefined;
 }
 

@@ -21,5 +21,8 @@ export function workloadOfSettings(
   if (consistency === undefined) return workload;
   if (isolation === undefined && typeof workload === 'string' && WITH_CONSISTENCY.includes(workload))
     return builtInWorkload(workload, { consistency });
-  throw new ChaosError('bad_arguments', `--consistency: requires --workload ${WITH_CONSISTENCY.join(', ')}${isolation === undefined ? '' : ', and no --isolation'}`);
+  throw new ChaosError(
+    'bad_arguments',
+    `--consistency: requires --workload ${WITH_CONSISTENCY.join(', ')}${isolation === undefined ? '' : ', and no --isolation'}`,
+  );
 }

@@ -22,7 +22,7 @@ interface Started {
 
 async function start(script: string): Promise<Started> {
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-client-'));
-  const context = { process: 4, nodes: [NODE], timeoutMs: 500, directory };
+  const context = { process: 4, nodes: [NODE], timeoutMs: 500, directory, isolation: 'causal' } as const;
   const connection = await programClient(['sh', '-c', script])(NODE, context);
   onTestFinished(async () => {
     await Promise.allSettled([connection.close?.()]);
@@ -49,14 +49,14 @@ function badClient(message: RegExp): object {
 
 describe.skipIf(process.platform !== 'linux')('a client program', () => {
   it('gets its node and operations, and may answer with a byte order mark, CRLF and blank lines', async () => {
-    const variables = '$CHAOS_NODE $CHAOS_HOST $CHAOS_PORT $CHAOS_PORT_ADMIN_UI $CHAOS_NODES $CHAOS_PROCESS';
+    const variables = '$CHAOS_NODE $CHAOS_HOST $CHAOS_PORT $CHAOS_PORT_ADMIN_UI $CHAOS_NODES $CHAOS_PROCESS $CHAOS_ISOLATION';
     const { add } = await start(
       `while read -r op; do printf '\\357\\273\\277\\r\\n{"type":"ok","value":[%s,"%s"]}\\r\\n\\n' "$op" "${variables}"; done`,
     );
     await add();
     expect((await add()).value).toEqual([
       { id: 2, f: 'add', key: 'k', value: 1 },
-      'n1 127.0.0.1 1 2 n1=127.0.0.1:1 4',
+      'n1 127.0.0.1 1 2 n1=127.0.0.1:1 4 causal',
     ]);
   });
 

@@ -27,7 +27,10 @@ export class TransactionGenerator {
   readonly #slots: Slot[];
   #keys: number;
 
-  constructor(model: TransactionModel, { keys = 10, writesPerKey = 32, maxSteps = 4 }: TransactionShape = {}) {
+  constructor(
+    model: TransactionModel,
+    { keys = 10, writesPerKey = 32, maxSteps = 4 }: TransactionShape = {},
+  ) {
     this.#write = model === 'list-append' ? 'append' : 'w';
     this.#writesPerKey = writesPerKey;
     this.#maxSteps = maxSteps;
@@ -43,7 +46,8 @@ export class TransactionGenerator {
         read.push(slot);
         return ['r', slot.key, null];
       }
-      const slot = read.length > 0 && random.chance(REWRITE_CHANCE) ? random.pick(read) : this.#choose(random);
+      const slot =
+        read.length > 0 && random.chance(REWRITE_CHANCE) ? random.pick(read) : this.#choose(random);
       const step = [this.#write, slot.key, ++slot.writes] as const;
       if (slot.writes >= this.#writesPerKey) Object.assign(slot, { key: this.#keys++, writes: 0 });
       return step;

@@ -22,7 +22,12 @@ export function renderJunit(runs: readonly FinishedRun[], error?: string): strin
       { name: 'conclusive', ...(results.verdict === 'unknown' ? { problem: doubts } : {}) },
     ];
     const again = experiment.command === undefined ? [] : [`Run again: ${experiment.command}`];
-    const findings = checks.flatMap(describeIsolation).flatMap(({ label, line, details }) => [`${label}: ${line}`, ...details.map((detail) => `  ${detail}`)]);
+    const findings = checks
+      .flatMap(describeIsolation)
+      .flatMap(({ label, line, details }) => [
+        `${label}: ${line}`,
+        ...details.map((detail) => `  ${detail}`),
+      ]);
     const output = [...findings, `Folder: ${folder.path}`, ...again];
     return suite(`${experiment.name}, seed ${experiment.seed}`, cases, output);
   });

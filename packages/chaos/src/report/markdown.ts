@@ -27,11 +27,7 @@ export function renderMarkdown(runs: readonly FinishedRun[], error?: string): st
 
 function details({ folder, experiment, results }: FinishedRun): string[] {
   const all = allChecks(experiment, results);
-  const checks = all.map((check) => [
-    code(check.name),
-    check.verdict,
-    code(describeCounts(check)),
-  ]);
+  const checks = all.map((check) => [code(check.name), check.verdict, code(describeCounts(check))]);
   const { firstViolationSeconds: first } = results;
   const facts = [
     ...explainReasons(firstFew(results.reasons), all).map(item),

@@ -75,7 +75,8 @@ export class CompletionValidator {
   ): Completion {
     let common: Completion = commonFields(operation, returned);
     if (common.type !== 'ok') return common;
-    if (isolation !== undefined && operation.f === 'txn') common = ofTransaction(operation, returned as Fields, common);
+    if (isolation !== undefined && operation.f === 'txn')
+      common = ofTransaction(operation, returned as Fields, common);
     const { value } = returned as Fields;
     const conversion = Object.hasOwn(results, operation.f) ? results[operation.f] : undefined;
     if ((conversion !== undefined || reads.includes(operation.f)) && operation.value === undefined)
@@ -152,15 +153,22 @@ function commonFields(invocation: Operation, returned: unknown): Common {
 }
 
 /** Without a value, the reads of a transaction would count as reads of empty keys. */
-function ofTransaction(operation: Operation, { value, commit = null }: Fields, common: Completion): Completion {
+function ofTransaction(
+  operation: Operation,
+  { value, commit = null }: Fields,
+  common: Completion,
+): Completion {
   const hasRead = [operation.value].flat().some((step) => Array.isArray(step) && step[0] === 'r');
   if (hasRead && value === undefined)
     throw mistake(operation, 'value', 'the same steps, with the value of each read filled in', value);
   const { commit: _given, ...rest } = common;
   if (commit === null) return rest;
   const isWhole =
-    typeof commit === 'bigint' || Number.isSafeInteger(commit) || (typeof commit === 'string' && /^\d+$/.test(commit));
-  if (!isWhole) throw mistake(operation, 'commit', 'a whole number, as a string if it is beyond 2^53', commit);
+    typeof commit === 'bigint' ||
+    Number.isSafeInteger(commit) ||
+    (typeof commit === 'string' && /^\d+$/.test(commit));
+  if (!isWhole)
+    throw mistake(operation, 'commit', 'a whole number, as a string if it is beyond 2^53', commit);
   return { ...rest, commit: toJson(BigInt(commit as bigint | number | string)) as number | string };
 }
 

@@ -35,7 +35,9 @@ function builtInOptions(workload: Workload): Workload['options'] {
   const { name, options } = workload;
   // A test may spread a built-in workload and replace its checker.
   const builtIn = options === undefined ? undefined : builtInWorkload(name, options);
-  return builtIn !== undefined && sourceOfCheckers(builtIn) === sourceOfCheckers(workload) ? options : undefined;
+  return builtIn !== undefined && sourceOfCheckers(builtIn) === sourceOfCheckers(workload)
+    ? options
+    : undefined;
 }
 
 function sourceOfCheckers({ checker }: Workload): string {

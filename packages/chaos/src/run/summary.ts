@@ -18,10 +18,18 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
   return [
     '',
     `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
-    ...explainReasons(firstFew(results.reasons, MAX_LINES), checks).flatMap(({ line, details }) => [`  - ${line}`, ...details.map((detail) => `      ${detail}`)]),
+    ...explainReasons(firstFew(results.reasons, MAX_LINES), checks).flatMap(({ line, details }) => [
+      `  - ${line}`,
+      ...details.map((detail) => `      ${detail}`),
+    ]),
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
     ...checked(results).map((line, at) => `${at === 0 ? 'Checked:' : ''}`.padEnd(12) + line),
-    ...checks.flatMap(describeIsolation).flatMap(({ label, line, details }) => [`${label}:`.padEnd(12) + line, ...details.map((detail) => ' '.repeat(14) + detail)]),
+    ...checks
+      .flatMap(describeIsolation)
+      .flatMap(({ label, line, details }) => [
+        `${label}:`.padEnd(12) + line,
+        ...details.map((detail) => ' '.repeat(14) + detail),
+      ]),
     ...firstViolation(experiment, results),
     ...leaders(experiment, results),
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,

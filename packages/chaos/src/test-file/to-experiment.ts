@@ -49,7 +49,10 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   return experiment;
 }
 
-export function workloadOf({ workload, isolation }: Pick<TestDefinition, 'workload' | 'isolation'>): Workload {
+export function workloadOf({
+  workload,
+  isolation,
+}: Pick<TestDefinition, 'workload' | 'isolation'>): Workload {
   const found = typeof workload === 'string' ? builtInWorkload(workload) : defineWorkload(workload);
   const level = parseIsolation(isolation);
   if (found !== undefined) return level === undefined ? found : atIsolation(found, level, 'isolation');

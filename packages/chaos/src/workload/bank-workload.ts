@@ -37,7 +37,8 @@ const schema = z.strictObject({
 export function bankWorkload(given?: BankOptions): Workload {
   const options = parseOptions('bank', schema, given);
   const { accounts = 5, balance = 100, overdraft = false, isolation, increments = false } = options;
-  const isBelow = (level: 'read-atomic' | 'snapshot-isolation'): boolean => isolation !== undefined && !impliesLevel(isolation, level);
+  const isBelow = (level: 'read-atomic' | 'snapshot-isolation'): boolean =>
+    isolation !== undefined && !impliesLevel(isolation, level);
   // Below snapshot isolation, two transfers may both act on the same balance. Increments then lose no money, but may overdraw.
   const allowed = {
     'wrong totals': isBelow(increments ? 'read-atomic' : 'snapshot-isolation'),
@@ -56,7 +57,10 @@ export function bankWorkload(given?: BankOptions): Workload {
     initial: { f: 'init', value: initial },
     generator: gen.mix([transfer, { f: 'read' }]),
     final: { f: 'read' },
-    checker: { name: isolation === undefined ? 'bank' : `bank at ${isolation}`, start: () => new BankCheck(initial, overdraft, allowed) },
+    checker: {
+      name: isolation === undefined ? 'bank' : `bank at ${isolation}`,
+      start: () => new BankCheck(initial, overdraft, allowed),
+    },
     results: { read: (value) => balancesOf(value, initial) },
   };
 }

@@ -49,7 +49,8 @@ export const isolationLevel: z.ZodType<IsolationLevel> = z.unknown().transform((
 
 /** The level that a field `isolation` names, if it is set. Throws `bad_arguments`. */
 export function parseIsolation(isolation: unknown): IsolationLevel | undefined {
-  return parseDefinition('options', z.object({ isolation: isolationLevel.optional() }), { isolation }).isolation;
+  return parseDefinition('options', z.object({ isolation: isolationLevel.optional() }), { isolation })
+    .isolation;
 }
 
 /** Validates the options of a built-in workload, and leaves out those that are undefined. Throws `bad_arguments`. */

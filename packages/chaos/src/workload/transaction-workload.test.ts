@@ -60,15 +60,24 @@ describe.each(['list-append', 'rw-register'] as const)('%s', (model) => {
 
 describe('a mistake of the client', () => {
   const workload = workloads['list-append']();
-  const withReads = (value: Json[][], found: Json): Json => value.map((step) => (step[0] === 'r' ? ['r', step[1] ?? null, found] : step));
+  const withReads = (value: Json[][], found: Json): Json =>
+    value.map((step) => (step[0] === 'r' ? ['r', step[1] ?? null, found] : step));
 
   it.each<[string, (value: Json[][]) => Omit<Outcome, 'type'>, RegExp]>([
     ['no value', () => ({}), /expected the same steps, with the value of each read filled in/],
     ['only the reads', (value) => ({ value: value.filter(([f]) => f === 'r') }), /expected the same steps/],
     ['another order', (value) => ({ value: value.toReversed() }), /expected \[.*\] as step 1/],
-    ['another written value', (value) => ({ value: value.map(([f = '', k = 0]) => [f, k, []]) }), /expected \["append",\d+,\d+\] as step/],
+    [
+      'another written value',
+      (value) => ({ value: value.map(([f = '', k = 0]) => [f, k, []]) }),
+      /expected \["append",\d+,\d+\] as step/,
+    ],
     ['a list as text', (value) => ({ value: withReads(value, '1,2') }), /expected a list of whole numbers/],
-    ['a commit that is no number', (value) => ({ value, commit: '0/16B3748' }), /commit of txn .*whole number/],
+    [
+      'a commit that is no number',
+      (value) => ({ value, commit: '0/16B3748' }),
+      /commit of txn .*whole number/,
+    ],
   ])('ends the run without a verdict: %s', async (_what, spoil, message) => {
     const client = database((value) => ({ type: 'ok', ...spoil(value) }));
     await expect(runWorkload(workload, client, 20, ALONE)).rejects.toMatchObject({
@@ -78,8 +87,17 @@ describe('a mistake of the client', () => {
   });
 
   it.each<[string, (value: Json[][]) => Outcome, RegExp]>([
-    ['no read is filled in', (value) => ({ type: 'ok', value: withReads(value, null) }), /^no read returned a value/],
-    ['only reads succeed', (value) => (value.every(([f]) => f === 'r') ? { type: 'ok', value: withReads(value, null) } : { type: 'fail' }), /depend/],
+    [
+      'no read is filled in',
+      (value) => ({ type: 'ok', value: withReads(value, null) }),
+      /^no read returned a value/,
+    ],
+    [
+      'only reads succeed',
+      (value) =>
+        value.every(([f]) => f === 'r') ? { type: 'ok', value: withReads(value, null) } : { type: 'fail' },
+      /depend/,
+    ],
   ])('leaves the verdict unknown: %s', async (_what, answer, reason) => {
     const { events } = await runWorkload(workload, database(answer), 30, ALONE);
     expect(await judge(workload, events)).toMatchObject([

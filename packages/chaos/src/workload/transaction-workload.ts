@@ -78,7 +78,11 @@ function answeredSteps(model: TransactionModel, value: Json, operation: Operatio
     }
     if (f !== 'r') return step;
     if (model === 'list-append') return [f, step[1], listOfElements(found)];
-    return [f, step[1], found === null ? null : wholeNumber(found, 'a whole number, or null for a missing key')];
+    return [
+      f,
+      step[1],
+      found === null ? null : wholeNumber(found, 'a whole number, or null for a missing key'),
+    ];
   });
 }
 
