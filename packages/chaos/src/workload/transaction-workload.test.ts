@@ -96,7 +96,7 @@ describe('a mistake of the client', () => {
       'only reads succeed',
       (value) =>
         value.every(([f]) => f === 'r') ? { type: 'ok', value: withReads(value, null) } : { type: 'fail' },
-      /depend/,
+      /^No transaction read or overwrote/,
     ],
   ])('leaves the verdict unknown: %s', async (_what, answer, reason) => {
     const { events } = await runWorkload(workload, database(answer), 30, ALONE);
