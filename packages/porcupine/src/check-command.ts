@@ -2,52 +2,57 @@ import { adviseOn, requireSuccess } from './advice.ts';
 import { readHistoryStream } from './history/bytes.ts';
 import type { History, ReadOptions } from './history/history.ts';
 import type { BuiltInModel } from './models/built-in.ts';
+import { listAppend } from './models/list-append/model.ts';
 import { expectSameKind, parseValue } from './models/register/starting-at.ts';
 import { pictureTime } from './picture/encode.ts';
 import { renderPicture } from './picture/render.ts';
 import type { CheckResult } from './result.ts';
+import { refuseFlagsOfLinearizability } from './transaction-command/choose-check.ts';
+import { readLists } from './transaction-command/read-lists.ts';
+import { readOrStop, reportIsolation } from './transaction-command/transaction-command.ts';
+import type { CommandIo, TransactionReport } from './transaction-command/transaction-command.ts';
 
 /** What differs between the two `check` commands. */
-interface CheckCommandOptions {
-  /** Opens the history. Reading it must throw once `signal` is aborted. */
-  readonly open: () => AsyncIterable<Uint8Array>;
+interface CheckCommandOptions extends CommandIo {
   readonly reading: ReadOptions;
-  /** Gives the error to throw where the history cannot be read. */
-  readonly readError: (cause: unknown) => unknown;
   /** Starts at `initial` already. */
   readonly model: BuiltInModel;
   /** The text of `--initial`. */
   readonly initial: string | undefined;
+  /** Whether `--orders` was given. */
+  readonly orders?: boolean;
   readonly check: (history: History<unknown, unknown>) => Promise<CheckResult<unknown, unknown>>;
   /** The flags of this command that raise a limit; the advice names them. */
   readonly limitFlags: readonly string[];
   /** The limit of `check`; the picture gets what is left of it. */
   readonly timeLimitMs: number | undefined;
-  /** Missing where no picture is wanted. */
-  readonly picture: { readonly title?: string; readonly write: (html: string) => Promise<void> } | undefined;
-  readonly signal: AbortSignal;
 }
 
 /**
  * The command behind `porcupine check` and `seaworthy-chaos check`: reads a history, checks it, draws it and gives advice. Each
  * program parses its own flags and prints in its own format. Resolves with undefined if it is interrupted while it reads.
+ * A `list-append` history that holds transactions is checked as strict serializable, which is the same for single operations.
  *
  * @internal
  */
 export async function runCheckCommand(
   options: CheckCommandOptions,
 ): Promise<
-  { readonly result: CheckResult<unknown, unknown>; readonly advice: readonly string[] } | undefined
+  | { readonly result: CheckResult<unknown, unknown>; readonly advice: readonly string[] }
+  | TransactionReport
+  | undefined
 > {
   const { model, reading, initial, timeLimitMs, picture } = options;
-  let history: History<unknown, unknown>;
-  try {
-    history = await readHistoryStream(options.open(), model, reading);
-    if (initial !== undefined) expectSameKind(parseValue(initial), history.operations);
-  } catch (cause) {
-    if (options.signal.aborted) return undefined;
-    throw options.readError(cause);
-  }
+  const history = await readOrStop(options, async (chunks) => {
+    const read = await (model === listAppend
+      ? readLists(chunks, reading)
+      : readHistoryStream(chunks, model, reading));
+    if ('table' in read) refuseFlagsOfLinearizability({ ...reading, orders: options.orders });
+    else if (initial !== undefined) expectSameKind(parseValue(initial), read.operations);
+    return read;
+  });
+  if (history === undefined) return undefined;
+  if ('table' in history) return reportIsolation(history, 'strict-serializable', options);
   const result = requireSuccess(await options.check(history));
   if (picture !== undefined) {
     const { time } = history;

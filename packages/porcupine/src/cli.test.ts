@@ -116,7 +116,7 @@ describe('porcupine check', () => {
     ['no model', ['check', 'a'], 'expected --model to be one of kv, register, '],
     [
       'an unknown model',
-      ['check', 'a', '--model', 'bank'],
+      ['check', 'a', '--model', 'ledger'],
       `expected --model to be one of ${[...builtInModels.keys()].join(', ')}, or the path of a module, found bank`,
     ],
     ['a module that is not there', ['check', 'a', '--model', './no.mjs'], 'cannot load the model ./no.mjs: '],

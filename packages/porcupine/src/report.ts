@@ -108,6 +108,6 @@ function name({ key }: { readonly key: PartitionKey }): string {
   return key === null ? 'all operations' : `key ${key}`;
 }
 
-function count(number: number, noun: string): string {
+export function count(number: number, noun: string): string {
   return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }

@@ -8,14 +8,25 @@ import { checkCommand } from './check-command.ts';
 
 const READ = { process: 0, type: 'invoke', f: 'get', key: 'k' };
 
-async function check(events: readonly object[], signal: AbortSignal): Promise<[number, ...string[]]> {
+async function check(
+  events: readonly object[],
+  signal: AbortSignal,
+  flags = {},
+): Promise<[number, ...string[]]> {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-check-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const path = join(folder, 'history.jsonl');
   await writeFile(path, events.map((event) => JSON.stringify(event)).join('\n'));
   const output: string[] = [];
   const print = (text: string): void => void output.push(text);
-  const code = await checkCommand(path, { model: 'kv', json: false, timeLimitMs: 60_000, print, signal });
+  const code = await checkCommand(path, {
+    model: 'kv',
+    json: false,
+    timeLimitMs: 60_000,
+    print,
+    signal,
+    ...flags,
+  });
   return [code, ...output];
 }
 
@@ -31,4 +42,13 @@ it('ends as unknown when no operation succeeded', async () => {
     2,
     expect.stringMatching(/^UNKNOWN: no operation succeeded/),
   ]);
+});
+
+it('checks transactions at a level, and refuses a level for another model', async () => {
+  const events = [[['append', 'x', 1]], [['r', 'x', []]]].map((value) => ({ process: 0, type: 'ok', value }));
+  const { signal } = new AbortController();
+  const at = (isolation: string, model = 'list-append') => check(events, signal, { model, isolation });
+  expect(await at('serializable')).toEqual([0, expect.stringMatching(/^VALID: serializable holds/)]);
+  expect(await at('strong-session-serializable')).toEqual([1, expect.stringContaining('T0 -process-> T1')]);
+  await expect(at('serializable', 'kv')).rejects.toMatchObject({ code: 'bad_arguments' });
 });

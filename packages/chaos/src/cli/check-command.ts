@@ -6,13 +6,16 @@ import {
   ArgumentError,
   builtInModels,
   checkAsync,
+  chooseTransactionCheck,
   HistoryError,
   mayStartAnywhere,
   parseValue,
   runCheckCommand,
+  runTransactionCommand,
   startingAt,
   type BuiltInModel,
   type CheckResult,
+  type ModelFlags,
   type ReadOptions,
 } from '@seaworthy/porcupine';
 
@@ -21,23 +24,25 @@ import { ChaosError, messageOf } from '../errors.ts';
 import { exitCodeOf } from '../run/exit-codes.ts';
 import { formatDuration } from '../util/temporal.ts';
 
-/** The models that a history can be checked against. */
-export const MODEL_NAMES: readonly string[] = [...builtInModels.keys()];
+const DEFAULT_TIME_LIMIT_MS = 120_000;
 
 /** How the file is parsed; options that are left out are detected. */
 type Reading = Pick<ReadOptions, 'format' | 'encoding' | 'nil' | 'order'>;
 
-export interface CheckCommandOptions extends Reading {
-  /** One of {@link MODEL_NAMES}. */
+export interface CheckCommandOptions
+  extends Reading, Pick<ModelFlags, 'isolation' | 'commitOrder' | 'total' | 'negativeBalances'> {
   readonly model: string;
   /** What registers and keys hold at first; `"0"` in quotes is text. Default: nothing. */
   readonly initial?: string;
   /** Where to write a picture of the history. */
   readonly html?: string;
   readonly json: boolean;
-  readonly timeLimitMs: number;
+  /** Of a search for a linearization. Default: 2 minutes. */
+  readonly timeLimitMs: number | undefined;
   /** Aborts the check, which then reports its partial result. */
   readonly signal: AbortSignal;
+  /** From then on, Ctrl-C ends the process. */
+  readonly releaseInterrupt?: () => void;
   readonly print: (text: string) => void;
 }
 
@@ -49,29 +54,50 @@ type AnyResult = CheckResult<unknown, unknown>;
  * @throws {ChaosError} when a file cannot be read or written, or holds no history.
  */
 export async function checkCommand(file: string, options: CheckCommandOptions): Promise<number> {
-  const { model: name, initial, html, json, timeLimitMs, signal, print } = options;
-  const model = findModel(name, initial);
-  const outcome = await runCheckCommand({
+  const { model: name, initial, html, json, timeLimitMs = DEFAULT_TIME_LIMIT_MS, signal, print } = options;
+  const io = {
     open: () => addAbortSignal(signal, file === '-' ? process.stdin : createReadStream(file)),
     reading: options,
-    readError: (cause) => readError(file, cause),
-    model,
-    initial,
-    check: ({ operations, failed }) =>
-      checkAsync(operations, model, { failed, timeLimit: timeLimitMs, signal }),
-    limitFlags: ['--time-limit'],
-    timeLimitMs,
-    picture: html === undefined ? undefined : { write: (page) => writePicture(html, page) },
+    readError: (cause: unknown) => readError(file, cause),
+    picture: html === undefined ? undefined : { write: (page: string) => writePicture(html, page) },
     signal,
-  });
+    releaseInterrupt: () => options.releaseInterrupt?.(),
+    givenLimits: options.timeLimitMs === undefined ? [] : ['--time-limit'],
+  };
+  const checkLinearizability = (model: BuiltInModel) =>
+    runCheckCommand({
+      ...io,
+      model,
+      initial,
+      check: ({ operations, failed }) =>
+        checkAsync(operations, model, { failed, timeLimit: timeLimitMs, signal }),
+      limitFlags: ['--time-limit'],
+      timeLimitMs,
+    });
+  const transactions = findTransactionCheck(options);
+  const outcome = await (transactions === undefined
+    ? checkLinearizability(findModel(name, initial))
+    : runTransactionCommand(transactions, io));
   if (outcome === undefined) {
     print('UNKNOWN: interrupted before the history was read');
     return exitCodeOf('unknown');
+  }
+  if ('text' in outcome) {
+    print(json ? outcome.json : `${outcome.verdict.toUpperCase()}: ${outcome.text}`);
+    return exitCodeOf(outcome.verdict);
   }
   const { result, advice } = outcome;
   const summary = summarize(result, name, advice);
   print(json ? JSON.stringify(summary, null, 2) : describe(summary));
   return exitCodeOf(result.verdict);
+}
+
+function findTransactionCheck(options: CheckCommandOptions): ReturnType<typeof chooseTransactionCheck> {
+  try {
+    return chooseTransactionCheck(options.model, options);
+  } catch (cause) {
+    throw cause instanceof ArgumentError ? new ChaosError('bad_arguments', cause.message, { cause }) : cause;
+  }
 }
 
 function findModel(name: string, initial: string | undefined): BuiltInModel {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 
-import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine';
+import { EVENT_ORDERS, HISTORY_FORMATS, MODEL_NAMES, NIL_MEANINGS } from '@seaworthy/porcupine';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
 import { ENVIRONMENT_CHOICES } from '../environment/choose-environment.ts';
@@ -17,7 +17,7 @@ import { loadTest } from '../test-file/load-test.ts';
 import { workloadOf } from '../test-file/to-experiment.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
-import { checkCommand, MODEL_NAMES, type CheckCommandOptions } from './check-command.ts';
+import { checkCommand, type CheckCommandOptions } from './check-command.ts';
 import { featuresCommand, type FeaturesFlags } from './features-command.ts';
 import { findPath, startFolder } from './files.ts';
 import { hostileCommand, type HostileFlags } from './hostile-command.ts';
@@ -111,6 +111,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .description('Checks a recorded history: JSON, a Jepsen history, or a log from the tests of Porcupine.')
     .argument('<history>', 'history file, or - for standard input')
     .addOption(modelOption())
+    .option('--isolation <level>', 'with list-append and rw-register: a level such as serializable')
+    .option('--commit-order <field>', "the field of ok events that holds the database's commit order")
+    .option('--total <number>', 'with bank: the sum of all balances (default: that of the first read)')
+    .option('--negative-balances', 'with bank: a balance may be below 0')
     .addOption(new Option('--format <name>', 'file format (default: detected)').choices(HISTORY_FORMATS))
     .option('--encoding <name>', 'utf-8, utf-16le, latin1, ... (default: detected)')
     .option(
@@ -123,7 +127,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     )
     .option('--html <file>', 'write a visualization of the history and the result')
     .option('--json', 'print the result as JSON', false)
-    .option('--time-limit <duration>', 'stop the search after this time', toMs, 120_000)
+    .option('--time-limit <duration>', 'stop the search after this time (default: 2m)', toMs)
     .action(async (file: string, { timeLimit, ...flags }: CheckFlags) => {
       exit(await checkUntilInterrupted(file, { ...flags, timeLimitMs: timeLimit, print }, printError));
     });
@@ -174,7 +178,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
 }
 
 interface CheckFlags extends Omit<CheckCommandOptions, 'timeLimitMs' | 'signal' | 'print'> {
-  readonly timeLimit: number;
+  readonly timeLimit?: number;
 }
 
 function modelOption(): Option {
@@ -190,7 +194,11 @@ async function checkUntilInterrupted(
     printError('Stopping. Press Ctrl-C again to exit immediately.'),
   );
   try {
-    return await checkCommand(file, { ...options, signal: interrupt.signal });
+    return await checkCommand(file, {
+      ...options,
+      signal: interrupt.signal,
+      releaseInterrupt: () => interrupt.dispose(),
+    });
   } finally {
     interrupt.dispose();
   }

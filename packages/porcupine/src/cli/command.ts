@@ -1,21 +1,32 @@
 import { parseArgs } from 'node:util';
+import { ArgumentError } from '../errors.ts';
 import { HISTORY_FORMATS } from '../history/format.ts';
 import type { HistoryFormat } from '../history/format.ts';
 import { EVENT_ORDERS } from '../history/clock-order.ts';
 import type { EventOrder } from '../history/clock-order.ts';
 import { NIL_MEANINGS } from '../history/pairing.ts';
 import type { NilMeaning } from '../history/pairing.ts';
-import { builtInModels } from '../models/built-in.ts';
+import { chooseTransactionCheck, MODEL_NAMES } from '../transaction-command/choose-check.ts';
+import type { ModelFlags, TransactionCheck } from '../transaction-command/choose-check.ts';
 
-const MODELS = [...builtInModels.keys()].join(', ');
+const MODELS = MODEL_NAMES.join(', ');
 
 export const USAGE = `Usage: porcupine check FILE --model NAME [options]
 
-Checks whether a history is linearizable. FILE can be - for standard input.
+Checks whether a history is linearizable, or whether its transactions keep an isolation level.
+FILE can be - for standard input.
 
 Options:
   --model NAME           kv, register, cas-register, counter, set, queue, stack, mutex, list-append,
-                         or the path of a module whose default export is a model (./mine.mjs)
+                         or the path of a module whose default export is a model (./mine.mjs);
+                         for transactions: list-append, rw-register, bank, long-fork
+  --isolation LEVEL      with list-append and rw-register: read-uncommitted, read-committed, read-atomic,
+                         causal, snapshot-isolation, repeatable-read, serializable, strict-serializable
+                         (default), or one of them after strong-session- or strong-
+  --commit-order FIELD   with list-append and rw-register: the field of ok events that holds the
+                         database's commit order, such as a revision
+  --total NUMBER         with bank: the sum of all balances (default: that of the first read)
+  --negative-balances    with bank: a balance may be below 0
   --format NAME          ${HISTORY_FORMATS.join(', ')}
                          (default: detected)
   --encoding NAME        utf-8, utf-16le, latin1, ... (default: detected)
@@ -32,7 +43,8 @@ Options:
   --version              print the version
   --help                 print this help
 
-Ctrl-C stops a check and prints what is known so far; a second Ctrl-C exits immediately.
+Ctrl-C stops a search and prints what is known so far; a second Ctrl-C exits immediately.
+A check of transactions does not search: it needs no limits, and Ctrl-C ends it at once.
 
 Exit codes: 0 valid, 1 invalid, 2 unknown, 254 invalid arguments or history, 255 crash
 `;
@@ -41,6 +53,10 @@ Exit codes: 0 valid, 1 invalid, 2 unknown, 254 invalid arguments or history, 255
 export interface CheckCommand {
   readonly file: string;
   readonly model: string;
+  /** Missing where linearizability is checked. */
+  readonly transactions: TransactionCheck | undefined;
+  /** Those of `--time-limit`, `--memory-limit` and `--workers` that were given. */
+  readonly givenLimits: readonly string[];
   readonly format: HistoryFormat | undefined;
   readonly encoding: string | undefined;
   readonly initial: string | undefined;
@@ -73,7 +89,7 @@ export function parseCommand(args: readonly string[]): CheckCommand | 'help' | '
   if (command !== 'check') throw new UsageError(`expected the command check, found ${command ?? 'nothing'}`);
   if (file === undefined) throw new UsageError('expected a history FILE');
   if (rest.length > 0) throw new UsageError(`unexpected arguments after FILE: ${rest.join(' ')}`);
-  return {
+  const settings = {
     file,
     model: readModel(values.model),
     format: readChoice('--format', HISTORY_FORMATS, values.format),
@@ -87,7 +103,21 @@ export function parseCommand(args: readonly string[]): CheckCommand | 'help' | '
     workers: readWorkers(values.workers),
     timeLimit: readPositive('--time-limit', 'seconds', values['time-limit']),
     memoryLimit: readPositive('--memory-limit', 'megabytes', values['memory-limit']),
+    givenLimits: (['time-limit', 'memory-limit', 'workers'] as const)
+      .filter((name) => values[name] !== undefined)
+      .map((name) => `--${name}`),
   };
+  const { isolation, total, 'commit-order': commitOrder, 'negative-balances': negativeBalances } = values;
+  const flags = { ...settings, isolation, commitOrder, total, negativeBalances };
+  return { ...settings, transactions: readTransactionCheck(settings.model, flags) };
+}
+
+function readTransactionCheck(model: string, flags: ModelFlags): TransactionCheck | undefined {
+  try {
+    return chooseTransactionCheck(model, flags);
+  } catch (error) {
+    throw error instanceof ArgumentError ? new UsageError(error.message, { cause: error }) : error;
+  }
 }
 
 function parse(args: readonly string[]) {
@@ -97,6 +127,10 @@ function parse(args: readonly string[]) {
       allowPositionals: true,
       options: {
         model: { type: 'string' },
+        isolation: { type: 'string' },
+        'commit-order': { type: 'string' },
+        total: { type: 'string' },
+        'negative-balances': { type: 'boolean' },
         format: { type: 'string' },
         encoding: { type: 'string' },
         initial: { type: 'string' },
@@ -118,7 +152,7 @@ function parse(args: readonly string[]) {
 }
 
 function readModel(name: string | undefined): string {
-  if (name !== undefined && (builtInModels.has(name) || isModulePath(name))) return name;
+  if (name !== undefined && (MODEL_NAMES.includes(name) || isModulePath(name))) return name;
   const found = name ?? 'nothing';
   throw new UsageError(`expected --model to be one of ${MODELS}, or the path of a module, found ${found}`);
 }

@@ -7,6 +7,8 @@ import type { History } from '../history/history.ts';
 import { checkParallel } from '../parallel/check-parallel.ts';
 import { toJson, toText } from '../report.ts';
 import type { CheckResult, Verdict } from '../result.ts';
+import { runTransactionCommand } from '../transaction-command/transaction-command.ts';
+import type { TransactionReport } from '../transaction-command/transaction-command.ts';
 import { parseCommand, USAGE, UsageError } from './command.ts';
 import type { CheckCommand } from './command.ts';
 import { loadModel } from './load-model.ts';
@@ -29,6 +31,8 @@ export interface Io {
   readonly columns: number | undefined;
   /** Aborted when the user asks to end. */
   readonly signal: AbortSignal;
+  /** From then on, that request ends the process. */
+  readonly releaseInterrupt: () => void;
 }
 
 /** Runs the command and answers its exit code. */
@@ -61,11 +65,8 @@ function stackOf(error: Error): string {
 }
 
 async function run(command: CheckCommand, io: Io): Promise<number> {
-  const loaded = await loadModel(command.model, command.initial);
-  const { model } = loaded;
-  const { file, format, encoding, nil, order, initial, html, timeLimit } = command;
-  const title = file === '-' ? model.name : basename(file);
-  const outcome = await runCheckCommand({
+  const { file, transactions, format, encoding, nil, order, initial, html, timeLimit } = command;
+  const common = (name: string) => ({
     open: () => io.read(file),
     reading: {
       ...(format === undefined ? {} : { format }),
@@ -73,24 +74,43 @@ async function run(command: CheckCommand, io: Io): Promise<number> {
       ...(nil === undefined ? {} : { nil }),
       ...(order === undefined ? {} : { order }),
     },
-    readError: (cause) => readError(file, cause),
+    readError: (cause: unknown) => readError(file, cause),
+    picture:
+      html === undefined
+        ? undefined
+        : {
+            title: file === '-' ? name : basename(file),
+            write: (page: string) => writePicture(html, page, io),
+          },
+    signal: io.signal,
+    releaseInterrupt: io.releaseInterrupt,
+    givenLimits: command.givenLimits,
+  });
+  if (transactions !== undefined)
+    return printReport(await runTransactionCommand(transactions, common(command.model)), command, io);
+  const loaded = await loadModel(command.model, initial);
+  const { model } = loaded;
+  const outcome = await runCheckCommand({
+    ...common(model.name),
     model,
     initial,
+    orders: command.orders,
     check: (history) => checkHistory(command, loaded, history, io),
     limitFlags: ['--time-limit', '--memory-limit', '--workers'],
     timeLimitMs: timeLimit === undefined ? undefined : timeLimit * 1_000,
-    picture: html === undefined ? undefined : { title, write: (page) => writePicture(html, page, io) },
-    signal: io.signal,
   });
-  if (outcome === undefined) {
-    io.err('porcupine: interrupted before the history was read\n');
-    return EXIT_CODES.unknown;
-  }
+  if (outcome === undefined || 'text' in outcome) return printReport(outcome, command, io);
   const { result, advice } = outcome;
   if (command.json)
     io.out(print({ ...toJson(result, model, command.orders), ...(advice.length > 0 ? { advice } : {}) }));
   else io.out(`${toText(result, model)}${advice.map((line) => `${printable(line)}\n`).join('')}`);
   return EXIT_CODES[result.verdict];
+}
+
+function printReport(report: TransactionReport | undefined, { json }: CheckCommand, io: Io): number {
+  if (report === undefined) io.err('porcupine: interrupted before the history was read\n');
+  else io.out(json ? `${report.json}\n` : `${report.verdict}: ${report.text}\n`);
+  return EXIT_CODES[report?.verdict ?? 'unknown'];
 }
 
 function print(data: unknown): string {

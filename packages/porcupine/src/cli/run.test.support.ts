@@ -25,6 +25,7 @@ export async function run(
     err: (text) => void (err += text),
     columns: undefined,
     signal: new AbortController().signal,
+    releaseInterrupt: () => undefined,
     ...io,
   });
   return { code, out, err };

@@ -87,7 +87,9 @@ class Bank {
   check(): InvariantResult {
     const reads = this.#reads;
     const common = { model: 'bank', reads: reads.length } as const;
-    const first = reads.find(({ balances }) => isComplete(balances));
+    const first =
+      reads.find(({ balances }) => isComplete(balances)) ??
+      reads.find(({ balances }) => Object.keys(balances).length > 0);
     const { total = first && totalOf(first.balances), negativeBalances = false } = this.#options;
     if (total === undefined || reads.length === 0)
       return { verdict: 'unknown', reason: 'no-reads', ...common, anomalies: [] };

@@ -1,0 +1,109 @@
+import { show } from '../history/event.ts';
+import type { IsolationLevel } from '../isolation/levels.ts';
+import type { Anomaly, IsolationResult } from '../isolation/result.ts';
+import type { Scalar, Step, Transaction } from '../isolation/transaction.ts';
+import { count } from '../report.ts';
+
+/** Of a longer list, the ends are shown: the last elements tell which version was read. */
+const SHOWN_ELEMENTS = 8;
+/** Of a longer transaction, the steps on the keys of the anomaly are shown. */
+const SHOWN_STEPS = 10;
+
+const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> = {
+  'nothing-committed': 'no transaction committed',
+  'no-processes': 'the level speaks of sessions, and the history does not tell the processes',
+  'no-invocations': 'the level speaks of real time, and the history lacks invocations',
+};
+
+/** The result as a person reads it in a terminal, line by line. The first line follows the verdict. */
+export function describeIsolation(result: IsolationResult): string[] {
+  const { stats, violated, holds, mistakes, anomalies, allowed, isolation } = result;
+  const withStatus = (level: IsolationLevel): string =>
+    `${level} (${result.levels[level] === 'proved' ? 'proved' : 'no violation found'})`;
+  return [
+    headline(result),
+    `  ${count(stats.transactions, 'transaction')} (${stats.ok} ok, ${stats.fail} failed, ${stats.info} of unknown ` +
+      `outcome) on ${count(stats.keys, 'key')}, checked in ${(stats.elapsed / 1_000).toFixed(2)} s`,
+    ...(violated.length > 0 ? [`  Weakest levels violated:    ${violated.join(', ')}`] : []),
+    `  Strongest levels that hold: ${holds.length > 0 ? holds.map(withStatus).join(', ') : 'none'}`,
+    ...section(
+      'The test may be at fault:',
+      mistakes.map(({ sentence }) => `- ${sentence}`),
+    ),
+    ...anomalies.flatMap(describeAnomaly),
+    ...section(
+      `Also found, and allowed by ${isolation}:`,
+      allowed.map(
+        (each) =>
+          `- ${title(each)}: ${each.transactions.map(({ id }) => `T${id}`).join(', ')}; ${forbiddenBy(each)}`,
+      ),
+    ),
+  ];
+}
+
+function headline({ verdict, reason, proved, isolation }: IsolationResult): string {
+  if (verdict === 'invalid') return `${isolation} is violated`;
+  if (verdict === 'unknown')
+    return `${isolation} cannot be judged${reason === undefined ? '' : `: ${REASONS[reason]}`}`;
+  return proved
+    ? `${isolation} holds (proved)`
+    : `no violation found of ${isolation} (not proved: the order of some writes is open)`;
+}
+
+function section(heading: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : ['', heading, ...lines.map((line) => `  ${line}`)];
+}
+
+function title({ type, name, count: times = 1 }: Anomaly): string {
+  const names = name === type.replaceAll('-', ' ') ? type : `${type} (${name})`;
+  return times > 1 ? `${names}, ${times} times` : names;
+}
+
+function forbiddenBy({ violates }: Anomaly): string {
+  return `violates ${violates.join(', ')}`;
+}
+
+function describeAnomaly(anomaly: Anomaly): string[] {
+  const { sentence, transactions, cycle = [] } = anomaly;
+  const keys = new Set([anomaly.key, ...cycle.map(({ key }) => key)]);
+  const edges = cycle.map(
+    ({ from, to, type, sentence }) => [`T${from} -${type}-> T${to}`, sentence] as const,
+  );
+  return section(`${title(anomaly)}: ${forbiddenBy(anomaly)}`, [
+    sentence,
+    ...columns(transactions.map((each) => [nameOf(each), describeSteps(each, keys)])),
+    ...columns(edges),
+  ]);
+}
+
+function columns(rows: readonly (readonly [string, string])[]): string[] {
+  const width = rows.reduce((widest, [first]) => Math.max(widest, first.length), 0);
+  return rows.map(([first, second]) => `  ${first.padEnd(width)}  ${second}`);
+}
+
+function nameOf({ id, process, outcome, line, commit }: Transaction): string {
+  const facts = [
+    ...(process === undefined ? [] : [`process ${process}`]),
+    `line ${line}`,
+    ...(outcome === 'ok' ? [] : [outcome === 'fail' ? 'failed' : 'outcome unknown']),
+    ...(commit === undefined ? [] : [`commit ${commit}`]),
+  ];
+  return `T${id} (${facts.join(', ')})`;
+}
+
+function describeSteps({ steps, outcome }: Transaction, keys: ReadonlySet<Scalar | undefined>): string {
+  const relevant = steps.length > SHOWN_STEPS ? steps.filter(([, key]) => keys.has(key)) : steps;
+  const shown = (relevant.length > 0 ? relevant : steps).slice(0, 2 * SHOWN_STEPS);
+  const rest = shown.length < steps.length ? ` and ${count(steps.length - shown.length, 'other step')}` : '';
+  return `${shown.map((step) => describeStep(step, outcome === 'ok')).join(' ')}${rest}`;
+}
+
+function describeStep([f, key, value]: Step, isOk: boolean): string {
+  if (f === 'r' && !isOk) return `[r ${show(key)} ?]`;
+  return `[${f} ${show(key)} ${Array.isArray(value) ? describeList(value) : show(value)}]`;
+}
+
+function describeList(list: readonly unknown[]): string {
+  if (list.length <= SHOWN_ELEMENTS) return `[${list.map(show).join(' ')}]`;
+  return `[${list.slice(0, 2).map(show).join(' ')} … ${list.slice(-4).map(show).join(' ')}]`;
+}

@@ -1,0 +1,106 @@
+import { describe, expect, it } from 'vitest';
+
+import { run } from '../cli/run.test.support.ts';
+
+/** One transaction after the other, each by a process of its own. */
+function history(...transactions: string[]): string {
+  const events = transactions.flatMap((steps, process) =>
+    ['invoke', 'ok'].map(
+      (type) => `{:process ${process} :type :${type} :f :txn :value [${steps}] :ts "${process + 1}"}`,
+    ),
+  );
+  return events.join('\n');
+}
+
+const SKEW = history('[:r 1 nil] [:append 2 1]', '[:r 2 nil] [:append 1 1]', '[:r 1 [1]] [:r 2 [1]]');
+
+function check(flags: string, text: string, io = {}): ReturnType<typeof run> {
+  return run(['check', '-', ...flags.split(' ')], text, io);
+}
+
+describe('porcupine check with transactions', () => {
+  it('explains an anomaly with its transactions and edges', async () => {
+    const { code, out } = await check('--model list-append --isolation serializable', SKEW);
+    expect(code).toBe(1);
+    expect(out).toMatch(/^invalid: serializable is violated\n/);
+    expect(out).toContain('G2-item (write skew)');
+    expect(out).toContain('T0 (process 0, line 2)  [r 1 []] [append 2 1]');
+    expect(out).toContain('T2 -rw-> T0');
+  });
+
+  it('lists what a weaker level allows', async () => {
+    const { code, out } = await check('--model list-append --isolation snapshot-isolation', SKEW);
+    expect(code).toBe(0);
+    expect(out).toMatch(/allowed by snapshot-isolation:[^]*write skew/);
+  });
+
+  it('checks single operations for linearizability, and all else as strict serializable', async () => {
+    const single = history('[:append 1 1]', '[:append 1 1]', '[:r 1 [1 1]]');
+    expect((await check('--model list-append', single)).out).toMatch(/^valid: 3 operations/);
+    const late = history('[:append 1 1]', '[:r 1 [1]] [:r 2 nil]');
+    expect((await check('--model list-append', late)).out).toMatch(
+      /^valid: strict-serializable holds \(proved\)/,
+    );
+    const anonymous = history('[:append 1 1]', '[:r 1 nil]').replace(/:process \d/g, '');
+    expect((await check('--model list-append', anonymous)).out).toMatch(/^invalid: strict-serializable/);
+    const twice = history('[:append 1 1]', '[:append 1 1]', '[:r 1 [1 1]] [:r 2 nil]');
+    expect((await check('--model list-append', twice)).err).toContain('a mistake of the test');
+  });
+
+  it('prints a commit order beyond numbers as JSON, and draws the result', async () => {
+    const pages: string[] = [];
+    const writeFile = async (_path: string, page: string): Promise<void> => void pages.push(page);
+    const { out } = await check('--model list-append --commit-order ts --json --html a.html', SKEW, {
+      writeFile,
+    });
+    expect(JSON.parse(out)).toMatchObject({ verdict: 'invalid', isolation: 'strict-serializable' });
+    expect(out).toContain('"commit": "2"');
+    expect(pages).toHaveLength(1);
+  });
+
+  it('shortens long lists, and keeps control characters from the terminal', async () => {
+    const text = history('[:r "\\u001b\\u009b" [1 2 3 4 5 6 7 8 9]]');
+    const { out } = await check('--model list-append --isolation serializable', text);
+    expect(out).toContain('[1 2 … 6 7 8 9]');
+    const json = await check('--model list-append --isolation serializable --json', text);
+    expect((out + json.out).replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
+  });
+
+  it('says that a limit has no effect, and lets Ctrl-C end the check', async () => {
+    let isReleased = false;
+    const releaseInterrupt = (): void => void (isReleased = true);
+    const { code, out } = await check('--model list-append --time-limit 0.000001', SKEW, {
+      releaseInterrupt,
+    });
+    expect([code, isReleased]).toEqual([1, true]);
+    expect(out).toContain('--time-limit has no effect');
+    expect((await check('--model list-append', SKEW, { signal: AbortSignal.abort() })).code).toBe(2);
+  });
+
+  it('checks bank and long-fork', async () => {
+    const overdrawn = '{:type :ok :f :read :value {0 11, 1 -1}}';
+    expect((await check('--model bank', overdrawn)).out).toMatch(/^invalid[^]*--negative-balances/);
+    expect((await check('--model bank --negative-balances', overdrawn)).code).toBe(0);
+    expect((await check('--model bank --negative-balances --total 9', overdrawn)).code).toBe(1);
+    const fork = history('[:r 1 1] [:r 2 nil]', '[:r 1 nil] [:r 2 1]');
+    expect((await check('--model long-fork', fork)).out).toMatch(/^invalid[^]*long-fork/);
+  });
+
+  it.each([
+    ['--model kv --isolation serializable', '--isolation is for the models'],
+    ['--model list-append --isolation serial', '--isolation: expected an isolation level'],
+    ['--model list-append --total 3', '--total is for the model bank'],
+    ['--model bank --total many', '--total to be an integer'],
+    ['--model bank --html a.html', '--html'],
+    ['--model rw-register --initial 0', '--initial does not apply'],
+    ['--model list-append --order time', '--order time does not apply'],
+    ['--model list-append --nil unknown', '--nil unknown does not apply'],
+    ['--model list-append --json --orders', '--orders does not apply'],
+    ['--model rw-register', 'belongs to the model list-append'],
+    ['--model register', '--isolation'],
+  ])('refuses %s', async (flags, message) => {
+    const { code, out, err } = await check(flags, SKEW);
+    expect([code, out]).toEqual([254, '']);
+    expect(err).toContain(message);
+  });
+});

@@ -1,0 +1,113 @@
+import type { TextOptions } from '../history/event-reader.ts';
+import { printable } from '../history/event.ts';
+import { checkBankStream } from '../invariants/check-bank.ts';
+import { checkLongFork } from '../invariants/check-long-fork.ts';
+import type { InvariantResult } from '../invariants/invariant-result.ts';
+import { checkIsolation } from '../isolation/check-isolation.ts';
+import type { IsolationLevel } from '../isolation/levels.ts';
+import { readTransactionStream } from '../isolation/read/read-transactions.ts';
+import type { IsolationResult } from '../isolation/result.ts';
+import type { TransactionHistory } from '../isolation/transaction-history.ts';
+import { renderIsolationPicture } from '../picture/render.ts';
+import type { Verdict } from '../result.ts';
+import type { TransactionCheck } from './choose-check.ts';
+import { describeInvariant } from './invariant-text.ts';
+import { describeIsolation } from './isolation-text.ts';
+
+/** What a `check` command touches, whatever it checks. */
+export interface CommandIo {
+  /** Opens the history. Reading it must throw once `signal` is aborted. */
+  readonly open: () => AsyncIterable<Uint8Array>;
+  readonly reading: TextOptions;
+  /** Gives the error to throw where the history cannot be read. */
+  readonly readError: (cause: unknown) => unknown;
+  /** Missing where no picture is wanted. */
+  readonly picture: { readonly title?: string; readonly write: (html: string) => Promise<void> } | undefined;
+  readonly signal: AbortSignal;
+  /** Gives Ctrl-C its usual effect back, before a check that does not yield to the event loop. */
+  readonly releaseInterrupt: () => void;
+  /** The flags that were given to limit a search; a check of transactions says that it needs none. */
+  readonly givenLimits: readonly string[];
+}
+
+/** The result of a check of transactions, ready to be printed. No control character is left in it but line ends. */
+export interface TransactionReport {
+  readonly verdict: Verdict;
+  /** Follows the verdict and a colon. */
+  readonly text: string;
+  readonly json: string;
+}
+
+/**
+ * What `porcupine check` and `seaworthy-chaos check` do with transactions: reads, checks and draws them. Resolves with
+ * undefined if it is interrupted while it reads.
+ *
+ * @internal
+ */
+export async function runTransactionCommand(
+  check: TransactionCheck,
+  io: CommandIo,
+): Promise<TransactionReport | undefined> {
+  if ('isolation' in check) {
+    const history = await readOrStop(io, (chunks) =>
+      readTransactionStream(chunks, { ...io.reading, ...check }),
+    );
+    return history && reportIsolation(history, check.isolation, io);
+  }
+  const result = await readOrStop(io, async (chunks) => {
+    if (check.model === 'bank') return checkBankStream(chunks, { ...io.reading, ...check });
+    const history = await readTransactionStream(chunks, { ...io.reading, model: 'rw-register' });
+    io.releaseInterrupt();
+    return checkLongFork(history);
+  });
+  return result && report(result, describeInvariant(result), io);
+}
+
+/** What is read from the history; nothing if the command is interrupted meanwhile. */
+export async function readOrStop<T>(
+  { open, readError, signal }: CommandIo,
+  read: (chunks: AsyncIterable<Uint8Array>) => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await read(open());
+  } catch (cause) {
+    if (signal.aborted) return undefined;
+    throw readError(cause);
+  }
+}
+
+export async function reportIsolation(
+  history: TransactionHistory,
+  isolation: IsolationLevel,
+  io: CommandIo,
+): Promise<TransactionReport | undefined> {
+  if (io.signal.aborted) return undefined;
+  io.releaseInterrupt();
+  const result = checkIsolation(history, isolation);
+  if (io.picture !== undefined) {
+    const { title, write } = io.picture;
+    await write(renderIsolationPicture(history, result, title === undefined ? {} : { title }));
+  }
+  return report(result, describeIsolation(result), io);
+}
+
+function report(
+  result: IsolationResult | InvariantResult,
+  lines: readonly string[],
+  { givenLimits }: CommandIo,
+): TransactionReport {
+  const advice = givenLimits.map(
+    (flag) => `${flag} has no effect: this check does not search, and its verdict depends on no limit.`,
+  );
+  const json = JSON.stringify(
+    { ...result, ...(advice.length > 0 ? { advice } : {}) },
+    (_name, value: unknown) => (typeof value === 'bigint' ? String(value) : value),
+    2,
+  );
+  return {
+    verdict: result.verdict,
+    text: [...lines, ...(advice.length > 0 ? ['', ...advice] : [])].map(printable).join('\n'),
+    // JSON.stringify leaves the control characters above U+001F as they are.
+    json: json.replace(/[\u007f-\u009f]/g, printable),
+  };
+}
