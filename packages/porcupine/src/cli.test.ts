@@ -117,7 +117,7 @@ describe('porcupine check', () => {
     [
       'an unknown model',
       ['check', 'a', '--model', 'ledger'],
-      `expected --model to be one of ${[...builtInModels.keys()].join(', ')}, or the path of a module, found bank`,
+      `expected --model to be one of ${[...builtInModels.keys()].join(', ')}, rw-register, bank, long-fork, or the path of a module, found ledger`,
     ],
     ['a module that is not there', ['check', 'a', '--model', './no.mjs'], 'cannot load the model ./no.mjs: '],
     [

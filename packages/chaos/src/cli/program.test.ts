@@ -96,7 +96,7 @@ describe('bad arguments', () => {
     ],
     [['run', '/nowhere/experiment.json'], /cannot read the experiment \/nowhere\/experiment\.json/],
     [['check', 'x.jsonl'], /required option '--model <model>' not specified/],
-    [['check', 'x.jsonl', '--model', 'bank'], /Allowed choices are kv, register, .*queue/],
+    [['check', 'x.jsonl', '--model', 'ledger'], /Allowed choices are kv, register, .*queue/],
     [
       ['check', 'x.jsonl', '--model', 'kv', '--format', 'csv'],
       /Allowed choices are jsonl, edn, porcupine-kv/,

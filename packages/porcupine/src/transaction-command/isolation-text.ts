@@ -1,4 +1,5 @@
 import { show } from '../history/event.ts';
+import { nameOf } from '../isolation/explain/words.ts';
 import type { IsolationLevel } from '../isolation/levels.ts';
 import type { Anomaly, IsolationResult } from '../isolation/result.ts';
 import type { Scalar, Step, Transaction } from '../isolation/transaction.ts';
@@ -7,7 +8,8 @@ import { count } from '../report.ts';
 /** Of a longer list, the ends are shown: the last elements tell which version was read. */
 const SHOWN_ELEMENTS = 8;
 /** Of a longer transaction, the steps on the keys of the anomaly are shown. */
-const SHOWN_STEPS = 10;
+const SHOWN_STEPS = 6;
+const MAX_STEPS = 20;
 
 const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> = {
   'nothing-committed': 'no transaction committed',
@@ -25,7 +27,9 @@ export function describeIsolation(result: IsolationResult): string[] {
     `  ${count(stats.transactions, 'transaction')} (${stats.ok} ok, ${stats.fail} failed, ${stats.info} of unknown ` +
       `outcome) on ${count(stats.keys, 'key')}, checked in ${(stats.elapsed / 1_000).toFixed(2)} s`,
     ...(violated.length > 0 ? [`  Weakest levels violated:    ${violated.join(', ')}`] : []),
-    `  Strongest levels that hold: ${holds.length > 0 ? holds.map(withStatus).join(', ') : 'none'}`,
+    ...(holds.length + violated.length > 0
+      ? [`  Strongest levels that hold: ${holds.map(withStatus).join(', ') || 'none'}`]
+      : []),
     ...section(
       'The test may be at fault:',
       mistakes.map(({ sentence }) => `- ${sentence}`),
@@ -34,8 +38,7 @@ export function describeIsolation(result: IsolationResult): string[] {
     ...section(
       `Also found, and allowed by ${isolation}:`,
       allowed.map(
-        (each) =>
-          `- ${title(each)}: ${each.transactions.map(({ id }) => `T${id}`).join(', ')}; ${forbiddenBy(each)}`,
+        (each) => `- ${title(each)}: ${each.transactions.map(nameOf).join(', ')}; ${forbiddenBy(each)}`,
       ),
     ),
   ];
@@ -51,7 +54,7 @@ function headline({ verdict, reason, proved, isolation }: IsolationResult): stri
 }
 
 function section(heading: string, lines: readonly string[]): string[] {
-  return lines.length === 0 ? [] : ['', heading, ...lines.map((line) => `  ${line}`)];
+  return lines.length === 0 ? [] : ['', heading, ...lines.map((line) => (line === '' ? '' : `  ${line}`))];
 }
 
 function title({ type, name, count: times = 1 }: Anomaly): string {
@@ -60,7 +63,7 @@ function title({ type, name, count: times = 1 }: Anomaly): string {
 }
 
 function forbiddenBy({ violates }: Anomaly): string {
-  return `violates ${violates.join(', ')}`;
+  return `violates ${violates.join(', ')}${violates.includes('strict-serializable') ? '' : ' and stronger levels'}`;
 }
 
 function describeAnomaly(anomaly: Anomaly): string[] {
@@ -71,17 +74,18 @@ function describeAnomaly(anomaly: Anomaly): string[] {
   );
   return section(`${title(anomaly)}: ${forbiddenBy(anomaly)}`, [
     sentence,
-    ...columns(transactions.map((each) => [nameOf(each), describeSteps(each, keys)])),
+    ...columns(transactions.map((each) => [introduce(each), describeSteps(each, keys)])),
     ...columns(edges),
   ]);
 }
 
 function columns(rows: readonly (readonly [string, string])[]): string[] {
   const width = rows.reduce((widest, [first]) => Math.max(widest, first.length), 0);
-  return rows.map(([first, second]) => `  ${first.padEnd(width)}  ${second}`);
+  const lines = rows.map(([first, second]) => `${first.padEnd(width)}  ${second}`);
+  return lines.length === 0 ? [] : ['', ...lines];
 }
 
-function nameOf({ id, process, outcome, line, commit }: Transaction): string {
+function introduce({ id, process, outcome, line, commit }: Transaction): string {
   const facts = [
     ...(process === undefined ? [] : [`process ${process}`]),
     `line ${line}`,
@@ -93,7 +97,7 @@ function nameOf({ id, process, outcome, line, commit }: Transaction): string {
 
 function describeSteps({ steps, outcome }: Transaction, keys: ReadonlySet<Scalar | undefined>): string {
   const relevant = steps.length > SHOWN_STEPS ? steps.filter(([, key]) => keys.has(key)) : steps;
-  const shown = (relevant.length > 0 ? relevant : steps).slice(0, 2 * SHOWN_STEPS);
+  const shown = (relevant.length > 0 ? relevant : steps).slice(0, MAX_STEPS);
   const rest = shown.length < steps.length ? ` and ${count(steps.length - shown.length, 'other step')}` : '';
   return `${shown.map((step) => describeStep(step, outcome === 'ok')).join(' ')}${rest}`;
 }
@@ -104,6 +108,6 @@ function describeStep([f, key, value]: Step, isOk: boolean): string {
 }
 
 function describeList(list: readonly unknown[]): string {
-  if (list.length <= SHOWN_ELEMENTS) return `[${list.map(show).join(' ')}]`;
-  return `[${list.slice(0, 2).map(show).join(' ')} … ${list.slice(-4).map(show).join(' ')}]`;
+  if (list.length <= SHOWN_ELEMENTS) return `[${list.map(show).join(', ')}]`;
+  return `[${list.slice(0, 2).map(show).join(', ')}, …, ${list.slice(-4).map(show).join(', ')}]`;
 }
