@@ -41,7 +41,12 @@ export function classify(analysis: Analysis, path: readonly Edge[]): Cycle {
   };
   const isOneKey = new Set(edges.map((edge) => keyOfEdge(analysis, edge))).size === 1;
   const [kind, name, ...bases] = shapeOf(edges, needed, isOneKey, analysis.lists === undefined);
-  const violates = weakestOf(bases.map((base) => joinLevels(needed, { base, order: Order.none })));
+  // Causal consistency has no form without sessions; joining it without them would give snapshot isolation.
+  const forbidding = bases.map((base) => ({
+    base,
+    order: base === Base.causal ? Order.session : Order.none,
+  }));
+  const violates = weakestOf(forbidding.map((level) => joinLevels(needed, level)));
   const type = kind === 'cyclic-versions' ? kind : (`${kind}${SUFFIXES[needed.order]}` as const);
   return { edges, kind, type, name, violates };
 }
