@@ -3,6 +3,8 @@ import { connectLines, defineTest } from '@seaworthy/chaos';
 
 import { load, sqlClient } from './sql-client.mjs';
 
+const server = (dataDir) => ['mariadbd', '--no-defaults', `--datadir=${dataDir}`, `--tmpdir=${dataDir}`];
+
 const system = (snapshotIsolation) => ({
   name: 'mariadb',
   requires: {
@@ -11,72 +13,40 @@ const system = (snapshotIsolation) => ({
   },
   ports: { sql: 3306 },
   user: 'nobody',
+  // A server that is killed soon after it has created its files cannot start again.
+  setUp: ({ dataDir, run }) => run([...server(dataDir), '--bootstrap'], { input: 'CREATE DATABASE test;\n' }),
   command: ({ host, ports, dataDir }) => [
-    ...[
-      'mariadbd',
-      '--no-defaults',
-      `--datadir=${dataDir}`,
-      `--tmpdir=${dataDir}`,
-      '--innodb-log-file-size=8M',
-    ],
-    ...[
-      `--bind-address=${host}`,
-      `--port=${ports.sql}`,
-      '--socket=',
-      '--skip-grant-tables',
-      '--skip-name-resolve',
-    ],
-    `--innodb-snapshot-isolation=${snapshotIsolation}`,
+    ...server(dataDir),
+    ...[`--bind-address=${host}`, `--port=${ports.sql}`, '--socket=', '--skip-name-resolve'],
+    ...['--skip-grant-tables', `--innodb-snapshot-isolation=${snapshotIsolation}`],
   ],
 });
 
 /** The program must not reconnect by itself: it would go on with the rest of a transaction, outside of it. */
 async function connect({ host, port }, _context, level) {
   const mariadb = await connectLines([
-    ...[
-      'sh',
-      '-c',
-      'exec "$@" 2>&1',
-      'sh',
-      'mariadb',
-      '--no-defaults',
-      '--protocol=tcp',
-      '-h',
-      host,
-      '-P',
-      `${port}`,
-    ],
-    ...[
-      '--batch',
-      '--unbuffered',
-      '--skip-column-names',
-      '--force',
-      '--skip-reconnect',
-      '--connect-timeout=4',
-    ],
+    ...['sh', '-c', 'exec mariadb --no-defaults "$@" test 2>&1', 'sh'],
+    ...['--protocol=tcp', `--host=${host}`, `--port=${port}`, '--connect-timeout=4', '--skip-reconnect'],
+    ...['--batch', '--unbuffered', '--skip-column-names', '--force'],
   ]);
   async function query(statement) {
     mariadb.write(`${statement}; SELECT 'END';\n`);
     const rows = [];
     let refusal;
     for (let line; (line = await mariadb.next()) !== 'END'; rows.push(line)) {
-      const [, code, sqlState] = /^ERROR (\d+) \((\w+)\)/.exec(line) ?? [];
+      const [, code, sqlState, message] = /^ERROR (\d+) \((\w+)\).*?: (.*)/.exec(line) ?? [];
+      if (code === undefined) continue;
       // Codes from 2000 are the program's own, such as for a lost connection.
-      if (code >= 2000) throw new Error(line);
-      if (code !== undefined)
-        refusal = Object.assign(new Error(line.replace(/ at line \d+/, '')), { sqlState });
+      if (code >= 2000) {
+        mariadb.close();
+        throw new Error(message);
+      }
+      refusal = Object.assign(new Error(message), { sqlState });
     }
     if (refusal !== undefined) throw refusal;
     return rows;
   }
-  try {
-    await query(
-      `CREATE DATABASE IF NOT EXISTS test; USE test; SET SESSION TRANSACTION ISOLATION LEVEL ${level}`,
-    );
-  } catch (error) {
-    mariadb.close();
-    throw error;
-  }
+  await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${level}`);
   return { query, close: mariadb.close };
 }
 

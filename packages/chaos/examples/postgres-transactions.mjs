@@ -6,16 +6,13 @@ import { load, sqlClient } from './sql-client.mjs';
 
 /** psql exits when it loses the connection. */
 async function connect({ host, port }, level) {
-  const psql = await connectLines([
-    bin('psql'),
-    '-XAtq',
-    `postgresql://postgres@${host}:${port}?connect_timeout=4`,
-  ]);
+  const url = `postgresql://postgres@${host}:${port}?connect_timeout=4`;
+  const psql = await connectLines([bin('psql'), '-XAtq', '-v', 'VERBOSITY=sqlstate', url]);
   async function query(statement) {
     psql.write(`${statement};\n\\echo END :SQLSTATE :LAST_ERROR_MESSAGE\n`);
     const rows = [];
     for (;;) {
-      const line = await psql.next();
+      const line = await psql.next().catch(withoutEarlierErrors);
       const [, sqlState, message] = /^END (\w+) ?(.*)/.exec(line) ?? [];
       if (sqlState === '00000') return rows;
       if (sqlState !== undefined) throw Object.assign(new Error(message), { sqlState });
@@ -26,6 +23,11 @@ async function connect({ host, port }, level) {
   await query("SET deadlock_timeout = '10ms'");
   await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${level}`);
   return { query, close: psql.close };
+}
+
+/** When psql exits, the error has the end of all that it has printed to standard error. */
+function withoutEarlierErrors({ message }) {
+  throw new Error(message.replace(/^.*ERROR: +\w+\n/s, ''));
 }
 
 const client = (nodeOf) =>
