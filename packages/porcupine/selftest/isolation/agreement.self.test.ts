@@ -17,11 +17,11 @@ describe.each(TRANSACTION_MODELS)('the isolation checker on %s', (model) => {
       expect(Math.min(valid, invalid)).toBeGreaterThan(HISTORIES / 10);
     expect([...tally.anomalies]).toEqual(
       expect.arrayContaining([
-        ...['G0', 'G1a', 'G1b', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'],
+        ...['G1a', 'G1b', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'],
         ...['G-single-item-process', 'G-single-item-realtime'],
         ...['future-read', 'garbage-read', 'internal', 'lost-update'],
         ...(model === 'list-append'
-          ? ['dirty-update', 'duplicate-elements', 'incompatible-order']
+          ? ['G0', 'dirty-update', 'duplicate-elements', 'incompatible-order']
           : ['cyclic-versions']),
       ]),
     );

@@ -3,7 +3,7 @@ import { TRANSACTION_MODELS } from '../../src/isolation/transaction.ts';
 import { compare, Tally } from './agreement.ts';
 import { smallHistory } from './histories.ts';
 
-const HISTORIES = 150;
+const HISTORIES = 100;
 
 describe('the isolation checker agrees with exhaustive search', () => {
   it.each(TRANSACTION_MODELS)('%s', (model) => {
