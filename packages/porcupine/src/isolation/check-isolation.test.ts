@@ -68,7 +68,7 @@ describe.each<[TransactionModel, Case[]]>([
   ['list-append', LISTS],
   ['rw-register', REGISTERS],
 ])('%s', (model, cases) => {
-  it.each(cases)('finds a %s as %s, which %s forbids (%#)', (name, type, weakest, ...transactions) => {
+  it.each(cases)('%s is %s, which %s forbids (%#)', (name, type, weakest, ...transactions) => {
     const result = checkIsolation(sequential(model, ...transactions), weakest);
     expect(result.verdict).toBe('invalid');
     expect(result.violated).toContain(weakest);

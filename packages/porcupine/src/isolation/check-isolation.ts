@@ -1,3 +1,4 @@
+import { ArgumentError } from '../errors.ts';
 import { NO_DEPENDENCIES, NOTHING_COMMITTED, suspectMistakes } from './explain/mistakes.ts';
 import { findAnomalies } from './find-anomalies.ts';
 import { gapsOf, judgeLevels } from './judge-levels.ts';
@@ -5,7 +6,6 @@ import {
   impliesLevel,
   ISOLATION_LEVELS,
   parseIsolationLevel,
-  partsOf,
   strongestOf,
   weakestOf,
 } from './levels.ts';
@@ -15,7 +15,6 @@ import type { TransactionHistory } from './transaction-history.ts';
 import { Outcome } from './transaction-table.ts';
 import type { TransactionTable } from './transaction-table.ts';
 import { analyze } from './versions/analysis.ts';
-import { ArgumentError } from '../errors.ts';
 
 const VERDICTS = {
   proved: 'valid',
@@ -51,7 +50,7 @@ export function checkIsolation(
   const anomalies = found.anomalies.filter(isForbidden);
   const counts = countsOf(table);
   const { dependencies } = found.graph;
-  const reason = levels[level] === 'unknown' ? gapsOf(table)[partsOf(level).order] : undefined;
+  const reason = levels[level] === 'unknown' ? gapsOf(table)(level) : undefined;
 
   function mistakes(): TestMistake[] {
     if (counts.ok === 0) return [NOTHING_COMMITTED];

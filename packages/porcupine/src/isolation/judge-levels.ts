@@ -9,10 +9,11 @@ import type { Analysis } from './versions/analysis.ts';
 
 /** Says of each level what is known, and tries to prove those that no anomaly violates. */
 export function judgeLevels(analysis: Analysis, found: Found): Record<IsolationLevel, LevelStatus> {
-  const gaps = gapsOf(analysis.table);
+  const gapOf = gapsOf(analysis.table);
   const violated = found.anomalies.flatMap(({ violates }) => violates);
   const isViolated = (level: IsolationLevel): boolean =>
     violated.some((weaker) => impliesLevel(level, weaker));
+  const isCommitOrderUsed = found.exactUpTo !== undefined;
   const statuses = new Map<IsolationLevel, LevelStatus>();
 
   function isProved(level: IsolationLevel): boolean {
@@ -32,25 +33,26 @@ export function judgeLevels(analysis: Analysis, found: Found): Record<IsolationL
       .filter(([other]) => impliesLevel(other, level))
       .map(([, status]) => status);
     if (stronger.includes('proved')) return 'proved';
-    if (gaps[partsOf(level).order] !== undefined)
+    if (gapOf(level) !== undefined)
       return stronger.includes('no-violation-found') ? 'no-violation-found' : 'unknown';
     return isProved(level) ? 'proved' : 'no-violation-found';
   }
 
-  const isCommitOrderUsed = found.exactUpTo !== undefined;
   for (const level of ISOLATION_LEVELS.toReversed()) statuses.set(level, statusOf(level));
   return Object.fromEntries([...statuses].reverse()) as Record<IsolationLevel, LevelStatus>;
 }
 
-/** What the history lacks to be judged at the levels of each order. */
-export function gapsOf(table: TransactionTable): Record<Order, IsolationResult['reason']> {
+/** Tells what the history lacks to be judged at a level. */
+export function gapsOf(table: TransactionTable): (level: IsolationLevel) => IsolationResult['reason'] {
   const outcomes = table.outcome.view();
-  const gap = outcomes.includes(Outcome.ok) ? undefined : 'nothing-committed';
   const lacks = (column: Int32Array | Float64Array): boolean =>
     outcomes.some((outcome, row) => outcome === Outcome.ok && column[row] === NONE);
-  return {
-    [Order.none]: gap,
-    [Order.session]: gap ?? (lacks(table.session.data) ? 'no-processes' : undefined),
-    [Order.realtime]: gap ?? (lacks(table.call.data) ? 'no-invocations' : undefined),
+  if (!outcomes.includes(Outcome.ok)) return () => 'nothing-committed';
+  const [lacksProcesses, lacksInvocations] = [lacks(table.session.data), lacks(table.call.data)];
+  return (level) => {
+    const { base, order } = partsOf(level);
+    if (order === Order.realtime && lacksInvocations) return 'no-invocations';
+    // Real time includes the order of any sessions, but at causal only a session makes a write visible.
+    return lacksProcesses && (order === Order.session || base === Base.causal) ? 'no-processes' : undefined;
   };
 }
