@@ -2,13 +2,7 @@ import { ArgumentError } from '../errors.ts';
 import { NO_DEPENDENCIES, NOTHING_COMMITTED, suspectMistakes } from './explain/mistakes.ts';
 import { findAnomalies } from './find-anomalies.ts';
 import { gapsOf, judgeLevels } from './judge-levels.ts';
-import {
-  impliesLevel,
-  ISOLATION_LEVELS,
-  parseIsolationLevel,
-  strongestOf,
-  weakestOf,
-} from './levels.ts';
+import { impliesLevel, ISOLATION_LEVELS, parseIsolationLevel, strongestOf, weakestOf } from './levels.ts';
 import type { IsolationLevel, IsolationLevelName } from './levels.ts';
 import type { Anomaly, IsolationResult, IsolationStats, LevelStatus, TestMistake } from './result.ts';
 import type { TransactionHistory } from './transaction-history.ts';

@@ -19,7 +19,7 @@ export function describeValue(value: Value | boolean): string {
 const SHOWN = 12;
 
 /** `[1, 2, 3]` */
-export function describeValues(values: readonly (Value | boolean)[], open: string, close: string): string {
+export function describeValues(values: readonly Value[], open: string, close: string): string {
   const shown = values.length > 2 * SHOWN ? [...values.slice(0, SHOWN), ...values.slice(-SHOWN)] : values;
   return shorten(`${open}${shown.map((value) => JSON.stringify(value)).join(', ')}${close}`);
 }

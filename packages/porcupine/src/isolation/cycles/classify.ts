@@ -18,6 +18,7 @@ export type CycleName =
   | 'lost update'
   | 'read skew'
   | 'long fork'
+  | 'non-adjacent anti-dependencies'
   | 'write skew';
 
 /** A cycle with its names, and the weakest levels that forbid it. */
@@ -70,7 +71,12 @@ function shapeOf(
   }
   if (hasAdjacentAntiDependencies(edges)) return ['G2-item', 'write skew', Base.repeatableRead];
   const snapshot = Base.snapshotIsolation;
-  if (count > 1) return ['G-nonadjacent-item', 'long fork', snapshot];
+  if (count > 1)
+    return [
+      'G-nonadjacent-item',
+      only('wr', 'process', 'realtime') ? 'long fork' : 'non-adjacent anti-dependencies',
+      snapshot,
+    ];
   if (only('wr') && others.length === 1) return ['G-single-item', 'fractured read', Base.readAtomic];
   if (only('wr', 'process'))
     return ['G-single-item', only('process') ? 'stale read' : 'causality violation', Base.causal, snapshot];

@@ -35,7 +35,8 @@ export function describeEdge(model: TransactionModel, edge: Evidence): string {
   }
 }
 
-function describeReason(model: TransactionModel, { key, earlier, later, because }: VersionPair): string {
+function describeReason(model: TransactionModel, edge: Evidence & VersionPair): string {
+  const { key, earlier, later, because } = edge;
   switch (because.kind) {
     case 'initial':
     case 'missing':
@@ -49,10 +50,14 @@ function describeReason(model: TransactionModel, { key, earlier, later, because 
     case 'path': {
       const { first, path, second } = because;
       if (path.length === 0) return `${nameOf(second)} read ${show(earlier)} before it wrote ${show(later)}`;
+      const isWriter = wrote(first, key, earlier);
+      // The sentence has named the later write already, and for a `ww` edge the earlier one too.
       return [
-        `${nameOf(first)} ${wrote(first, key, earlier) ? 'wrote' : 'read'} ${show(earlier)}`,
-        ...path.map((edge) => describeEdge(model, edge)),
-        `${nameOf(second)} ${wrote(second, key, later) ? 'wrote' : 'read'} ${show(later)}`,
+        ...(isWriter && edge.type === 'ww'
+          ? []
+          : [`${nameOf(first)} ${isWriter ? 'wrote' : 'read'} ${show(earlier)}`]),
+        ...path.map((step) => describeEdge(model, step)),
+        ...(wrote(second, key, later) ? [] : [`${nameOf(second)} read ${show(later)}`]),
       ].join('; ');
     }
   }

@@ -21,6 +21,7 @@ const MEANINGS: Readonly<Record<CycleName, string>> = {
   'lost update': 'have no order: a transaction updated a key without seeing the update before its own',
   'read skew': 'have no order: a transaction missed a write of one that it depends on',
   'long fork': 'have no order: their snapshots show the writes in different orders',
+  'non-adjacent anti-dependencies': 'have no order: no snapshots give all of their reads',
   'write skew': 'have no order: a transaction missed a write of one that itself missed a write',
 };
 

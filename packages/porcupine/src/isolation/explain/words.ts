@@ -1,5 +1,8 @@
-import { describeValue, describeValues } from '../../values/words.ts';
+import { describeValue } from '../../values/words.ts';
 import type { Scalar, Transaction, TransactionModel } from '../transaction.ts';
+
+/** Of a longer list a sentence has the start and the end, where reads differ. */
+const SHOWN = 10;
 
 /** `T12` */
 export function nameOf({ id }: Pick<Transaction, 'id'>): string {
@@ -9,7 +12,11 @@ export function nameOf({ id }: Pick<Transaction, 'id'>): string {
 /** A key, a value, or what a read found. */
 export function show(value: Scalar | readonly Scalar[] | null): string {
   if (value === null) return 'nothing';
-  return typeof value === 'object' ? describeValues(value, '[', ']') : describeValue(value);
+  if (typeof value !== 'object') return describeValue(value);
+  const list = (elements: readonly Scalar[]): string => elements.map(describeValue).join(', ');
+  return value.length <= SHOWN
+    ? `[${list(value)}]`
+    : `[${list(value.slice(0, 2))}, ..., ${list(value.slice(3 - SHOWN))}]`;
 }
 
 /** `appended 5 to key 7`, `wrote 5 to key 7` */
