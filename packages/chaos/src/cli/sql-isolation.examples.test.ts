@@ -75,7 +75,7 @@ for (const { args, verdict, shows, violates } of EXAMPLES) {
       for (const seconds of SECONDS) {
         const calm = args.includes('--nemesis') ? '' : ` --nemesis none --nodes 1 --time-limit ${seconds}`;
         last = await command(
-          `run --system ${args}${calm} --env namespaces --seed 1 --keys 4 --min-operations 20`,
+          `run --system ${args}${calm} --env namespaces --seed 1 --keys 4 --rate 400 --min-operations 20`,
         );
         if (last.results.verdict !== 'unknown' && (shows?.test(last.summary) ?? true)) break;
         if (verdict === 'valid') expect(last.results.verdict, last.summary).not.toBe('invalid');
