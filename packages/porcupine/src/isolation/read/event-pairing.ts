@@ -15,7 +15,6 @@ export class EventPairing<Open extends { readonly call: number }> {
   readonly #times = new Times();
   /** By process. An entry stays when it is closed, since deleting is slow. */
   readonly #open = new Map<number | string, Open | undefined>();
-  /** The open invocations without a process, the oldest first. */
   readonly #anonymous = new Set<Open>();
   #index = -1;
 
@@ -42,12 +41,21 @@ export class EventPairing<Open extends { readonly call: number }> {
     this.#open.set(process, open);
   }
 
-  /** The invocation that a completion of this process belongs to, if there is one. */
-  close(process: Process): Open | undefined {
+  /** The open invocations without a process, the oldest first. */
+  get anonymous(): ReadonlySet<Open> {
+    return this.#anonymous;
+  }
+
+  /**
+   * The invocation that a completion of this process belongs to, if there is one.
+   *
+   * @param chosen which of those without a process it is. Default: the oldest.
+   */
+  close(process: Process, chosen?: Open): Open | undefined {
     if (process === undefined) {
-      const [oldest] = this.#anonymous;
-      if (oldest !== undefined) this.#anonymous.delete(oldest);
-      return oldest;
+      const [open] = chosen === undefined ? this.#anonymous : [chosen];
+      if (open !== undefined) this.#anonymous.delete(open);
+      return open;
     }
     const open = this.#open.get(process);
     this.#open.set(process, undefined);

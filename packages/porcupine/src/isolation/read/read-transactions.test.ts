@@ -41,12 +41,20 @@ describe('reading transactions', () => {
   });
 
   it('pairs events without a process in order, and raises an index that does not increase', () => {
-    const events = ['invoke', 'invoke', 'ok', 'ok', 'ok'].map((type) => ({ type, index: 5, value: [] }));
+    const events = ['invoke', 'ok', 'invoke', 'ok', 'ok'].map((type) => ({ type, index: 5, value: [] }));
     expect(rowsOf(readTransactions(events, LISTS))).toMatchObject([
-      { process: undefined, call: 5, return: 7 },
-      { call: 6, return: 8 },
+      { process: undefined, call: 5, return: 6 },
+      { call: 7, return: 8 },
       { id: 9, call: undefined, return: 9 },
     ]);
+  });
+
+  it('pairs concurrent events without a process by their steps, and never with a later invocation', () => {
+    const text = `{:type :invoke :value [[:r 1 nil]]} {:type :invoke :value [[:w 1 1]]} {:type :ok :value [[:w 1 1]]}
+      {:type :invoke :value [[:r 1 nil]]} {:type :ok :value [[:r 1 1]]} {:type :ok :value [[:r 1 nil]]}`;
+    expect(rowsOf(parseTransactions(text, REGISTERS)).map(({ call }) => call)).toEqual([1, 0, undefined]);
+    const unclear = text.replace(':ok :value [[:w 1 1]]', ':fail');
+    expect(() => parseTransactions(unclear, REGISTERS)).toThrow('to tell which one is completed');
   });
 
   it('keeps keys apart that look alike', () => {

@@ -45,6 +45,8 @@ export class TransactionRecorder {
   readonly #requiresCommit: boolean;
   readonly #pairing = new EventPairing<Invocation>();
   readonly #independent = new IndependentKeys();
+  /** Open invocations without a process that an earlier completion may have belonged to. Their time is not used. */
+  readonly #interchangeable = new Set<Invocation>();
   #position = 0;
   #firstOkLine: number | undefined;
   #history: TransactionHistory | undefined;
@@ -111,7 +113,12 @@ export class TransactionRecorder {
     fields: Fields,
     raw: RawEvent,
   ): void {
-    const invocation = this.#pairing.close(process);
+    const isAmbiguous = process === undefined && this.#pairing.anonymous.size > 1;
+    const invocation = this.#pairing.close(process, isAmbiguous ? this.#identify(fields, raw) : undefined);
+    const call =
+      invocation === undefined || (process === undefined && this.#interchangeable.delete(invocation))
+        ? undefined
+        : invocation.call;
     const key = fields['key'] ?? invocation?.key ?? null;
     let steps = invocation?.steps ?? NO_STEPS;
     let { line } = raw;
@@ -124,7 +131,27 @@ export class TransactionRecorder {
       line = invocation.line;
     } else steps = this.#readSteps(fields, key, false, raw);
     const error = outcome === 'fail' ? readError(fields['error']) : undefined;
-    this.#table.add({ process, outcome, call: invocation?.call, return: index, line, steps, commit, error });
+    this.#table.add({ process, outcome, call, return: index, line, steps, commit, error });
+  }
+
+  /**
+   * Which of several open invocations without a process a completion belongs to: the oldest with its steps. A later
+   * invocation than the true one would make up a real-time order, and with it an anomaly.
+   */
+  #identify(fields: Fields, raw: RawEvent): Invocation {
+    const steps = Array.isArray(fields['value'])
+      ? this.#readSteps(fields, fields['key'] ?? null, false, raw)
+      : undefined;
+    const [oldest, ...others] = [...this.#pairing.anonymous].filter(
+      (open) => steps !== undefined && (open.steps.length === 0 || areSameSteps(open.steps, steps)),
+    );
+    if (oldest === undefined) {
+      const expected =
+        '"process", or the steps of one of the open invocations, to tell which one is completed';
+      throw problem(raw, 'MISMATCHED_COMPLETION', expected, show(fields['value']), 'value');
+    }
+    for (const other of others) this.#interchangeable.add(other);
+    return oldest;
   }
 
   #readAnswer(fields: Fields, key: unknown, invoked: readonly Step[], raw: RawEvent): readonly Step[] {
@@ -154,6 +181,14 @@ export function beginsWithStep(value: unknown): boolean {
 
 function isWrite(step: Step): boolean {
   return step[0] !== 'r';
+}
+
+function areSameSteps(a: readonly Step[], b: readonly Step[]): boolean {
+  return (
+    a.length === b.length &&
+    a.every(([f, key], at) => f === b[at]![0] && key === b[at]![1]) &&
+    haveSameWrites(a, b)
+  );
 }
 
 function haveSameWrites(a: readonly Step[], b: readonly Step[]): boolean {
