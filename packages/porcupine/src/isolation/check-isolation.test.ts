@@ -181,6 +181,23 @@ describe('mistakes of the test', () => {
   });
 });
 
+it('makes one edge of the appends that follow each other in a list', () => {
+  const { anomalies } = lists('x+1 y+2', 'x+2', 'x+3', 'x+4 y+1', 'x:1,2,3,4 y:1,2');
+  expect(anomalies[0]?.cycle?.map(({ from, to }) => [from, to])).toEqual([
+    [0, 6],
+    [6, 0],
+  ]);
+});
+
+it('gives a short example in real time beside a long one without', () => {
+  const chain = Array.from({ length: 8 }, (_, key) => `k${key}:1 k${key + 1}+1`);
+  const { anomalies } = lists('k0+1', ...chain, 'k8:1 k0:');
+  expect(anomalies.map(({ type, cycle }) => [type, cycle?.length])).toEqual([
+    ['G-single-item', 10],
+    ['G-single-item-realtime', 2],
+  ]);
+});
+
 it('finds a cycle that is longer than the search for short ones looks', () => {
   const length = 6_000;
   const events = Array.from({ length }, (_, key) => ({

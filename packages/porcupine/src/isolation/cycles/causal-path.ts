@@ -2,7 +2,7 @@ import { invariant } from '../invariant.ts';
 import { NONE, Outcome } from '../transaction-table.ts';
 import type { Analysis } from '../versions/analysis.ts';
 import { forEachPredecessor } from '../versions/causality.ts';
-import { joinOrderEdges, orderEdge, readEdge } from './edge.ts';
+import { joinEdges, orderEdge, readEdge } from './edge.ts';
 import type { Edge } from './edge.ts';
 
 /** A short path of `wr` and `process` edges between two transactions that have one. */
@@ -26,5 +26,5 @@ export function causalPath(analysis: Analysis, from: number, to: number): Edge[]
   const path: Edge[] = [];
   for (let edge = next.get(from); edge !== undefined; edge = next.get(edge.to)) path.push(edge);
   invariant(path.length > 0, 'a path of reads and sessions to a write that must be visible');
-  return joinOrderEdges(path);
+  return joinEdges(analysis, path);
 }

@@ -2,7 +2,7 @@ import { Base, joinLevels, Order, partsOf, weakestOf } from '../levels.ts';
 import type { IsolationLevel, Level } from '../levels.ts';
 import type { AnomalyType, CycleType } from '../result.ts';
 import type { Analysis } from '../versions/analysis.ts';
-import { joinOrderEdges, keyOfEdge } from './edge.ts';
+import { joinEdges, keyOfEdge } from './edge.ts';
 import type { Edge } from './edge.ts';
 
 export type CycleKind = CycleType | 'cyclic-versions';
@@ -34,7 +34,7 @@ const SUFFIXES = { [Order.none]: '', [Order.session]: '-process', [Order.realtim
 
 /** Names a closed path by its edges alone, whichever search found it. */
 export function classify(analysis: Analysis, path: readonly Edge[]): Cycle {
-  const edges = simplify(path);
+  const edges = simplify(analysis, path);
   const levels = edges.map(({ level }) => level);
   const needed = {
     base: levels.reduce<Base>((most, { base }) => (base > most ? base : most), Base.readUncommitted),
@@ -85,12 +85,9 @@ function shapeOf(
   return ['G-single-item', isStale ? 'stale read' : 'read skew', snapshot];
 }
 
-function simplify(path: readonly Edge[]): Edge[] {
-  const simple = withoutRepeats(path);
-  // A cycle starts after an edge of a key, so that no run of other edges is divided between its two ends.
-  const edges = joinOrderEdges(
-    rotate(simple, simple.findIndex((edge) => 'fact' in edge || 'version' in edge) + 1),
-  );
+function simplify(analysis: Analysis, path: readonly Edge[]): Edge[] {
+  // The second pass joins a run that is divided between the two ends.
+  const edges = joinEdges(analysis, rotate(joinEdges(analysis, withoutRepeats(path)), 1));
   const conflict = edges.find((edge) => edge.type === 'conflict');
   // Without another `rw` edge beside it, a conflict is shown as the `rw` edge that it is too.
   if (conflict !== undefined && 'fact' in conflict && edges.every(({ type }) => type !== 'rw'))

@@ -59,7 +59,7 @@ export class CycleSearch {
 
   /** Every cycle of the graph violates this level, so the search finds one, however long it is. */
   requireViolation(level: IsolationLevel): void {
-    if (this.#graph.size === 0 || this.#examples.isViolated(level)) return;
+    if (this.#graph.size === 0 || this.#examples.isExplained(level)) return;
     const path = this.#finder.cycleThrough(0, 0, ALL_EDGES, Infinity, Infinity);
     invariant(path !== undefined, 'a cycle in a strongly connected component');
     const { edges } = this.#examples.offer(this.#edgesOf(path));

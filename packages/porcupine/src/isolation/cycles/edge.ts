@@ -2,6 +2,7 @@ import { Base, Order } from '../levels.ts';
 import type { Level } from '../levels.ts';
 import { NONE } from '../transaction-table.ts';
 import type { Analysis } from '../versions/analysis.ts';
+import { Reason } from '../versions/version-order.ts';
 import type { Fact } from '../versions/version-order.ts';
 
 /** An edge between two transactions, given by their rows, with the weakest level at which it holds. */
@@ -25,14 +26,26 @@ export function keyOfEdge({ writes }: Analysis, edge: Edge): number {
   return edge.type === 'wr' ? writes.keyOf(edge.version) : NONE;
 }
 
-/** Makes one edge of each run of `process` or of `realtime` edges, since both orders are transitive. */
-export function joinOrderEdges(path: readonly Edge[]): Edge[] {
+/** Makes one edge of each run along a transitive order: a session, real time, or a list that was read. */
+export function joinEdges(analysis: Analysis, path: readonly Edge[]): Edge[] {
   const joined: Edge[] = [];
   for (const edge of path) {
     const last = joined.at(-1);
-    if (last?.type === edge.type && (edge.type === 'process' || edge.type === 'realtime'))
-      joined[joined.length - 1] = { ...edge, from: last.from };
-    else joined.push(edge);
+    const both = last === undefined || last.from === edge.to ? undefined : join(analysis, last, edge);
+    if (both === undefined) joined.push(edge);
+    else joined[joined.length - 1] = both;
   }
   return joined;
+}
+
+function join({ lists, writes }: Analysis, first: Edge, second: Edge): Edge | undefined {
+  if (first.type !== second.type) return undefined;
+  if (first.type === 'process' || first.type === 'realtime') return { ...first, to: second.to };
+  if (first.type !== 'ww' || second.type !== 'ww' || lists === undefined) return undefined;
+  const [{ earlier }, { later, reason }] = [first.fact, second.fact];
+  if (first.fact.reason !== Reason.listed || writes.keyOf(earlier) !== writes.keyOf(later)) return undefined;
+  const isLater = reason === Reason.listed && lists.position[earlier]! < lists.position[later]!;
+  if (!isLater && reason !== Reason.unread) return undefined;
+  const level = first.level.base > second.level.base ? first.level : second.level;
+  return { ...second, from: first.from, level, fact: { ...second.fact, earlier } };
 }

@@ -2,8 +2,11 @@ import { impliesLevel } from '../levels.ts';
 import type { IsolationLevel } from '../levels.ts';
 import type { Analysis } from '../versions/analysis.ts';
 import { classify, strengthOf } from './classify.ts';
-import type { Cycle, CycleKind } from './classify.ts';
+import type { Cycle } from './classify.ts';
 import type { Edge } from './edge.ts';
+
+/** The edges of a cycle that is easy to follow, at most. */
+const SHORT = 6;
 
 /** The shortest cycles found so far, and the levels that they and the other anomalies violate. */
 export class Examples {
@@ -26,33 +29,39 @@ export class Examples {
   }
 
   isViolated(level: IsolationLevel): boolean {
-    return (
-      follows(level, this.#others) ||
-      [...this.#shortest.values()].some(({ violates }) => follows(level, violates))
-    );
+    return this.#hasExample(level, [...this.#shortest.values()], Infinity);
   }
 
-  /** The shortest of each kind, without sessions and real time if it can be, and any that violates a further level. */
+  /** Whether the level has an example that is easy to follow. */
+  isExplained(level: IsolationLevel): boolean {
+    return this.#hasExample(level, [...this.#shortest.values()], SHORT);
+  }
+
+  /**
+   * The shortest of each kind, without sessions and real time if it can be. Further ones where they violate a further
+   * level, or are shorter than a long one.
+   */
   select(): Cycle[] {
     const cycles = [...this.#shortest.values()].sort(
       (a, b) => orderOf(a) - orderOf(b) || a.edges.length - b.edges.length || strengthOf(a) - strengthOf(b),
     );
-    const violated = [...this.#others];
-    const kinds = new Set<CycleKind>();
-    return cycles.filter((cycle) => {
-      const { kind, violates } = cycle;
+    const selected: Cycle[] = [];
+    for (const cycle of cycles) {
+      const { kind, violates, edges } = cycle;
       // Sessions or real time lengthen one stale read to any number of cycles with several `rw` edges.
       const isDerived = orderOf(cycle) > 0 && (kind === 'G-nonadjacent-item' || kind === 'G2-item');
-      if ((kinds.has(kind) || isDerived) && violates.every((level) => follows(level, violated))) return false;
-      kinds.add(kind);
-      violated.push(...violates);
-      return true;
-    });
+      const isNewKind = !isDerived && selected.every((other) => other.kind !== kind);
+      const maxLength = Math.max(SHORT, edges.length);
+      if (isNewKind || !violates.every((level) => this.#hasExample(level, selected, maxLength)))
+        selected.push(cycle);
+    }
+    return selected;
   }
-}
 
-function follows(level: IsolationLevel, violated: readonly IsolationLevel[]): boolean {
-  return violated.some((weaker) => impliesLevel(level, weaker));
+  #hasExample(level: IsolationLevel, cycles: readonly Cycle[], maxLength: number): boolean {
+    const violated = cycles.flatMap(({ edges, violates }) => (edges.length <= maxLength ? violates : []));
+    return [...this.#others, ...violated].some((weaker) => impliesLevel(level, weaker));
+  }
 }
 
 function orderOf({ edges }: Cycle): number {

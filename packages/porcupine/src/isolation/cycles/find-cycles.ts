@@ -52,9 +52,9 @@ export function findCycles(analysis: Analysis, cyclic: Subgraph, examples: Examp
   }
 
   for (const order of [Order.none, Order.session, Order.realtime]) {
-    // Sessions and real time are brought in only for the levels that hold without them.
+    // Sessions and real time are brought in only for the levels that have no short example without them.
     const open = ISOLATION_LEVELS.filter(
-      (name) => partsOf(name).order === order && (order === Order.none || !examples.isViolated(name)),
+      (name) => partsOf(name).order === order && (order === Order.none || !examples.isExplained(name)),
     );
     for (const { name, edges, wanted } of PLAIN_PASSES)
       if (open.includes(name)) search(cyclicPart(plain, edges), name, wanted);

@@ -2,7 +2,7 @@
 // them, so a fault there ends in a crash and not in a false accusation.
 import { Base, includes, Order } from '../levels.ts';
 import type { Level } from '../levels.ts';
-import type { Scalar, Transaction } from '../transaction.ts';
+import type { Scalar, Step, Transaction } from '../transaction.ts';
 import type { Evidence, VersionPair } from './evidence.ts';
 
 /** Whether the history shows this edge, at this level. */
@@ -28,7 +28,7 @@ export function isEdge(edge: Evidence, level: Level): boolean {
     case 'conflict':
       return (
         level.base >= Base.snapshotIsolation &&
-        from.steps.some(([f, key]) => f !== 'r' && key === edge.key) &&
+        stepsOn(from, edge.key).some(([f]) => f !== 'r') &&
         isEdge({ ...edge, type: 'rw' }, level)
       );
   }
@@ -39,8 +39,8 @@ export function saw(reader: Transaction, key: Scalar, value: Scalar | null): boo
   return readsOf(reader, key).some((read) => (isList(read) ? read.includes(value!) : read === value));
 }
 
-export function wrote({ steps }: Transaction, key: Scalar, value: Scalar | null): boolean {
-  return steps.some((step) => step[0] !== 'r' && step[1] === key && step[2] === value);
+export function wrote(writer: Transaction, key: Scalar, value: Scalar | null): boolean {
+  return stepsOn(writer, key).some(([f, , written]) => f !== 'r' && written === value);
 }
 
 /** The first list that a transaction read from a key without this element. */
@@ -98,10 +98,25 @@ function makesVisible(path: readonly Evidence[], isWriter: boolean): Level {
   return { base: Base.causal, order: Order.session };
 }
 
-function readsOf({ outcome, steps }: Transaction, key: Scalar): (Scalar | readonly Scalar[] | null)[] {
-  return outcome === 'ok'
-    ? steps.filter((step) => step[0] === 'r' && step[1] === key).map((step) => step[2])
-    : [];
+function readsOf(reader: Transaction, key: Scalar): Step[2][] {
+  if (reader.outcome !== 'ok') return [];
+  return stepsOn(reader, key).flatMap(([f, , value]) => (f === 'r' ? [value] : []));
+}
+
+/** One final read of all keys may be the witness of every edge of a long cycle. */
+const STEPS_BY_KEY = new WeakMap<Transaction, Map<Scalar, Step[]>>();
+
+function stepsOn(transaction: Transaction, key: Scalar): readonly Step[] {
+  let byKey = STEPS_BY_KEY.get(transaction);
+  if (byKey === undefined) {
+    STEPS_BY_KEY.set(transaction, (byKey = new Map<Scalar, Step[]>()));
+    for (const step of transaction.steps) {
+      const steps = byKey.get(step[1]);
+      if (steps === undefined) byKey.set(step[1], [step]);
+      else steps.push(step);
+    }
+  }
+  return byKey.get(key) ?? [];
 }
 
 function isList(read: Scalar | readonly Scalar[] | null): read is readonly Scalar[] {
