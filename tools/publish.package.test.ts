@@ -100,7 +100,7 @@ describe('every package, packed and installed into an empty project', () => {
       const tarball = tarballs.get(name) ?? '';
       await run('npx', ['publint', '--strict', tarball], { cwd: root });
       // A style sheet has no types.
-      const styles = ['--exclude-entrypoints', 'page/base.css', 'live/page.css'];
+      const styles = ['--exclude-entrypoints', 'page/base.css', 'page/transactions.css', 'live/page.css'];
       await run('npx', ['attw', tarball, '--profile', 'esm-only', ...styles], { cwd: root });
     });
   }

@@ -88,7 +88,7 @@ describe('without an engine', () => {
 
   it('takes processes for a system that runs in no container', async () => {
     made = await chooseEnvironment('auto', { ...options(), system: standIn() });
-    expect(made.description).toMatch(/stand-in does not run in containers/);
+    expect(made.description).toMatch(/because the test names no image for stand-in/);
     await expect(chooseEnvironment('docker', { ...options(), system: standIn() })).rejects.toMatchObject({
       code: 'environment_unavailable',
     });

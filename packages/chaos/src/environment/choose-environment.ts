@@ -75,7 +75,7 @@ async function bestEnvironment(options: ChooseEnvironmentOptions): Promise<Envir
   if (options.system.container === undefined) {
     return await createLocalEnvironment(
       options,
-      `because ${options.system.name} does not run in containers`,
+      `because the test names no image for ${options.system.name}`,
       networkFor(options),
     );
   }

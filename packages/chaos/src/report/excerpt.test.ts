@@ -23,3 +23,15 @@ it('keeps the ends of a large history and the surroundings of violations, and su
   expect(overview?.completions[0]?.reduce((sum, count) => sum + count)).toBe(3600);
   expect(Math.abs((overview?.latencies[0]?.p99[100] ?? 0) / 2e6 - 1)).toBeLessThan(0.05);
 });
+
+it('keeps all transactions of a long cycle', () => {
+  const operations = Array.from({ length: 50 }, (_, i) => 100 + i * 100);
+  const cycle = operations.map((from, i) => ({
+    from,
+    to: operations[(i + 1) % 50]!,
+    type: 'process' as const,
+    sentence: '',
+  }));
+  const { history: kept } = excerptOf(history, { bytes: 1e9, last }, [{ sentence: '', operations, cycle }]);
+  expect(kept.map(({ index }) => index)).toEqual(expect.arrayContaining(operations));
+});

@@ -12,6 +12,8 @@ const SURROUNDED = 10;
 const LISTED = 50;
 /** A violation that is not minimal may name thousands of operations. */
 const OPERATIONS_EACH = 40;
+/** So many transactions of a cycle are drawn, in its order. */
+const TRANSACTIONS_EACH = 100;
 
 export interface HistorySize {
   readonly bytes: number;
@@ -31,6 +33,8 @@ export function excerptOf(
   if (bytes <= WHOLE_BYTES) return { history: [...history] };
   const lists = violations.map(({ operations = [] }) => operations.toSorted((a, b) => a - b));
   const named = new Set(lists.slice(0, LISTED).flatMap((list) => list.slice(0, OPERATIONS_EACH)));
+  for (const { cycle = [] } of violations.slice(0, LISTED))
+    for (const { from } of cycle.slice(0, TRANSACTIONS_EACH)) named.add(from);
   const ends = lists.slice(0, SURROUNDED).flatMap((list) => [...list.slice(0, 1), ...list.slice(-1)]);
   const centres = [0, last.index, ...ends];
   const budget = Math.min(EXCERPT.events, (EXCERPT.bytes / bytes) * last.index);

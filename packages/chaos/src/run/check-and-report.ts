@@ -39,7 +39,8 @@ export async function checkAndReport(folder: RunFolder, records: RunRecords): Pr
     keysHistory: check.hasOrderedKeys ? history : [],
     wasStopped: stoppedAtSeconds !== undefined,
   });
-  const violations = allChecks(experiment, concluded).flatMap((one) => one.violations);
+  const reports = allChecks(experiment, concluded);
+  const violations = reports.flatMap((one) => one.violations);
   const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
   const first = findFirstViolation(history, violations) ?? (isStopped ? stoppedAtSeconds : undefined);
   const results: Results = {
@@ -48,7 +49,8 @@ export async function checkAndReport(folder: RunFolder, records: RunRecords): Pr
     ...(memory === undefined ? {} : { memory }),
   };
   await folder.writeJson('results', results);
-  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: tally.last }, violations);
+  const drawn = [...violations, ...reports.flatMap(({ allowed = [] }) => allowed)];
+  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: tally.last }, drawn);
   const logPaths = allNodes.map((node) => ({ node, path: folder.logPath(node) }));
   const describe = describerOf(workload);
   await folder.writeReport(renderReport({ experiment, results, ...excerpt, logs: logPaths, describe }));

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import { isolation } from '../checkers/isolation.ts';
 import type { GeneratorSetting, OperationSource } from '../generators/generator.ts';
 import { TransactionGenerator, type TransactionShape } from '../generators/transaction-generator.ts';
-import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Json, Operation } from '../history/operation.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { isolationLevel, KEY_OPTIONS, parseOptions } from './options.ts';
@@ -41,7 +40,6 @@ export function transactionWorkload(model: TransactionModel, given?: Transaction
     final: { start: startFinalReads },
     checker: isolation(model, level),
     results: { txn: (value, operation) => answeredSteps(model, value, operation) },
-    describe,
   };
 }
 
@@ -89,13 +87,4 @@ function answeredSteps(model: TransactionModel, value: Json, operation: Operatio
 /** A number may come back as a string. */
 function isSame(answered: Json | undefined, asked: Json): boolean {
   return answered === asked || answered === JSON.stringify(asked);
-}
-
-function describe({ f, value, result }: CompletedOperation): string {
-  const steps = result ?? value;
-  if (f !== 'txn' || !Array.isArray(steps)) return `${f} ${JSON.stringify(steps)}`;
-  const words = (steps as readonly Step[]).map(([kind, key, one]) =>
-    kind === 'r' && result === null ? `r ${key}` : `${kind} ${key} ${JSON.stringify(one)}`,
-  );
-  return words.join(', ');
 }

@@ -11,63 +11,101 @@ export interface DrawnEdge {
   readonly position: number;
 }
 
+/** A cubic Bézier curve that ends at the base of an arrow's head. */
+interface Route {
+  readonly points: readonly [Point, Point, Point, Point];
+  /** 1 if the head points down, -1 if up. */
+  readonly heading: number;
+  readonly label: Point;
+}
+
 const HEAD = 7;
 /** Between a bar and an arrow lies the bar's frame. */
 const GAP = 3;
 /** How far an arrow between two bars of one row swings out. */
-const SWING = 22;
+const SWING = 12;
+/** The room that a label takes beside a vertical arrow. */
+const LABEL_WIDTH = 64;
+/** Where a vertical arrow may stand, as shares of the overlap of its bars, the best first. */
+const SHARES = [0.5, 0.75, 0.25, 0.95, 0.05];
 
 /** Arrows from bar to bar, numbered as in the picture of the cycle. */
 export function drawEdges(frame: PlotFrame, edges: readonly DrawnEdge[]): void {
-  const { ctx } = frame;
-  ctx.save();
-  const middles = edges.map((edge) => drawArrow(frame, edge));
-  edges.forEach((edge, i) => drawLabel(frame, edge, middles[i]!));
-  ctx.restore();
+  const routes: Route[] = [];
+  for (const { from, to } of edges) routes.push(routeOf(inSight(frame, from), inSight(frame, to), routes));
+  frame.ctx.save();
+  edges.forEach(({ type }, i) => drawArrow(frame, type, routes[i]!));
+  edges.forEach((edge, i) => drawLabel(frame, edge, routes[i]!.label));
+  frame.ctx.restore();
 }
 
-/** Returns the middle of the arrow. */
-function drawArrow(frame: PlotFrame, { from, to, type }: DrawnEdge): Point {
-  const { ctx, theme } = frame;
-  const isLevel = from.y === to.y;
-  // 1 is downward. In one row, an arrow to the right runs above the bars and one to the left below them.
-  const leaves = (isLevel ? to.x < from.x : to.y > from.y) ? 1 : -1;
-  const arrives = isLevel ? -leaves : leaves;
-  const [x0, x1] = anchors(frame, from, to, leaves === 1 ? 0.3 : 0.7);
-  const y0 = leaves === 1 ? from.y + from.height + GAP : from.y - GAP;
-  const tip = arrives === 1 ? to.y - GAP : to.y + to.height + GAP;
-  const y1 = tip - arrives * HEAD;
-  const bend = isLevel ? SWING : Math.max(Math.abs(y1 - y0) / 2, 6);
-  const [c0, c1] = [y0 + leaves * bend, y1 - arrives * bend];
-  ctx.beginPath();
-  ctx.moveTo(x0, y0);
-  ctx.bezierCurveTo(x0, c0, x1, c1, x1, y1);
-  ctx.setLineDash(type === 'process' || type === 'realtime' ? [5, 3] : []);
+/** The part of a bar that is in the plotted area; all of it if none is. */
+function inSight({ left, right }: PlotFrame, box: Box): Box {
+  const [begin, end] = [Math.max(box.x, left), Math.min(box.x + box.width, right)];
+  return begin < end ? { ...box, x: begin, width: end - begin } : box;
+}
+
+/** Two arrows in opposite directions between the same bars never cover each other. */
+function routeOf(from: Box, to: Box, earlier: readonly Route[]): Route {
+  const isRightward = to.x > from.x;
+  const heading = (from.y === to.y ? isRightward : to.y > from.y) ? 1 : -1;
+  const y = heading === 1 ? to.y - GAP - HEAD : to.y + to.height + GAP + HEAD;
+  const inset = (box: Box, isLeft: boolean): number =>
+    isLeft ? box.x + Math.min(box.width / 2, 24) : box.x + box.width - Math.min(box.width / 2, 24);
+  const end = { x: inset(to, isRightward), y };
+  if (from.y === to.y) {
+    const start = { x: inset(from, !isRightward), y: y + heading * HEAD };
+    const swung = y - heading * SWING;
+    const label = { x: (start.x + end.x) / 2, y: y - (heading * SWING) / 2 };
+    return { points: [start, { x: start.x, y: swung }, { x: end.x, y: swung }, end], heading, label };
+  }
+  const [first, last] = [Math.max(from.x, to.x), Math.min(from.x + from.width, to.x + to.width)];
+  if (last < first) {
+    const start = { x: isRightward ? from.x + from.width + GAP : from.x - GAP, y: from.y + from.height / 2 };
+    const corner = { x: end.x, y: start.y };
+    // The point of the curve at a quarter of its parameter, which is a little past its middle.
+    const label = { x: start.x + (end.x - start.x) * 0.58, y: start.y + (end.y - start.y) / 64 };
+    return { points: [start, corner, corner, end], heading, label };
+  }
+  const top = heading === 1 ? from.y + from.height + GAP : from.y - GAP;
+  const isFree = (x: number): boolean =>
+    earlier.every(
+      ({ points: [a, , , b] }) =>
+        Math.abs(b.x - x) >= LABEL_WIDTH ||
+        Math.max(a.y, b.y) < Math.min(top, y) ||
+        Math.min(a.y, b.y) > Math.max(top, y),
+    );
+  const places = SHARES.map((share) => first + (last - first) * share);
+  const x = places.find(isFree) ?? places[heading === 1 ? 4 : 3]!;
+  const [start, base] = [
+    { x, y: top },
+    { x, y },
+  ];
+  const side = x < places[0]! ? -1 : 1;
+  const label = {
+    x: x + (side * LABEL_WIDTH) / 2.5,
+    y: top + heading * Math.min(14, (Math.abs(y - top) + HEAD) / 2),
+  };
+  return { points: [start, start, base, base], heading, label };
+}
+
+function drawArrow(
+  { ctx, theme }: PlotFrame,
+  type: EdgeType,
+  { points: [a, b, c, d], heading }: Route,
+): void {
   ctx.strokeStyle = ctx.fillStyle = theme.edges[type];
   ctx.lineWidth = 2;
+  ctx.setLineDash(type === 'process' || type === 'realtime' ? [5, 3] : []);
+  ctx.beginPath();
+  ctx.moveTo(a.x, a.y);
+  ctx.bezierCurveTo(b.x, b.y, c.x, c.y, d.x, d.y);
   ctx.stroke();
   ctx.beginPath();
-  ctx.moveTo(x1, tip);
-  ctx.lineTo(x1 - 5, y1);
-  ctx.lineTo(x1 + 5, y1);
+  ctx.moveTo(d.x, d.y + heading * HEAD);
+  ctx.lineTo(d.x - 5, d.y);
+  ctx.lineTo(d.x + 5, d.y);
   ctx.fill();
-  const y = (y0 + 3 * c0 + 3 * c1 + y1) / 8;
-  // On a short arrow the label would hide the head.
-  const isShort = Math.abs(x1 - x0) < 90 && Math.abs(tip - y0) < 44 && !isLevel;
-  return isShort
-    ? { x: leaves === 1 ? Math.min(x0, x1) - 32 : Math.max(x0, x1) + 32, y }
-    : { x: (x0 + x1) / 2, y };
-}
-
-/** Where an arrow meets its bars: at `share` of their overlap, or else of each, so that two opposite arrows stay apart. */
-function anchors({ left, right }: PlotFrame, from: Box, to: Box, share: number): [number, number] {
-  const at = (begin: number, end: number): number => {
-    const [a, b] = end < left || begin > right ? [begin, end] : [Math.max(begin, left), Math.min(end, right)];
-    return a + (b - a) * share;
-  };
-  const [begin, end] = [Math.max(from.x, to.x), Math.min(from.x + from.width, to.x + to.width)];
-  if (end - begin > 30) return [at(begin, end), at(begin, end)];
-  return [at(from.x, from.x + from.width), at(to.x, to.x + to.width)];
 }
 
 function drawLabel({ ctx, theme }: PlotFrame, { type, position }: DrawnEdge, { x, y }: Point): void {

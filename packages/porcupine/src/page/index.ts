@@ -1,7 +1,7 @@
 /**
  * What pages that draw histories of operations are made of: a time line on a canvas that can be zoomed and walked
  * through, an overview of it, pictures of few intervals and of cycles, and the controls around them. For browsers; the styles are
- * in `base.css`. Exported for the pages of the other Seaworthy packages only.
+ * in `base.css` and `transactions.css`. Exported for the pages of the other Seaworthy packages only.
  *
  * @internal
  * @packageDocumentation

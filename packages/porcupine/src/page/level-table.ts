@@ -44,7 +44,7 @@ export function drawLevels({ isolation, levels }: Levels): HTMLElement {
     return h(
       'td',
       { class: `level-${status}${level === isolation ? ' asked' : ''}`, title: level },
-      h('span', { attributes: { 'aria-hidden': 'true' } }, `${sign} `),
+      h('span', { attributes: { 'aria-hidden': 'true' } }, `${sign}\u00a0`),
       words,
       level === isolation && h('span', { class: 'visually-hidden' }, ', the level that was checked'),
     );

@@ -3,9 +3,10 @@ import { drawAnomaly } from './anomaly-picture.ts';
 import type { Context } from './context.ts';
 import { button, disclosure, h, listOthers, section } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
-import { anomaliesOf, operationAt, operationsByIndex, type Anomaly } from './model.ts';
+import { allowedOf, anomaliesOf, operationAt, operationsByIndex, type Anomaly } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import { around, spanOfViolation } from './span.ts';
+import { drawTransactionAnomaly, isOfTransactions } from './transaction-anomaly.ts';
 
 /** The most anomalies listed; a broken system has thousands of similar ones. The first one is expanded. */
 const mostShown = 50;
@@ -21,16 +22,44 @@ export function makeViolations(context: Context, timeline: Timeline): HTMLElemen
     'violations',
     anomalies.length > 0 ? 'Anomalies' : 'Violations',
     undefined,
-    ...context.model.data.checks.flatMap((check) => {
-      const [first, ...others] = anomalies.filter((anomaly) => anomaly.check === check);
-      if (first === undefined) return [];
-      return [
-        makeAnomaly(context, timeline, first),
-        others.length > 0 && makeOthers(context, timeline, others),
-      ];
-    }),
+    ...makeAnomalies(context, timeline, anomalies, false),
     ...violations.map((violation) => makeViolation(timeline, violation)),
   );
+}
+
+/** The section of anomalies that the isolation level allows; undefined if there are none. */
+export function makeAllowed(context: Context, timeline: Timeline): HTMLElement | undefined {
+  const allowed = allowedOf(context.model);
+  if (allowed.length === 0) return undefined;
+  const drawn = makeAnomalies(context, timeline, allowed, true);
+  return section('allowed', 'Anomalies that this level allows', undefined, ...drawn);
+}
+
+function makeAnomalies(
+  context: Context,
+  timeline: Timeline,
+  anomalies: readonly Anomaly[],
+  areAllowed: boolean,
+): HTMLElement[] {
+  const { model } = context;
+  const opensFirst = !areAllowed || model.data.results.verdict !== 'invalid';
+  return model.data.checks.flatMap((check) => {
+    const own = anomalies.filter((anomaly) => anomaly.check === check);
+    const examples = own.slice(0, mostShown).filter((anomaly) => isOfTransactions(model, anomaly));
+    const [first, ...others] = own.filter((anomaly) => !examples.includes(anomaly));
+    const firstCycle = examples.find(({ cycle }) => cycle !== undefined);
+    const allowedBy = areAllowed ? (check.isolation?.level ?? 'this level') : undefined;
+    return [
+      ...examples.map((anomaly, i) =>
+        drawTransactionAnomaly(timeline, anomaly, {
+          isOpen: opensFirst && (i === 0 || anomaly === firstCycle),
+          allowedBy,
+        }),
+      ),
+      ...(first === undefined ? [] : [makeAnomaly(context, timeline, first)]),
+      ...(others.length === 0 ? [] : [makeOthers(context, timeline, others)]),
+    ];
+  });
 }
 
 function makeOthers(context: Context, timeline: Timeline, anomalies: readonly Anomaly[]): HTMLElement {

@@ -3,6 +3,7 @@ import type { Description } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
 import type { Target } from './hit.ts';
 import { faultsDuring, type Model, operationAt } from './model.ts';
+import { describeSteps, stepsOf } from './steps.ts';
 
 export function describe(model: Model, target: Target): Description {
   switch (target.kind) {
@@ -52,10 +53,13 @@ function describeOperation(model: Model, number: number): Description {
   const faults = faultsDuring(model, operation.start, operation.end);
   const isCas = operation.f === 'cas';
   const precise = (time: number): string => format.moment(time, 1e3);
+  const steps = describeSteps(operation);
+  const hasValue = steps === undefined && operation.value !== null;
   return {
-    heading: format.summary(operation),
+    heading: steps === undefined || operation.text ? format.summary(operation) : `T${operation.index}`,
     mark: `mark-${operation.outcome}`,
     facts: factsOf([
+      ...(steps ?? []).map((step, i) => [i === 0 ? 'steps' : '', step] as const),
       ['outcome', format.outcome(operation)],
       [
         'error',
@@ -64,8 +68,11 @@ function describeOperation(model: Model, number: number): Description {
       ['process', String(operation.process)],
       ['function', operation.f],
       ['key', operation.key === '' ? undefined : format.key(operation.key)],
-      [isCas ? 'expected → new' : 'value', operation.value === null ? undefined : format.argument(operation)],
-      ['result', operation.outcome === 'ok' ? result(operation) : undefined],
+      [isCas ? 'expected → new' : 'value', hasValue ? format.argument(operation) : undefined],
+      [
+        'result',
+        operation.outcome === 'ok' && stepsOf(operation) !== operation.result ? result(operation) : undefined,
+      ],
       ['actual value', operation.current === undefined ? undefined : format.value(operation.current)],
       ['invoked', precise(operation.start)],
       ['completed', operation.completed ? precise(operation.end) : 'never'],

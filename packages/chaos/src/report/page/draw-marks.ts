@@ -1,7 +1,7 @@
 import { fade, toX } from '@seaworthy/porcupine/page';
 import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
-import { anomaliesOf, operationsByIndex, type Model } from './model.ts';
+import { anomaliesOf, coreOf, type Model } from './model.ts';
 
 /** An anomaly or a violated invariant on the time axis. */
 export interface ViolationMark {
@@ -9,6 +9,8 @@ export interface ViolationMark {
   readonly sentence: string;
   readonly from: number;
   readonly to: number;
+  /** Where it shows: the start of its last operation. Nothing need have happened between `from` and `to`. */
+  readonly at: number;
   readonly operations: readonly number[];
 }
 
@@ -16,13 +18,14 @@ export interface ViolationMark {
 export function violationMarksOf(model: Model): readonly ViolationMark[] {
   const { invariants } = model.data.results;
   const anomalies = anomaliesOf(model).map((anomaly): ViolationMark | undefined => {
-    const operations = operationsByIndex(model, anomaly.operations);
+    const operations = coreOf(model, anomaly);
     if (operations.length === 0) return undefined;
     return {
-      label: anomaly.check.model === undefined ? anomaly.check.name : 'anomaly',
+      label: anomaly.name ?? (anomaly.check.model === undefined ? anomaly.check.name : 'anomaly'),
       sentence: anomaly.sentence,
       from: model.start[operations[0]!]!,
       to: operations.reduce((last, number) => Math.max(last, model.end[number]!), 0),
+      at: model.start[operations.at(-1)!]!,
       operations,
     };
   });
@@ -34,6 +37,7 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
           sentence: violation.sentence,
           from: violation.time,
           to: violation.time,
+          at: violation.time,
           operations: [],
         },
   );

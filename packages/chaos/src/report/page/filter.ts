@@ -1,6 +1,7 @@
 import { outcomes } from '../data.ts';
 import { value as formatValue, visible } from './format.ts';
 import type { Model } from './model.ts';
+import { keysOfSteps } from './steps.ts';
 
 /** Which operations are looked for; an empty set or text admits all. */
 export interface Filter {
@@ -37,7 +38,8 @@ export function select(model: Model, filter: Filter): Selection {
   const search = filter.search.trim().toLowerCase();
   let matches = 0;
   for (let i = 0; i < model.count; i++) {
-    if (key !== undefined && model.key[i] !== key) continue;
+    if (key !== undefined && model.key[i] !== key && !keysOfSteps(columns.value[i]!).includes(filter.key))
+      continue;
     if (process !== undefined && model.process[i] !== process) continue;
     if (!f[model.f[i]!] || !outcome[model.outcome[i]!]) continue;
     if (search !== '' && !holds(model, i, search)) continue;

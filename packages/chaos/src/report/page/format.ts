@@ -1,5 +1,6 @@
 import { clip, digits, duration, key, visible } from '@seaworthy/porcupine/page';
 import type { Operation } from './model.ts';
+import { describeSteps } from './steps.ts';
 
 export { clip, count, duration, key, moment, plural, visible } from '@seaworthy/porcupine/page';
 
@@ -28,6 +29,8 @@ export function argument({ f, value: given }: Operation): string {
 /** An operation in a few signs: `get k1 → 5`, `put k1 = 5`, `cas k1 3 → 5 refused`. */
 export function summary(operation: Operation): string {
   if (operation.text !== undefined && operation.text !== '') return clip(visible(operation.text), 200);
+  const steps = describeSteps(operation);
+  if (steps !== undefined) return clip(`T${operation.index}: ${steps.join('; ')}`, 200);
   const name = operation.key === '' ? visible(operation.f) : `${visible(operation.f)} ${key(operation.key)}`;
   const { outcome } = operation;
   switch (operation.f) {

@@ -1,18 +1,20 @@
 import { attachPointer, keyTable, section } from '@seaworthy/porcupine/page';
 import type { ReportData } from '../data.ts';
-import { makeViolations } from './anomalies.ts';
+import { makeAllowed, makeViolations } from './anomalies.ts';
 import { Context } from './context.ts';
 import { makeFooter } from './footer.ts';
 import { makeHeader } from './header.ts';
+import { makeIsolation } from './isolation.ts';
 import { attachKeyboard, keys } from './keyboard.ts';
 import { makeLegend } from './legend.ts';
 import { makeMinimap } from './minimap.ts';
-import { makeModel } from './model.ts';
+import { anomaliesOf, makeModel } from './model.ts';
 import { makePlots } from './plots.ts';
 import { makeTables } from './tables.ts';
 import { spanOfViolation } from './span.ts';
 import { Timeline } from './timeline.ts';
 import { makeToolbar } from './toolbar.ts';
+import { isOfTransactions } from './transaction-anomaly.ts';
 
 function build(): void {
   const root = document.getElementById('report');
@@ -29,10 +31,16 @@ function build(): void {
   const first = context.violationMarks[0];
   if (first !== undefined && model.data.results.verdict === 'invalid')
     context.view.show(spanOfViolation(first));
-  const violations = makeViolations(context, timeline);
+  const [anomaly] = anomaliesOf(model);
+  if (anomaly !== undefined && isOfTransactions(model, anomaly)) timeline.highlight(anomaly);
+  const findings = [
+    makeViolations(context, timeline),
+    ...makeIsolation(model),
+    makeAllowed(context, timeline),
+  ];
   root.append(
     makeHeader(model),
-    ...(violations === undefined ? [] : [violations]),
+    ...findings.filter((part) => part !== undefined),
     section(
       'timeline',
       'Timeline',

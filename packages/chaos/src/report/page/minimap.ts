@@ -23,7 +23,7 @@ function contentOf({ theme, model, violationMarks: alarms, selection }: Context)
       colour: faultColour(theme, fault),
       alpha: SHADE,
     })),
-    alarms: alarms.map(({ from, to }) => (from + to) / 2),
+    alarms: alarms.map(({ at }) => at),
     count: model.count,
     mask: selection.mask,
     outcome: model.outcome,

@@ -150,6 +150,18 @@ export interface Anomaly extends CheckerViolation {
   readonly check: CheckReport;
 }
 
+/** The operations that place an anomaly in time: not the ones beside a cycle, such as a final read. */
+export function coreOf(model: Model, { operations, cycle = [] }: Anomaly): number[] {
+  return operationsByIndex(model, cycle.length === 0 ? operations : cycle.map(({ from }) => from));
+}
+
+/** The anomalies that the checked isolation level allows. */
+export function allowedOf({ data }: Model): Anomaly[] {
+  return data.checks.flatMap((check) =>
+    (check.allowed ?? []).map((one) => ({ ...one, operations: one.operations ?? [], check })),
+  );
+}
+
 export function anomaliesOf({ data }: Model): Anomaly[] {
   return data.checks
     .filter(({ name, milliseconds }) => name !== INVARIANTS || milliseconds !== undefined)

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { hostileRun } from '../hostile.test.support.ts';
 import { renderReport, type ReportInput } from '../render-report.ts';
 import { synthesize } from '../synthetic.test.support.ts';
+import { skewedRun } from '../transactions.test.support.ts';
 import type { Context } from './context.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -260,6 +261,43 @@ describe.skipIf(!found)(
       expect(most).toBeGreaterThan(100);
       // Half of those that are visible.
       expect(most).toBeLessThan(26_000);
+      expect(trouble).toEqual([]);
+    });
+
+    it('marks a violation in the overview at its last operation, not between its operations', async () => {
+      const input = synthesize({ seconds: 60, operations: 600, processes: 2, faults: false });
+      const [write, read] = [16e9, 43e9].map((time) =>
+        input.history.find((event) => event.type === 'invoke' && event.time >= time)!,
+      );
+      const violations = [{ sentence: 'lost', operations: [write!.index, read!.index] }];
+      await open({
+        ...input,
+        results: { ...input.results, checks: [{ name: 'set', verdict: 'invalid', violations }] },
+      });
+      const seconds = await page.waitForFunction(() => {
+        const canvas = document.querySelector<HTMLCanvasElement>('.minimap canvas, canvas.minimap')!;
+        const { context, timeline } = window.seaworthyReport;
+        const { data } = canvas.getContext('2d')!.getImageData(0, 1, canvas.width, 1);
+        const x = data.findIndex((red, i) => i % 4 === 0 && red > 150 && data[i + 2]! < 90) / 4;
+        return x > 0 && (((x - timeline.gutter) / timeline.plotWidth) * context.view.whole.to) / 1e9;
+      });
+      expect(await seconds.jsonValue()).toBeCloseTo(43, -0.5);
+    });
+
+    it('draws the cycle of transactions and the levels, and leads from it to the timeline', async () => {
+      await open(await skewedRun('serializable', '<img src=x onerror="window.pwned=true">'));
+      expect(await page.locator('#violations h3').textContent()).toBe('write skew');
+      expect(await page.locator('.step-key').count()).toBe(4);
+      expect(await page.locator('.levels [title="snapshot-isolation"]').textContent()).toContain('proved');
+      await page.getByRole('button', { name: 'T3: show in the timeline' }).press('Enter');
+      expect(await page.locator('.tooltip.pinned').textContent()).toMatch(
+        /^T3.*append 1 \+ 1read z → \[1\]outcome/,
+      );
+      await page.getByLabel('Key', { exact: true }).selectOption('1');
+      expect(await page.locator('.found').textContent()).toBe('2 of 3 operations');
+      await open(await skewedRun('snapshot-isolation'));
+      expect(await page.locator('#allowed .tag.allowed').textContent()).toBe('allowed by snapshot-isolation');
+      expect(await page.locator('#violations').count()).toBe(0);
       expect(trouble).toEqual([]);
     });
   },

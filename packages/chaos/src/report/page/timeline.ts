@@ -1,5 +1,14 @@
-import { callout, drawChoice, h, outline, Pane, reducedMotion, toX } from '@seaworthy/porcupine/page';
-import type { Box, Description, Point, Shown, Span } from '@seaworthy/porcupine/page';
+import {
+  callout,
+  drawChoice,
+  drawEdges,
+  h,
+  outline,
+  Pane,
+  reducedMotion,
+  toX,
+} from '@seaworthy/porcupine/page';
+import type { Box, Description, EdgeType, Point, Shown, Span } from '@seaworthy/porcupine/page';
 import type { Context } from './context.ts';
 import { describe } from './describe.ts';
 import { drawAxis, drawShades, drawTitles } from './draw-background.ts';
@@ -16,10 +25,21 @@ import { targetAt } from './hit.ts';
 import type { Target } from './hit.ts';
 import { gutter, layOut, padRight } from './lanes.ts';
 import type { Lanes } from './lanes.ts';
-import { operationAt } from './model.ts';
+import { coreOf, info, operationAt, operationsByIndex, type Anomaly } from './model.ts';
+import { around } from './span.ts';
+import { stepsOf } from './steps.ts';
 
 /** More marked operations than this are framed but not named. */
 const mostCallouts = 12;
+/** A view so many times as long as a highlight does not show it. */
+const FAR = 4;
+
+/** The transactions of an anomaly, which stand out from all others, and its edges by numbers of operations. */
+interface Highlight {
+  readonly span: Span;
+  readonly mask: Uint8Array;
+  readonly edges: readonly { from: number; to: number; type: EdgeType; position: number }[];
+}
 
 /** The big picture of the run. */
 export class Timeline extends Pane<Target> {
@@ -29,6 +49,7 @@ export class Timeline extends Pane<Target> {
   readonly #rowOf: Int32Array;
   /** Operations highlighted by "Show in the timeline" or a link. */
   #marked: readonly number[] = [];
+  #highlight: Highlight | undefined;
 
   constructor(context: Context) {
     super(context.view, gutter, padRight, labelOf(context));
@@ -47,7 +68,10 @@ export class Timeline extends Pane<Target> {
       this.live,
     );
     context.on('theme', () => this.drawNow());
-    context.on('filter', () => this.redraw());
+    context.on('filter', () => {
+      this.#highlight = undefined;
+      this.redraw();
+    });
     context.on('cursor', () => this.refresh());
     new ResizeObserver(() => this.#resize()).observe(this.element);
   }
@@ -58,13 +82,48 @@ export class Timeline extends Pane<Target> {
   /** Goes to some operations and marks them. */
   showOperations(numbers: readonly number[], wanted: Span): void {
     this.#marked = numbers;
+    this.#highlight = undefined;
     this.show(wanted);
     this.redraw();
+    this.reveal();
+  }
+
+  /** Goes to the transactions of an anomaly, or to the two of one edge, dims all others, and draws the edges. */
+  highlight(anomaly: Anomaly, edge?: number): void {
+    const { model, view } = this.context;
+    const { operations, cycle = [] } = anomaly;
+    const chosen = edge === undefined ? undefined : cycle[edge];
+    const numbers = operationsByIndex(model, chosen === undefined ? operations : [chosen.from, chosen.to]);
+    const core = chosen === undefined ? coreOf(model, anomaly) : numbers;
+    if (core.length === 0) return;
+    this.unpin();
+    const mask = new Uint8Array(model.count);
+    for (const number of numbers) mask[number] = 1;
+    const edges = cycle.flatMap(({ type, ...ends }, position) => {
+      const [from, to] = [ends.from, ends.to].map((index) => operationsByIndex(model, [index])[0]);
+      const isShown = from !== undefined && to !== undefined && (edge ?? position) === position;
+      return isShown ? [{ from, to, type, position }] : [];
+    });
+    this.#marked = numbers;
+    // A transaction of unknown outcome may last until a timeout, long after the others.
+    const ends = core.map((number) => (model.outcome[number] === info ? model.start : model.end)[number]!);
+    const span = around(
+      model.start[core[0]!]!,
+      ends.reduce((a, b) => Math.max(a, b)),
+      0.2,
+    );
+    this.#highlight = { mask, edges, span };
+    view.show(span);
+  }
+
+  /** Scrolls the page to the timeline. */
+  reveal(): void {
     this.element.scrollIntoView({ behavior: reducedMotion() ? 'auto' : 'smooth', block: 'nearest' });
   }
 
   override unpin(): void {
     this.#marked = [];
+    this.#highlight = undefined;
     super.unpin();
   }
 
@@ -104,6 +163,7 @@ export class Timeline extends Pane<Target> {
     const { rows, selection, shades, violationMarks: alarms } = this.context;
     const { lanes } = this;
     const frame = this.#frame(this.wipe(this.canvas, lanes.height));
+    const highlight = this.#highlightIn(frame);
     drawTitles(frame, lanes, rows);
     drawAxis(frame, lanes);
     drawGutter(frame, lanes, rows);
@@ -114,18 +174,35 @@ export class Timeline extends Pane<Target> {
       drawFaults(frame, lanes);
       drawLeaders(frame, lanes);
       drawClocks(frame, lanes);
-      drawOperations(frame, lanes, { rows, shades, mask: selection.mask });
+      drawOperations(frame, lanes, { rows, shades, mask: highlight?.mask ?? selection.mask });
       drawNotes(frame, lanes);
       drawViolationFlags(frame, lanes, inView);
-      const marked = [...inView.flatMap((mark) => mark.operations), ...this.#marked];
+      const others = highlight === undefined ? inView.flatMap((mark) => mark.operations) : [];
+      const marked = [...others, ...this.#marked];
       for (const number of marked) this.#mark(frame, number, marked.length <= mostCallouts);
+      const edges = highlight?.edges ?? [];
+      drawEdges(
+        frame,
+        edges.map((edge) => ({ ...edge, from: this.#box(frame, edge.from), to: this.#box(frame, edge.to) })),
+      );
     });
+  }
+
+  /** The highlight while it is looked at. Elsewhere, or from afar, dimmed operations would only hide their outcomes. */
+  #highlightIn({ from, to }: Span): Highlight | undefined {
+    if (this.#highlight === undefined) return undefined;
+    const { span } = this.#highlight;
+    const isNear = span.from < to && span.to > from && to - from < FAR * (span.to - span.from);
+    return isNear ? this.#highlight : undefined;
   }
 
   #mark(frame: Frame, number: number, isNamed: boolean): void {
     const box = this.#box(frame, number);
     outline(frame, box, frame.theme.alarm);
-    if (isNamed) callout(frame, box, format.summary(operationAt(this.context.model, number)));
+    if (!isNamed) return;
+    const operation = operationAt(this.context.model, number);
+    // The steps of a transaction would cover the arrows.
+    callout(frame, box, stepsOf(operation) === undefined ? format.summary(operation) : `T${operation.index}`);
   }
 
   protected drawOverlay(): void {

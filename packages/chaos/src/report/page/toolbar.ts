@@ -5,6 +5,7 @@ import { everything, type Filter } from './filter.ts';
 import * as format from './format.ts';
 import { step } from './keyboard.ts';
 import { spanOfViolation } from './span.ts';
+import { keysOfSteps } from './steps.ts';
 import type { Timeline } from './timeline.ts';
 
 export interface Toolbar {
@@ -15,7 +16,10 @@ export interface Toolbar {
 /** Filters and search on the left, zoom on the right. */
 export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
   const { model } = context;
-  const keyNames = model.data.operations.keys.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  const { keys, value } = model.data.operations;
+  const keyNames = [...new Set([...keys, ...value.flatMap(keysOfSteps)])]
+    .filter((name) => name !== '')
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
   const processes = [...new Set(model.process)].sort((a, b) => a - b).map(String);
   const named = (names: readonly string[], show: (name: string) => string) =>
     names.map((name) => [name, show(name)] as const);

@@ -3,7 +3,7 @@ import * as format from './format.ts';
 import { rowsInSight, rowTop } from './frame.ts';
 import type { Frame } from './frame.ts';
 import { axisHeight, gutter, padRight } from './layout.ts';
-import { info } from './model.ts';
+import { info, laneName } from './model.ts';
 import { colourOf } from './annotations.ts';
 
 /** What lasts, as a shade over all lanes, so that what happened under it is seen to. */
@@ -66,10 +66,10 @@ function marksShown(frame: Frame): { kind: string; from: number; to: number }[] 
       kind: model.data.partitions[partition]!.violation!.kind,
       ...extentOf(frame, partition),
     })),
-    ...examples.map(({ name, operations }) => ({
+    ...examples.map(({ name, core }) => ({
       kind: name,
-      from: Math.min(...operations.map((number) => axis.begin(number))),
-      to: Math.max(...operations.map(end)),
+      from: Math.min(...core.map((number) => axis.begin(number))),
+      to: Math.max(...core.map(end)),
     })),
   ];
 }
@@ -111,8 +111,9 @@ export function drawAxis(frame: Frame): void {
 export function labelAt({ context: { axis, model } }: Frame, place: number, step: number): string {
   if (axis.scale === 'time') return format.moment(place, step);
   const point = model.points[Math.min(axis.rankAt(place - 0.5), model.points.length - 1)];
-  if (point === undefined) return '';
-  return String(model.noun === 'transaction' ? Math.floor(point) : Math.round(point * 100) / 100);
+  // The end of a transaction without an invocation is no event.
+  if (point === undefined || (model.noun === 'transaction' && point % 1 !== 0)) return '';
+  return String(Math.round(point * 100) / 100);
 }
 
 /** The names of lanes and processes, left of the axis. */
@@ -127,12 +128,12 @@ export function drawGutter(frame: Frame): void {
   ctx.clip();
   const { first, last } = rowsInSight(frame);
   for (let row = first; row < last; row++) {
-    const { label } = context.rows[row]!;
+    const { label, process } = context.rows[row]!;
     const top = rowTop(frame, row);
     if (label !== '') {
       ctx.fillStyle = context.theme.lineSoft;
       ctx.fillRect(8, Math.round(top), gutter - 8, 1);
-      drawLabel(frame, label, top + layout.rowHeight / 2);
+      drawLabel(frame, laneName(context.model, process), top + layout.rowHeight / 2);
     }
   }
   ctx.restore();

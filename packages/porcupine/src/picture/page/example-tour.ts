@@ -22,8 +22,8 @@ export class ExampleTour {
   /** Highlights the transactions of an anomaly, or the two of one edge, and brings them into view. */
   show(example: number, edge?: number): void {
     const { model, view } = this.#context;
-    const { operations, edges } = model.examples[example]!;
-    const numbers = edge === undefined ? operations : edges[edge]!.operations;
+    const { core, edges } = model.examples[example]!;
+    const numbers = edge === undefined ? core : edges[edge]!.operations;
     if (numbers.length === 0) return;
     const { from, to } = this.#ranksOf(numbers);
     const alone = to - from > CROWDED.points || this.#rows > CROWDED.rows;

@@ -3,8 +3,8 @@ import type { TransactionsData } from '../data.ts';
 import type { ExampleTour } from './example-tour.ts';
 import * as format from './format.ts';
 
-/** So many anomalies of a section are open at first. */
-const mostOpen = 2;
+/** An anomaly of more transactions is closed at first, unless it is the first one. */
+const mostOpen = 8;
 
 const hint = 'The shortest example of each kind. Click a transaction or an edge to see it in the history.';
 
@@ -16,7 +16,9 @@ export function makeForbidden(
   if (forbidden === 0) return undefined;
   const drawn = examples
     .slice(0, forbidden)
-    .map((example, i) => drawExample(example, tour.linksOf(i), { isOpen: i < mostOpen }));
+    .map((example, i) =>
+      drawExample(example, tour.linksOf(i), { isOpen: i === 0 || example.transactions.length <= mostOpen }),
+    );
   return section('violations', 'Anomalies', hint, ...drawn);
 }
 
@@ -26,14 +28,12 @@ export function makeAllowed(
   tour: ExampleTour,
 ): HTMLElement | undefined {
   if (forbidden === examples.length) return undefined;
-  const drawn = examples
-    .slice(forbidden)
-    .map((example, i) =>
-      drawExample(example, tour.linksOf(forbidden + i), {
-        isOpen: forbidden + i === 0,
-        allowedBy: isolation,
-      }),
-    );
+  const drawn = examples.slice(forbidden).map((example, i) =>
+    drawExample(example, tour.linksOf(forbidden + i), {
+      isOpen: forbidden + i === 0,
+      allowedBy: isolation,
+    }),
+  );
   return section('allowed', 'Anomalies that this level allows', forbidden === 0 ? hint : undefined, ...drawn);
 }
 

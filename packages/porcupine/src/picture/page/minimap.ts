@@ -13,7 +13,7 @@ export function makeMinimap(context: Context): Minimap {
   return minimap;
 }
 
-function contentOf({ theme, model, selection, annotations, axis }: Context): MinimapContent {
+function contentOf({ theme, model, selection, filter, annotations, axis }: Context): MinimapContent {
   const { partitions } = model.data;
   return {
     theme,
@@ -28,11 +28,12 @@ function contentOf({ theme, model, selection, annotations, axis }: Context): Min
     alarms: [
       ...model.violations.map((partition) => axis.finish(partitions[partition]!.violation!.culprit)),
       ...model.examples
-        .filter(({ isForbidden, operations }) => isForbidden && operations.length > 0)
-        .map(({ operations }) => axis.begin(Math.max(...operations))),
+        .filter(({ isForbidden, core }) => isForbidden && core.length > 0)
+        .map(({ core }) => axis.begin(Math.max(...core))),
     ],
     count: model.count,
-    mask: selection.mask,
+    // The few transactions of an anomaly would leave the strip empty.
+    mask: filter.example === undefined || filter.alone ? selection.mask : new Uint8Array(model.count).fill(1),
     outcome: model.outcome,
     begin: (number) => axis.begin(number),
   };

@@ -34,6 +34,8 @@ interface PlacedExample {
   readonly name: string;
   readonly isForbidden: boolean;
   readonly operations: readonly number[];
+  /** Those that place it on the axis: not the ones beside a cycle, such as a final read. */
+  readonly core: readonly number[];
   /** The operations of an edge are its beginning and its end, as far as the picture has them. */
   readonly edges: readonly { readonly type: EdgeType; readonly operations: readonly number[] }[];
 }
@@ -86,6 +88,7 @@ function placeExamples({ transactions, operations: { id: ids } }: PictureData): 
     name: example.name,
     isForbidden: i < transactions!.forbidden,
     operations: numbersOf(example.transactions.map(({ id }) => id)),
+    core: numbersOf(example.transactions.slice(0, example.edges.length || undefined).map(({ id }) => id)),
     edges: example.edges.map(({ from, to, type }) => ({ type, operations: numbersOf([from, to]) })),
   }));
 }

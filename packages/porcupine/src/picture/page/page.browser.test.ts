@@ -6,10 +6,12 @@ import { chromium } from 'playwright-core';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { check } from '../../check.ts';
+import { ISOLATION_LEVELS } from '../../isolation/levels.ts';
 import { kv } from '../../models/register/kv.ts';
-import { renderPicture } from '../render.ts';
+import { renderIsolationPicture, renderPicture } from '../render.ts';
 import { attack, read, sample, staleRead, write } from '../sample.test.support.ts';
 import type { CellOperation } from '../sample.test.support.ts';
+import { checked, filler, ring } from '../transactions.test.support.ts';
 import type { Context } from './context.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -418,6 +420,52 @@ describe.skipIf(!found)(
       expect(last.rows).toBe(1_000);
       expect(last.scrolled).toBeGreaterThan(10_000);
       expect(await page.locator('.tooltip.pinned dl').textContent()).toContain(`process${last.label}`);
+      expect(trouble).toEqual([]);
+    });
+
+    it('leads from a cycle to its transactions, by pointer and by keyboard', async () => {
+      await open(renderIsolationPicture(...checked([...filler(50, 'a'), ...ring(3), ...filler(50, 'b')])));
+      expect(await page.locator('.levels .asked').getAttribute('title')).toBe('serializable');
+      const levels = await page
+        .locator('.levels td[title]')
+        .evaluateAll((all) => all.map((cell) => cell.getAttribute('title')));
+      expect(levels.toSorted()).toEqual(ISOLATION_LEVELS.toSorted());
+      expect(await page.locator('.cycle-reasons p:visible').count()).toBe(3);
+      await page.getByRole('button', { name: 'Clear' }).click();
+      expect(await foundText()).toBe('103 transactions');
+      await page.locator('.box', { hasText: 'T101' }).locator('.steps').click();
+      expect(await page.locator('.tooltip.pinned').textContent()).toMatch(
+        /^T101.*read k1 → \[\]append k2 \+ 1/,
+      );
+      expect([await foundText(), (await view()).whole]).toEqual(['3 of 103 transactions', false]);
+      await page.locator('.edge-label').nth(1).press('Enter');
+      expect(await page.evaluate(() => window.porcupinePicture.context.filter)).toMatchObject({
+        example: 0,
+        edge: 1,
+      });
+      expect(trouble).toEqual([]);
+    });
+
+    it('marks an allowed anomaly, keeps text as text, and fits a long cycle on a narrow screen', async () => {
+      await page.setViewportSize({ width: 360, height: 700 });
+      await open(
+        renderIsolationPicture(
+          ...checked(
+            ring(50, (i) => `${attack}${i}`),
+            'read-committed',
+          ),
+          { title: attack },
+        ),
+      );
+      expect(await page.locator('.reason').textContent()).toMatch(/^Proved/);
+      expect(await page.locator('#allowed .tag.allowed').textContent()).toBe('allowed by read-committed');
+      expect([await page.locator('.box').count(), await page.locator('.arrow p:visible').count()]).toEqual([
+        50, 50,
+      ]);
+      expect(await page.evaluate(() => [document.documentElement.scrollWidth, window.pwned])).toEqual([
+        360,
+        undefined,
+      ]);
       expect(trouble).toEqual([]);
     });
   },

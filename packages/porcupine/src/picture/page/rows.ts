@@ -1,7 +1,7 @@
 import { lowerBound } from '../../page/index.ts';
 import type { Axis } from './axis.ts';
 import type { Model } from './model.ts';
-import { info, laneName } from './model.ts';
+import { info } from './model.ts';
 
 /** One line of the picture: operations of one process that do not overlap. */
 export interface Row {
@@ -55,7 +55,7 @@ function toRow(model: Model, process: number, operations: readonly number[], dep
     reach[i] = furthest;
   });
   return {
-    label: depth === 0 ? laneName(model, process) : '',
+    label: depth === 0 ? String(process) : '',
     process,
     operations: Int32Array.from(operations),
     reach,

@@ -140,8 +140,9 @@ export class Timeline extends Pane<Target> {
       if (order !== undefined) drawPath(frame, order);
       drawLabels(frame);
       for (const partition of context.model.violations) this.#markViolation(frame, partition);
-      this.#markExample(frame);
     });
+    // Arrows between bars of the first row swing out above it.
+    this.within(frame, top - 6, height, () => this.#markExample(frame));
     this.within(frame, 0, height, () => drawViolationFlags(frame));
   }
 
@@ -177,7 +178,10 @@ export class Timeline extends Pane<Target> {
       const box = selection.mask[number] === 1 ? boxOf(frame, number) : undefined;
       if (box === undefined || box.x > frame.right || box.x + box.width < frame.left) continue;
       outline(frame, box, theme.alarm);
-      if (operations.length <= mostCallouts) callout(frame, box, format.clip(textOf(model, number), 40));
+      // The steps of a transaction would cover the arrows.
+      const text =
+        model.noun === 'operation' ? textOf(model, number) : `T${model.data.operations.id[number]}`;
+      if (operations.length <= mostCallouts) callout(frame, box, format.clip(text, 40));
     }
   }
 

@@ -1,4 +1,5 @@
 import { button, chips, h, searchBox, select, walkButtons } from '../../page/index.ts';
+import type { Example } from '../../page/index.ts';
 import { outcomes } from '../data.ts';
 import type { Context } from './context.ts';
 import { ExampleTour } from './example-tour.ts';
@@ -111,9 +112,9 @@ function keySelect({ model }: Context): HTMLSelectElement {
 
 function exampleSelect(context: Context, tour: Tour | ExampleTour): HTMLSelectElement {
   const examples = context.model.data.transactions?.examples ?? [];
-  const names = examples.map(
-    ({ name, type }, i) => [String(i), format.clip(name === type ? name : `${name} (${type})`, 48)] as const,
-  );
+  const label = ({ name, type }: Example): string =>
+    examples.filter((other) => other.name === name).length > 1 ? `${name} (${type})` : name;
+  const names = examples.map((example, i) => [String(i), label(example)] as const);
   const element = select('Anomaly', 'all transactions', names);
   element.hidden = examples.length === 0;
   element.addEventListener('change', () => {
