@@ -1,5 +1,6 @@
 import { ELECTION_BUGS } from './elections.ts';
 import { FEATURE_BUGS } from './features.ts';
+import { ISOLATION_BUGS } from './isolation.ts';
 import { KEYS_BUGS } from './keys.ts';
 import { LOG_BUGS } from './log.ts';
 import { MEMBER_IDENTITY_BUGS } from './member-identity.ts';
@@ -21,5 +22,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...MEMBER_IDENTITY_BUGS,
   ...SERVICE_BUGS,
   ...KEYS_BUGS,
+  ...ISOLATION_BUGS,
   ...FEATURE_BUGS,
 ];

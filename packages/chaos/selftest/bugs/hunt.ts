@@ -1,6 +1,7 @@
 import { chooseFeaturePlan } from '../../src/sim/features/choose-features.ts';
 import type { Plan } from '../../src/sim/plan.ts';
 import { chooseOrdinaryPlan } from '../../src/sim/world/choose-plan.ts';
+import { chooseTransactionLoad } from '../../src/sim/world/choose-transactions.ts';
 import { simulate } from '../../src/sim/world/simulate.ts';
 
 /** The job of a hunting process, passed as JSON in its first argument. */
@@ -8,6 +9,8 @@ export interface Hunt {
   readonly overrides: Partial<Plan>;
   /** Whether only the seeds are run whose plans have features. Otherwise every seed gets a plan without. */
   readonly needsFeatures: boolean;
+  /** The same for a `transactionLoad`. */
+  readonly needsTransactions: boolean;
   readonly from: number;
   readonly to: number;
 }
@@ -22,12 +25,12 @@ export interface Catch {
   readonly wallMs: number;
 }
 
-const { overrides, needsFeatures, from, to } = JSON.parse(process.argv[2] ?? '{}') as Hunt;
+const { overrides, needsFeatures, needsTransactions, from, to } = JSON.parse(process.argv[2] ?? '{}') as Hunt;
 const beganMs = performance.now();
 let virtualMs = 0;
 let caught: Catch | null = null;
 for (let seed = from; seed <= to && caught === null; seed++) {
-  const plan = needsFeatures ? chooseFeaturePlan(seed) : chooseOrdinaryPlan(seed, overrides);
+  const plan = planOf(seed);
   if (plan === null) continue;
   const { violation, virtualMs: took } = await simulate(plan);
   virtualMs += violation?.atMs ?? took;
@@ -36,3 +39,10 @@ for (let seed = from; seed <= to && caught === null; seed++) {
   caught = { seed, property: violation.property, message: violation.message, virtualMs, wallMs };
 }
 process.stdout.write(`${JSON.stringify(caught)}\n`);
+
+function planOf(seed: number): Plan | null {
+  if (needsFeatures) return chooseFeaturePlan(seed);
+  if (!needsTransactions) return chooseOrdinaryPlan(seed, overrides);
+  const transactionLoad = chooseTransactionLoad(seed);
+  return transactionLoad === undefined ? null : chooseOrdinaryPlan(seed, { transactionLoad, ...overrides });
+}

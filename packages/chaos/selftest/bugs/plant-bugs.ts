@@ -93,7 +93,11 @@ async function tryBug(
   const file = join(folder, `${bug.id}.mjs`);
   const prescribed: Partial<PlantedBug> = options.generated === true ? {} : bug;
   const { from = 1 } = options;
-  const plans = { overrides: prescribed.overrides ?? {}, needsFeatures: bug.needsFeatures ?? false };
+  const plans = {
+    overrides: prescribed.overrides ?? {},
+    needsFeatures: bug.needsFeatures ?? false,
+    needsTransactions: bug.needsTransactions ?? false,
+  };
   const seeds = options.seeds ?? prescribed.seeds ?? (plans.needsFeatures ? MAX_FEATURE_SEEDS : MAX_SEEDS);
   try {
     await bundle({ packages, entry: HUNT, outfile: file, bug });

@@ -9,6 +9,8 @@ export interface PlantedBug extends Bug {
   readonly overrides?: Partial<Plan>;
   /** Whether it shows only in plans with `features`; seeds with other plans are passed over. Default false. */
   readonly needsFeatures?: boolean;
+  /** Whether it shows only in plans with a `transactionLoad`; other seeds are passed over. Default false. */
+  readonly needsTransactions?: boolean;
   /** How many seeds are tried. Default 60, or 480 with `needsFeatures`. */
   readonly seeds?: number;
 }

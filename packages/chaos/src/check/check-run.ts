@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 
 import type { CheckerResult } from '../checkers/checker.ts';
-import { isOfKeys, type HistoryEvent } from '../history/event.ts';
+import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import { describeViolation } from './describe-findings.ts';
 import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import { HistoryTally } from './history-tally.ts';
@@ -44,7 +44,7 @@ export function checkRun(material: RunCheckInput, options: LinearizabilityOption
   const tally = new HistoryTally();
   for (const event of history) {
     tally.observe(event);
-    if (!isOfKeys(event)) check.observe(event);
+    if (!isCheckedApart(event)) check.observe(event);
   }
   const result = check.finish() as CheckerResult;
   const checks = [{ name: checker.name, model, ...result, milliseconds: performance.now() - start }];

@@ -4,7 +4,7 @@ import { kv, register } from '@seaworthy/porcupine';
 
 import type { Checker, CheckerResult } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable.ts';
-import { isOfKeys, type HistoryEvent } from '../history/event.ts';
+import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import type { CheckReport, Results } from './results.ts';
 
 export type ModelName = 'kv' | 'register';
@@ -22,7 +22,7 @@ export function checkLinearizability(
 ): Results['linearizability'] {
   const start = performance.now();
   const check = checkerOfModel(model, Infinity).start(options);
-  for (const event of history) if (!isOfKeys(event)) check.observe(event);
+  for (const event of history) if (!isCheckedApart(event)) check.observe(event);
   return toLinearizability({
     ...(check.finish() as CheckerResult),
     model,

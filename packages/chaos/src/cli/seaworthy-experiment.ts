@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+
 import { EtcdClient } from '../clients/etcd-client.ts';
 import { programClient } from '../clients/program-client.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
@@ -91,23 +93,24 @@ function clientsOf(
   const { system, api, client, operators, timeLimit = TIME_LIMIT } = settings;
   const workload = workloadOfSettings(settings) ?? 'kv';
   const name = settings.workload ?? 'kv';
-  if (api === 'etcd' && (system === 'naive' || client !== undefined || !usesSingleKeys(settings)))
+  const hasEveryApi = usesSingleKeys(settings) || TRANSACTION_MODELS.some((model) => model === name);
+  if (api === 'etcd' && (system === 'naive' || client !== undefined || !hasEveryApi))
     throw new ChaosError(
       'bad_arguments',
-      '--api etcd: works with the system seaworthy and the workloads kv and register',
+      '--api etcd: works with the system seaworthy and the workloads kv, register, list-append and rw-register',
     );
   if (client !== undefined) return { workload, client: programClient(commandOfClient(client)) };
   if (system === 'naive' && !usesSingleKeys(settings))
     throw new ChaosError('bad_arguments', `--workload: the system naive has no ${name}`);
   if (system === 'naive') return { workload, makeClient: () => new HttpClient() };
   if (api === 'etcd') return { workload, makeClient: () => new EtcdClient() };
-  if (!usesSingleKeys(settings) && !KEYS_WORKLOAD_NAMES.some((each) => each === name))
+  if (!hasEveryApi && !KEYS_WORKLOAD_NAMES.some((each) => each === name))
     return { workload, client: seaworthyWorkloadClient(name) };
   const hasAll = settings.workload === undefined && operators !== true && timeLimit <= ORDERED_KEYS_LIMIT;
   return {
     workload,
     makeClient: () => new SeaworthyClient(),
-    ...(hasAll ? { besides: KEYS_WORKLOAD_NAMES } : {}),
+    ...(hasAll ? { besides: [...KEYS_WORKLOAD_NAMES, 'list-append'] } : {}),
   };
 }
 

@@ -1,3 +1,5 @@
+import type { Step, TransactionModel } from '@seaworthy/porcupine';
+
 import type { NodeAddress } from '../environment/environment.ts';
 import type { Value } from '../history/event.ts';
 import type { KeysAnswer, KeysRequest } from '../history/keys.ts';
@@ -43,6 +45,8 @@ export interface TestClient {
    * only workloads of single keys can be run.
    */
   call?(request: KeysRequest, signal: AbortSignal): Promise<KeysCompletion>;
+  /** Performs the steps atomically. Only the workloads `list-append` and `rw-register` need it. A rejection counts as `info`. */
+  transact?(transaction: StoreTransaction, signal: AbortSignal): Promise<TransactionCompletion>;
   /** Called once per run, on one client, after the last operation. */
   teardown(): Promise<void>;
   close(): Promise<void>;
@@ -77,6 +81,20 @@ export interface KeysCompletion {
   readonly error?: string;
   /** After a compaction error: the first revision that can still be read. */
   readonly since?: number;
+}
+
+/** A transaction of the workload `list-append` or `rw-register`. */
+export interface StoreTransaction {
+  readonly model: TransactionModel;
+  readonly steps: readonly Step[];
+}
+
+/** How a transaction ended. Where it is `ok`, `value` has its steps with what they read. */
+export interface TransactionCompletion {
+  readonly type: 'ok' | 'fail' | 'info';
+  readonly value?: readonly Step[];
+  readonly node?: string;
+  readonly error?: string;
 }
 
 export type MakeClient = () => TestClient;

@@ -1,12 +1,21 @@
 import { z } from 'zod';
 
-import type { ClientContext, StoreCompletion, StoreOperation, TestClient } from './client.ts';
+import type {
+  ClientContext,
+  StoreCompletion,
+  StoreOperation,
+  StoreTransaction,
+  TestClient,
+  TransactionCompletion,
+} from './client.ts';
 import {
   JsonHttpClient,
   type HttpAnswer,
   type HttpClientSettings,
+  type HttpFailure,
   type HttpRequest,
 } from './json-http-client.ts';
+import { performSteps, storedKey } from './stored-transaction.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const value = z
@@ -17,7 +26,7 @@ const header = z.object({ revision: z.coerce.number() });
 const kvs = z.array(z.object({ value, mod_revision: z.coerce.number() })).default([]);
 const getAnswer = z.object({ kvs });
 const writeAnswer = z.object({ header, deleted: z.coerce.number().default(0) });
-const casAnswer = z.object({
+const txnAnswer = z.object({
   header,
   succeeded: z.boolean().default(false),
   responses: z.array(z.object({ response_range: z.object({ kvs }).optional() })).default([]),
@@ -63,14 +72,14 @@ function describe(clientUrl: string, operation: StoreOperation): HttpRequest {
 }
 
 function read(operation: StoreOperation, { status, body }: HttpAnswer): StoreCompletion {
-  if (status !== 200) return readError(operation, status, body);
+  if (status !== 200) return readError(operation.f === 'get', status, body);
   if (operation.f === 'get') {
     const [found] = getAnswer.parse(body).kvs;
     if (found === undefined) return { type: 'ok', value: null };
     return { type: 'ok', value: found.value, revision: found.mod_revision - FIRST_REVISION };
   }
   if (operation.f === 'cas') {
-    const { succeeded, responses, ...answer } = casAnswer.parse(body);
+    const { succeeded, responses, ...answer } = txnAnswer.parse(body);
     const revision = answer.header.revision - FIRST_REVISION;
     if (succeeded) return { type: 'ok', value: true, revision };
     const current = responses[0]?.response_range?.kvs[0]?.value ?? null;
@@ -81,12 +90,14 @@ function read(operation: StoreOperation, { status, body }: HttpAnswer): StoreCom
   return { type: 'ok', revision, ...(operation.f === 'delete' ? { value: deleted > 0 } : {}) };
 }
 
-function readError({ f }: StoreOperation, status: number, body: unknown): StoreCompletion {
+function readError(isRead: boolean, status: number, body: unknown): HttpFailure {
   const parsed = errorAnswer.safeParse(body);
   const { error, code } = parsed.success ? parsed.data : { error: `HTTP status ${status}`, code: 2 };
-  const isCertain = f === 'get' || DEFINITE_FAILURES.has(code) || NO_LEADER.test(error);
+  const isCertain = isRead || DEFINITE_FAILURES.has(code) || NO_LEADER.test(error);
   return { type: isCertain ? 'fail' : 'info', error };
 }
+
+type TxnCompletion = HttpFailure | ({ readonly type: 'ok' } & z.infer<typeof txnAnswer>);
 
 /** Reaches a cluster as clients of etcd do, through its API in JSON. */
 export class EtcdClient implements TestClient {
@@ -120,11 +131,48 @@ export class EtcdClient implements TestClient {
     return matched === false ? { ...written, type: 'fail', error: 'somebody else wrote meanwhile' } : written;
   }
 
+  /** Reads all keys in one request, and writes in another if none has changed. A conflict is a `fail`. */
+  async transact(transaction: StoreTransaction, signal: AbortSignal): Promise<TransactionCompletion> {
+    const keys = [...new Set(transaction.steps.flatMap(([f, key]) => (f === 'w' ? [] : storedKey(key))))];
+    const ranges = keys.map((key) => ({ request_range: { key: base64(key) } }));
+    const snapshot = await this.#txn({ success: ranges }, true, signal);
+    if (snapshot.type !== 'ok') return snapshot;
+    const found = new Map(keys.map((key, at) => [key, snapshot.responses[at]?.response_range?.kvs[0]]));
+    const written = new Map<string, string>();
+    const steps = await performSteps(transaction, {
+      get: (key) => written.get(key) ?? found.get(key)?.value,
+      put: (key, text) => written.set(key, text),
+    });
+    if (written.size === 0) return { type: 'ok', value: steps };
+    const compare = [...found].map(([key, item]) => ({
+      key: base64(key),
+      target: 'MOD',
+      mod_revision: item?.mod_revision ?? 0,
+    }));
+    const puts = [...written].map(([key, text]) => ({
+      request_put: { key: base64(key), value: base64(text) },
+    }));
+    const commit = await this.#txn({ compare, success: puts }, false, signal);
+    if (commit.type !== 'ok') return commit;
+    return commit.succeeded
+      ? { type: 'ok', value: steps }
+      : { type: 'fail', error: 'a key that was read has changed' };
+  }
+
   async teardown(): Promise<void> {
     await this.#http.teardown();
   }
 
   async close(): Promise<void> {
     await this.#http.close();
+  }
+
+  #txn(request: object, isRead: boolean, signal: AbortSignal): Promise<TxnCompletion> {
+    return this.#http.exchange<TxnCompletion>(signal, {
+      isRead,
+      describe: (clientUrl) => ({ url: `${clientUrl}/v3/kv/txn`, method: 'POST', body: request }),
+      read: ({ status, body }) =>
+        status === 200 ? { type: 'ok', ...txnAnswer.parse(body) } : readError(isRead, status, body),
+    });
   }
 }

@@ -56,6 +56,21 @@ export interface JsonHttpClientSettings extends HttpClientSettings {
   readonly readRedirect?: (answer: HttpAnswer) => Redirect | undefined;
 }
 
+/** One request, and what its response means. */
+export interface HttpExchange<Completion> {
+  /** Whether it changes nothing, so that a missing response counts as `fail`. */
+  readonly isRead: boolean;
+  readonly describe: (clientUrl: string) => HttpRequest;
+  readonly read: (answer: HttpAnswer) => Completion;
+}
+
+/** A request that did not succeed. */
+export interface HttpFailure {
+  readonly type: 'fail' | 'info';
+  readonly node?: string;
+  readonly error: string;
+}
+
 /** Reaches a store through HTTP and JSON, one node at a time; see {@link Routing}. */
 export class JsonHttpClient implements TestClient {
   #nodes: readonly NodeAddress[] = [];
@@ -90,17 +105,29 @@ export class JsonHttpClient implements TestClient {
   }
 
   async invoke(operation: StoreOperation, signal: AbortSignal): Promise<StoreCompletion> {
+    return await this.exchange(signal, {
+      isRead: operation.f === 'get',
+      describe: (clientUrl) => this.#dialect.describe(clientUrl, operation),
+      read: (answer) => this.#dialect.read(operation, answer),
+    });
+  }
+
+  /** @internal Sends a request to the current node, and changes nodes as the routing says. */
+  async exchange<Completion extends Pick<StoreCompletion, 'type'>>(
+    signal: AbortSignal,
+    { isRead, describe, read }: HttpExchange<Completion>,
+  ): Promise<Completion | HttpFailure> {
     const node = this.#nodes[this.#at];
     if (node === undefined) throw new Error('the client was not opened');
     let answer: HttpAnswer;
     try {
-      const request = this.#dialect.describe(node.clientUrl, operation);
+      const request = describe(node.clientUrl);
       const act = (end: AbortSignal): Promise<HttpAnswer> => this.#send(request, end);
       answer = await withDeadline(this.#timeoutMs, signal, act, this.#clock);
     } catch (error) {
-      return this.#onNoResponse(node, operation, error);
+      return this.#onNoResponse(node, isRead, error);
     }
-    const completion = this.#dialect.read(operation, answer);
+    const completion = read(answer);
     if (completion.type === 'ok') this.#failures = 0;
     else this.#follow(answer);
     return { node: node.id, ...completion };
@@ -115,11 +142,10 @@ export class JsonHttpClient implements TestClient {
     return Promise.resolve();
   }
 
-  #onNoResponse(node: NodeAddress, operation: StoreOperation, error: unknown): StoreCompletion {
+  #onNoResponse(node: NodeAddress, isRead: boolean, error: unknown): HttpFailure {
     const refused = isRefusedConnection(error);
     if (refused || ++this.#failures >= this.#maxFailures) this.#move((this.#at + 1) % this.#nodes.length);
-    const harmless = refused || operation.f === 'get';
-    return { type: harmless ? 'fail' : 'info', node: node.id, error: reasonOf(error) };
+    return { type: refused || isRead ? 'fail' : 'info', node: node.id, error: reasonOf(error) };
   }
 
   /** A node that is not the leader may name it, also one that joined after the client was opened. */

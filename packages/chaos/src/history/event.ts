@@ -33,6 +33,8 @@ export interface OperationEvent {
   readonly value: Json;
   /** The name of the workload that defines `f` and `value`; missing for `kv`, `register` and ordered keys. */
   readonly workload?: string;
+  /** Set on the transactions that run beside the main workload. */
+  readonly beside?: boolean;
   /** Set on the final operations, which follow the repair of all faults. */
   readonly final?: boolean;
   /** The node that was asked, or that answered. */
@@ -66,6 +68,11 @@ export type HistoryEvent = OperationEvent | NemesisEvent;
 export function isOfKeys(event: HistoryEvent): boolean {
   if (event.process === 'nemesis' || event.workload !== undefined) return false;
   return KEYS_FUNCTIONS.some((name) => name === event.f);
+}
+
+/** Whether an event is of a workload in `besides`, or of ordered keys. It is kept out of `history.jsonl` and the main check. */
+export function isCheckedApart(event: HistoryEvent): boolean {
+  return event.process !== 'nemesis' && (event.beside === true || isOfKeys(event));
 }
 
 /** What was done to the cluster, and whether it was seen to work. */

@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises';
 
 import { warn } from '../util/unknown-names.ts';
 import {
-  isOfKeys,
+  isCheckedApart,
   type FaultRecord,
   type HistoryEvent,
   type KeyFunction,
@@ -29,7 +29,10 @@ export type KeysInvocation = Pick<OperationEvent, 'key' | 'value'> & {
 };
 
 /** An operation of any workload. */
-export type AnyInvocation = Pick<OperationEvent, 'f' | 'key' | 'value' | 'request' | 'workload' | 'final'>;
+export type AnyInvocation = Pick<
+  OperationEvent,
+  'f' | 'key' | 'value' | 'request' | 'workload' | 'beside' | 'final'
+>;
 
 /** How an operation ended. A missing value is that of the invocation. */
 export interface Completion {
@@ -90,8 +93,8 @@ export class Recorder {
   #ended = false;
 
   /**
-   * Without a sink, the events are kept in memory only. Events of ordered keys go to `keysSink`, if there is
-   * one. `keeps`: whether {@link events} retains them; an endless recording would fill the memory. A number
+   * Without a sink, the events are kept in memory only. Events that are checked apart go to `keysSink`, if
+   * there is one. `keeps`: whether {@link events} retains them; an endless recording would fill the memory. A number
    * retains the latest events, up to that many characters of their lines.
    */
   constructor(
@@ -203,7 +206,7 @@ export class Recorder {
   #record(event: HistoryEvent): void {
     assert(!this.#ended, 'an event came in after the recording had ended');
     if (this.#keeps !== false) this.#events.push(event);
-    const sink = this.#keysSink !== null && isOfKeys(event) ? this.#keysSink : this.#sink;
+    const sink = this.#keysSink !== null && isCheckedApart(event) ? this.#keysSink : this.#sink;
     if (sink !== null) this.#write(sink, JSON.stringify(event));
     for (const listener of this.#listeners) listener(event);
   }
@@ -218,8 +221,16 @@ export class Recorder {
 }
 
 /** The fields that an invocation and its completion both carry. */
-function marksOf({ workload, final }: AnyInvocation): Pick<OperationEvent, 'workload' | 'final'> {
-  return { ...(workload === undefined ? {} : { workload }), ...(final === undefined ? {} : { final }) };
+function marksOf({
+  workload,
+  beside,
+  final,
+}: AnyInvocation): Pick<OperationEvent, 'workload' | 'beside' | 'final'> {
+  return {
+    ...(workload === undefined ? {} : { workload }),
+    ...(beside === undefined ? {} : { beside }),
+    ...(final === undefined ? {} : { final }),
+  };
 }
 
 /** Only warns, because the run itself can be judged all the same. */

@@ -9,6 +9,7 @@ import { checkersOf } from '../checkers/checkers-of.ts';
 import { ChaosError, HistoryFormatError } from '../errors.ts';
 import { parseIsolation } from '../workload/options.ts';
 import type { Workload } from '../workload/workload.ts';
+import { besideCheckers } from './beside-transactions.ts';
 import { checkAndReport } from './check-and-report.ts';
 import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
 import type { RunFolder } from './run-folder.ts';
@@ -96,7 +97,11 @@ export async function analyzeRun(
   const workload = level === undefined ? recorded : atIsolation(recorded, level, 'isolation');
   const samples = (await folder.readText('clocks')).split('\n').filter((line) => line !== '');
   const clocks = samples.map((line) => parse(folder, 'clocks', clockSample, line));
-  const check = new HistoryCheck(checkersOf(workload), { timeLimitMs: options.timeLimitMs });
+  const check = new HistoryCheck(
+    checkersOf(workload),
+    { timeLimitMs: options.timeLimitMs },
+    besideCheckers(experiment.besides),
+  );
   const history = { [Symbol.iterator]: () => folder.history().validated()[Symbol.iterator]() };
   for (const event of history) check.observe(event);
   if (Object.keys(check.tally.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))

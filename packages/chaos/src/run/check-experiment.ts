@@ -23,7 +23,13 @@ export function checkExperiment(experiment: Experiment): void {
   if (typeof workload !== 'object' && !names.includes(workload))
     throw wrong('workload', `one of ${names.join(', ')}, or a workload`, workload);
   checkClient(experiment);
-  resolveWorkload(experiment);
+  const main = resolveWorkload(experiment);
+  if (experiment.besides?.includes('list-append') === true && main?.storeModel === undefined)
+    throw wrong(
+      'besides',
+      'list-append beside kv or register',
+      `it beside ${main?.name ?? (workload as string)}`,
+    );
   if (typeof name !== 'string' || !/^[\w.-]+$/.test(name))
     throw wrong('name', 'letters, digits, dots and dashes', name);
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)

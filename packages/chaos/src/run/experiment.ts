@@ -14,14 +14,14 @@ export interface Experiment {
   readonly makeEnvironment: (options: Omit<EnvironmentOptions, 'system'>) => Promise<Environment>;
   /** Connects a client process to its node. Give exactly one of `client` and `makeClient`. */
   readonly client?: Client;
-  /** Makes a client that chooses among the nodes by itself, for `kv`, `register` and workloads of ordered keys. */
+  /** Makes a client that chooses among the nodes by itself, for `kv`, `register`, transactions and ordered keys. */
   readonly makeClient?: MakeClient;
   readonly workload: WorkloadName | Workload;
   /**
-   * Workloads of ordered keys that a few extra processes run; the client needs `call` for them. Default:
-   * none.
+   * Workloads that a few extra processes run. The client needs `call` for those of ordered keys, and `transact` for
+   * `list-append`, which is checked as strict serializable. Default: none.
    */
-  readonly besides?: readonly KeysWorkloadName[];
+  readonly besides?: readonly (KeysWorkloadName | 'list-append')[];
   /** Default: none; then the run proves that the system works, not that it survives. */
   readonly nemesis?: Nemesis;
   readonly seed: number;

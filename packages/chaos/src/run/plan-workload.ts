@@ -2,6 +2,7 @@ import { KeysWorkload } from '../workload/keys/keys-workload.ts';
 import { resolveWorkload } from '../workload/resolve-workload.ts';
 import type { KeysWorkloadName } from '../workload/workload.ts';
 import { workloads } from '../workload/workloads.ts';
+import { besideTransactions } from './beside-transactions.ts';
 import type { Experiment } from './experiment.ts';
 import type { WorkloadRunnerOptions } from './workload-runner.ts';
 
@@ -9,6 +10,8 @@ import type { WorkloadRunnerOptions } from './workload-runner.ts';
 const BESIDES: Readonly<Record<KeysWorkloadName, number>> = { txn: 2, watch: 1, lease: 1, lock: 2 };
 /** Operations per second of each. */
 const RATE = 6;
+/** The processes of `list-append` beside another workload, and their share of its rate. */
+const TRANSACTIONS = { processes: 6, share: 1 / 5 };
 
 /** Assigns the workloads of an experiment to client processes. */
 export function planWorkload(
@@ -16,11 +19,19 @@ export function planWorkload(
     Experiment,
     'workload' | 'client' | 'besides' | 'seed' | 'keys' | 'concurrency' | 'ratePerSecond'
   >,
-): Pick<WorkloadRunnerOptions, 'workload' | 'keys' | 'keyCount' | 'concurrency'> {
-  const { workload, besides = [], seed, keys, concurrency, ratePerSecond } = experiment;
+): Pick<WorkloadRunnerOptions, 'workload' | 'keys' | 'transactions' | 'keyCount' | 'concurrency'> {
+  const { workload, seed, keys, concurrency, ratePerSecond } = experiment;
+  const besides = experiment.besides?.filter((name) => name !== 'list-append') ?? [];
+  const beside = besideTransactions(experiment.besides);
+  const transactions = beside && {
+    workload: beside,
+    processes: TRANSACTIONS.processes,
+    ratePerSecond: TRANSACTIONS.share * ratePerSecond,
+  };
   const main = resolveWorkload(experiment);
   const options = { seed, ...(keys === undefined ? {} : { keys }) };
-  if (main !== undefined && besides.length === 0) return { workload: main, keyCount: keys, concurrency };
+  if (main !== undefined && besides.length === 0)
+    return { workload: main, keyCount: keys, concurrency, transactions };
   const roles =
     main === undefined
       ? rolesOf(workload as KeysWorkloadName, concurrency)
@@ -33,6 +44,7 @@ export function planWorkload(
     workload: main ?? workloads.kv(),
     keyCount: keys,
     concurrency: first,
+    transactions,
     keys: {
       workload: new KeysWorkload({ ...options, roles: all, first }),
       processes: all.length,

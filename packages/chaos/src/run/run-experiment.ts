@@ -10,6 +10,7 @@ import { warn, warnOfUnknownOptions } from '../util/unknown-names.ts';
 import { VERSION } from '../version.ts';
 import { resolveWorkload } from '../workload/resolve-workload.ts';
 import { workloads } from '../workload/workloads.ts';
+import { besideCheckers } from './beside-transactions.ts';
 import { CallGuard } from './call-guard.ts';
 import { checkAndReport } from './check-and-report.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './check-experiment.ts';
@@ -69,7 +70,11 @@ export async function executeExperiment(
     timeLimitMs: options.checkTimeLimitMs,
     callTimeoutMs: Math.max(callTimeoutMs, CALL_TIMEOUT_MS),
   };
-  const check = new HistoryCheck(checkersOf(workload ?? workloads.kv()), limits);
+  const check = new HistoryCheck(
+    checkersOf(workload ?? workloads.kv()),
+    limits,
+    besideCheckers(experiment.besides),
+  );
   warnOfLongKeysCheck(experiment);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);

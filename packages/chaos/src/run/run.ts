@@ -89,7 +89,7 @@ export class Run {
     this.#folder = folder;
     this.#observer = parts.observer;
     const work = planWorkload(experiment);
-    const keysSink = work.keys === undefined ? null : fileSink(folder.file('keys'));
+    const keysSink = (work.keys ?? work.transactions) === undefined ? null : fileSink(folder.file('keys'));
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink, KEPT_CHARACTERS);
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);

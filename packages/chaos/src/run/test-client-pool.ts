@@ -1,3 +1,5 @@
+import type { Step, TransactionModel } from '@seaworthy/porcupine';
+
 import { toStoreOperation, type MakeClient, type Routing, type TestClient } from '../clients/client.ts';
 import type { NodeAddress } from '../environment/environment.ts';
 import { ChaosError, messageOf } from '../errors.ts';
@@ -12,6 +14,8 @@ export interface TestClientPoolOptions {
   readonly concurrency: number;
   /** Further processes, which use ordered keys. */
   readonly keysProcesses: number;
+  /** By process, of all: the model of its transactions, if that is what it performs. */
+  readonly models: readonly (TransactionModel | undefined)[];
   readonly operationTimeoutMs: number;
 }
 
@@ -36,14 +40,20 @@ export class TestClientPool implements ClientPool {
   }
 
   async open(nodes: readonly NodeAddress[]): Promise<void> {
-    const { concurrency, keysProcesses, makeClient, operationTimeoutMs } = this.#options;
-    for (let process = 0; process < concurrency + keysProcesses; process++) {
+    const { concurrency, keysProcesses, models, makeClient, operationTimeoutMs } = this.#options;
+    for (let process = 0; process < models.length; process++) {
       const first = process % nodes.length;
       const client = await createClient(makeClient);
-      if (process >= concurrency && client.call === undefined)
+      const usesKeys = process >= concurrency && process < concurrency + keysProcesses;
+      if (models[process] !== undefined && client.transact === undefined)
+        throw new ChaosError(
+          'bad_arguments',
+          `the workload ${models[process]} needs a client with the method transact`,
+        );
+      if (usesKeys && client.call === undefined)
         throw new ChaosError('bad_arguments', 'workloads of ordered keys need a client with the method call');
       this.#clients.push(client);
-      const routing = process < concurrency ? (ROUTINGS[process % ROUTINGS.length] as Routing) : 'follow';
+      const routing = usesKeys ? 'follow' : (ROUTINGS[process % ROUTINGS.length] as Routing);
       const context = {
         process,
         nodes: [...nodes.slice(first), ...nodes.slice(0, first)],
@@ -61,8 +71,11 @@ export class TestClientPool implements ClientPool {
   }
 
   invoke(process: number, operation: Operation, now: AbortSignal): Promise<unknown> {
+    const model = this.#options.models[process];
     return this.#use(process, now, (client, signal) =>
-      client.invoke(toStoreOperation(operation as Invocation), signal),
+      model === undefined
+        ? client.invoke(toStoreOperation(operation as Invocation), signal)
+        : client.transact?.({ model, steps: operation.value as readonly Step[] }, signal),
     );
   }
 

@@ -13,6 +13,7 @@ import { pauseFor } from '../util/pause-for.ts';
 import { completionOf } from '../workload/keys/keys-generator.ts';
 import type { KeysWorkload } from '../workload/keys/keys-workload.ts';
 import { makeStoreGenerator } from '../workload/make-store-generator.ts';
+import { transactionModelOf } from '../workload/resolve-workload.ts';
 import { RunningWorkload } from '../workload/running-workload.ts';
 import { Stagger } from '../workload/stagger.ts';
 import { DEFAULT_READS, type Workload } from '../workload/workload.ts';
@@ -29,6 +30,9 @@ export interface WorkloadRunnerOptions {
     readonly processes: number;
     readonly ratePerSecond: number;
   };
+  /** Extra processes that perform transactions. They are numbered last and have their own rate. */
+  readonly transactions?:
+    { readonly workload: Workload; readonly processes: number; readonly ratePerSecond: number } | undefined;
   /** How many keys the workload uses at a time. */
   readonly keyCount?: number | undefined;
   readonly recorder: Recorder;
@@ -46,6 +50,14 @@ export interface WorkloadRunnerOptions {
   readonly seed: number;
 }
 
+/** A workload in a run, and the processes that perform it. */
+interface Group {
+  readonly workload: Workload;
+  readonly running: RunningWorkload;
+  readonly processes: readonly number[];
+  readonly ratePerSecond: number;
+}
+
 const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
 
 /** After the main phase, leases must expire and watches catch up within this time. */
@@ -57,7 +69,10 @@ const FINAL_MS = 120_000;
 export class WorkloadRunner {
   readonly #options: WorkloadRunnerOptions;
   readonly #clients: ConnectionPool | TestClientPool;
-  readonly #workload: RunningWorkload;
+  readonly #main: Group;
+  /** The main group, and that of the transactions beside it. */
+  readonly #groups: readonly Group[];
+  readonly #processes: readonly number[];
   readonly #validator: CompletionValidator;
   readonly #misuse = new AbortController();
   readonly #readyTimeoutMs: number;
@@ -71,14 +86,26 @@ export class WorkloadRunner {
     this.#options = options;
     this.#readyTimeoutMs = readyTimeoutMs;
     this.#validator = new CompletionValidator(makeStoreGenerator(workload.storeModel ?? 'kv', { seed }));
-    const processes = Array.from({ length: concurrency }, (_, process) => process);
-    this.#workload = new RunningWorkload(workload, { seed, processes, keys: options.keyCount }, onMisuse);
+    const { transactions, keyCount, ratePerSecond } = options;
+    const keysProcesses = options.keys?.processes ?? 0;
+    const length = concurrency + keysProcesses + (transactions?.processes ?? 0);
+    this.#processes = Array.from({ length }, (_, process) => process);
+    const group = (of: Omit<Group, 'running' | 'processes'>, processes: number[], keys?: number): Group => ({
+      ...of,
+      processes,
+      running: new RunningWorkload(of.workload, { seed, processes, keys }, onMisuse),
+    });
+    this.#main = group({ workload, ratePerSecond }, this.#processes.slice(0, concurrency), keyCount);
+    const beside = transactions && group(transactions, this.#processes.slice(concurrency + keysProcesses));
+    this.#groups = beside === undefined ? [this.#main] : [this.#main, beside];
+    const models = this.#processes
+      .map((process) => this.#groupOf(process))
+      .map((each) => each && transactionModelOf(each.workload));
     this.#clients =
       client === undefined
         ? new TestClientPool({
             makeClient: options.makeClient as MakeClient,
-            keysProcesses: options.keys?.processes ?? 0,
-            ...{ concurrency, operationTimeoutMs },
+            ...{ concurrency, keysProcesses, models, operationTimeoutMs },
           })
         : new ConnectionPool({
             client,
@@ -106,10 +133,10 @@ export class WorkloadRunner {
   /** Sets the clients up and performs the initial operations. */
   async open(nodes: readonly NodeAddress[], now: AbortSignal = new AbortController().signal): Promise<void> {
     this.#nodes = nodes.length;
-    this.#workload.start();
+    for (const { running } of this.#groups) running.start();
     this.misuse.throwIfAborted();
     await this.#clients.open(nodes, now);
-    for (const operation of this.#workload.initial()) {
+    for (const operation of this.#main.running.initial()) {
       const outcome = await this.#retry(0, operation, false, this.#readyTimeoutMs, now);
       this.misuse.throwIfAborted();
       if (outcome.type !== 'ok' && !now.aborted)
@@ -123,35 +150,35 @@ export class WorkloadRunner {
 
   /** Runs all processes until `end` is aborted, then waits for pending operations. `now` aborts those too. */
   async mainPhase(end: AbortSignal, now: AbortSignal): Promise<void> {
-    const { concurrency, keys } = this.#options;
     setMaxListeners(0, end, now);
-    const length = concurrency + (keys?.processes ?? 0);
-    await Promise.all(Array.from({ length }, (_, process) => this.#runProcess(process, end, now)));
+    await Promise.all(this.#processes.map((process) => this.#runProcess(process, end, now)));
     if (!now.aborted) this.#validate(() => this.#validator.expectValues());
   }
 
   /** Performs the final operations, spread over all processes; returns the number of those that did not succeed. */
   async finalReads(now: AbortSignal): Promise<number> {
-    const end = performance.now() + this.#workload.timeMs + FINAL_MS;
+    const end = performance.now() + this.#main.running.timeMs + FINAL_MS;
     // A client that never worked will not begin to.
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs : 0;
     let unread = 0;
-    const run = async (process: number): Promise<void> => {
+    const run = async (running: RunningWorkload, process: number): Promise<void> => {
       while (!now.aborted && !this.misuse.aborted) {
-        const next = this.#workload.nextFinal(process);
+        const next = running.nextFinal(process);
         if (next === null) return;
-        if (performance.now() > end) return this.#misuse.abort(this.#workload.endlessFinal());
+        if (performance.now() > end) return this.#misuse.abort(running.endlessFinal());
         if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), now);
         else if ((await this.#retry(process, next, true, patienceMs, now)).type !== 'ok') {
           // The generator might give the same operation for ever, and the run is inconclusive already.
           unread++;
-          this.#workload.abandonFinal();
+          running.abandonFinal();
         }
         // A client that answers at once would keep timers and signals from being handled.
         await new Promise(setImmediate);
       }
     };
-    await Promise.all(Array.from({ length: this.#options.concurrency }, (_, process) => run(process)));
+    await Promise.all(
+      this.#groups.flatMap(({ running, processes }) => processes.map((process) => run(running, process))),
+    );
     if (!now.aborted) this.#validate(() => this.#validator.expectValues());
     return unread;
   }
@@ -178,10 +205,16 @@ export class WorkloadRunner {
     return this.#clients.close();
   }
 
+  /** Undefined for a process that uses ordered keys. */
+  #groupOf(process: number): Group | undefined {
+    return this.#groups.find(({ processes }) => processes.includes(process));
+  }
+
   async #runProcess(process: number, end: AbortSignal, now: AbortSignal): Promise<void> {
-    const { keys, concurrency, ratePerSecond, seed } = this.#options;
-    const part = process < concurrency || keys === undefined ? null : keys;
-    const rate = part === null ? ratePerSecond / concurrency : part.ratePerSecond / part.processes;
+    const { keys, seed } = this.#options;
+    const { running, processes, ratePerSecond } = this.#groupOf(process) ?? this.#main;
+    const part = processes.includes(process) || keys === undefined ? null : keys;
+    const rate = part === null ? ratePerSecond / processes.length : part.ratePerSecond / part.processes;
     const pace = new Stagger(seed + process, rate, performance.now());
     let waitMs: number | undefined;
     while (!end.aborted) {
@@ -191,7 +224,7 @@ export class WorkloadRunner {
         await this.#useKeys(process, part.workload.next(process), now);
         continue;
       }
-      const next = this.#workload.next(process);
+      const next = running.next(process);
       this.#isLimited ||= next === null || isWait(next);
       if (next === null) return;
       waitMs = isWait(next) ? next.waitMs : undefined;
@@ -223,27 +256,33 @@ export class WorkloadRunner {
     isFinal: boolean,
     now: AbortSignal,
   ): Promise<CompletedOperation> {
-    const { recorder, workload } = this.#options;
+    const { recorder } = this.#options;
+    const group = this.#groupOf(process) ?? this.#main;
+    const { workload, running } = group;
     const { name, storeModel, reads = DEFAULT_READS } = workload;
     const clients: ClientPool = this.#clients;
     const { f, key = '', value = null } = operation;
-    const marks = { ...(storeModel === undefined && { workload: name }), ...(isFinal && { final: true }) };
+    const marks = {
+      ...(storeModel === undefined && { workload: name }),
+      ...(group !== this.#main && { beside: true }),
+      ...(isFinal && { final: true }),
+    };
     const node = clients.nodeOf(process);
     const invoked = recorder.invoke(process, { f, key, value, ...marks }, node);
     // The client gets a copy, so that it cannot change what was recorded.
     const completion: Completion = await clients.invoke(process, structuredClone(operation), now).then(
-      (returned) => this.#validate(() => this.#completionOf(operation, returned)) ?? UNRECORDABLE,
+      (returned) => this.#validate(() => this.#completionOf(workload, operation, returned)) ?? UNRECORDABLE,
       (error: unknown) => ({ type: reads.includes(f) ? 'fail' : 'info', error: messageOf(error) }),
     );
     const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
     const completed = completedOperation(invoked, ended);
     this.#hasSucceeded ||= completed.type === 'ok';
-    this.#workload.observe(completed);
+    running.observe(completed);
     return completed;
   }
 
-  #completionOf(operation: Operation, returned: unknown): Completion {
-    const { workload, client } = this.#options;
+  #completionOf(workload: Workload, operation: Operation, returned: unknown): Completion {
+    const { client } = this.#options;
     if (workload.storeModel === undefined) return this.#validator.ofOperation(operation, returned, workload);
     const invocation = { value: null, ...operation } as Invocation;
     return client === undefined

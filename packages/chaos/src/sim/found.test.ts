@@ -217,7 +217,9 @@ const FOUND: readonly (readonly [what: string, seed: number, plan: Partial<Plan>
 
 describe('the simulator no longer finds that', () => {
   it.each(shareOf(FOUND))('%s', async (_what, seed, plan) => {
-    const { violation } = await simulate(choosePlan(seed, plan));
+    // These seeds were found without such transactions, which would change the fate of every message.
+    const { transactionLoad: _, ...found } = choosePlan(seed, plan);
+    const { violation } = await simulate(found);
     expect(violation).toBeNull();
   });
 });

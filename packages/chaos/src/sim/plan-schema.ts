@@ -1,3 +1,4 @@
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
@@ -104,6 +105,13 @@ const keysLoad = z.strictObject({
   compaction: chance,
 });
 
+const transactionLoad = z.strictObject({
+  model: z.enum(TRANSACTION_MODELS),
+  clients: z.number().int().min(0).max(100),
+  operationsPerSecond: z.number().positive().max(100_000),
+  keys: z.number().int().min(1).max(1_000),
+});
+
 const load = z.strictObject({
   pipeline: z.number().int().min(1).max(1_000),
   impatience: chance,
@@ -162,6 +170,7 @@ const plan = z.strictObject({
   limits: limits.exactOptional(),
   load: load.exactOptional(),
   keysLoad: keysLoad.exactOptional(),
+  transactionLoad: transactionLoad.exactOptional(),
   lulls: z.number().min(1).max(1_000).exactOptional(),
   hasConnections: z.boolean().exactOptional(),
   features: features.exactOptional(),

@@ -1,4 +1,5 @@
 import type { Configuration } from '@seaworthy/core';
+import type { TransactionModel } from '@seaworthy/porcupine';
 
 /**
  * Delay and unreliability of one direction of a link. Times are virtual milliseconds, probabilities run from
@@ -164,6 +165,15 @@ export interface KeysLoad {
   readonly compaction: number;
 }
 
+/** Transactions of the client library, as plans and as functions, which must be strict serializable. */
+export interface TransactionLoad {
+  readonly model: TransactionModel;
+  readonly clients: number;
+  readonly operationsPerSecond: number;
+  /** The number of keys in use at a time. */
+  readonly keys: number;
+}
+
 /** How the clients behave. */
 export interface Load {
   /** Calls that each client of the library has open at a time, in bursts. */
@@ -260,6 +270,8 @@ export interface Plan {
   readonly load?: Load;
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
+  /** Default: no such transactions. */
+  readonly transactionLoad?: TransactionLoad;
   /**
    * Whether servers and clients use their real WebSocket and HTTP code over simulated connections, instead of
    * in-memory messages. Such a run takes several times as long. Default false.
@@ -268,8 +280,8 @@ export interface Plan {
   /** How many times slower clients are, except around faults and changes of leaders. Default 1. */
   readonly lulls?: number;
   /**
-   * A feature scenario, whose clients and checks replace those of `clients`, `operationsPerSecond`, `load`
-   * and `keysLoad`. It always uses simulated connections. Default: none.
+   * A feature scenario, whose clients and checks replace those of `clients`, `operationsPerSecond`, `load`,
+   * `keysLoad` and `transactionLoad`. It always uses simulated connections. Default: none.
    */
   readonly features?: Features;
 }
@@ -298,6 +310,8 @@ export interface Exercised {
   readonly unknownOperations: number;
   /** Operations on ordered keys that were answered. */
   readonly keysOperations: number;
+  /** Committed transactions whose isolation was checked. */
+  readonly transactions: number;
   readonly leaseEnds: number;
   /** Operations through etcd's API that were answered. */
   readonly etcdOperations: number;

@@ -52,6 +52,15 @@ describe('shortening a failing schedule', () => {
     expect(complete).toBe(true);
   });
 
+  it('keeps only the clients of transactions that matter', async () => {
+    const transactionLoad = { model: 'list-append', clients: 5, operationsPerSecond: 30, keys: 2 } as const;
+    const start = { ...planOf(1, many), transactionLoad };
+    const needsTwo = (plan: Plan): RunResult['violation'] =>
+      (plan.transactionLoad?.clients ?? 0) >= 2 ? violationOf(plan) : null;
+    expect((await shrink(failureOf(start), system(needsTwo).run)).plan.transactionLoad?.clients).toBe(2);
+    expect((await shrink(failureOf(start), system().run)).plan.transactionLoad?.clients).toBe(0);
+  });
+
   it('leaves out the events and features that do not matter', async () => {
     const revoke = { type: 'revoke', atMs: 20 } as const;
     const events = [{ type: 'backup', atMs: 10 }, revoke, { type: 'grant', atMs: 30 }] as const;

@@ -147,6 +147,10 @@ class Shrinker {
     for (const clients of [1, 2, 4])
       if (keysLoad !== undefined && clients < keysLoad.clients)
         if (await this.stillFails({ keysLoad: { ...keysLoad, clients } })) break;
+    const { transactionLoad } = this.plan;
+    for (const clients of [0, 1, 2, 3])
+      if (transactionLoad !== undefined && clients < transactionLoad.clients)
+        if (await this.stillFails({ transactionLoad: { ...transactionLoad, clients } })) break;
     for (let rate = this.plan.operationsPerSecond / 2; rate >= 1; rate /= 2)
       if (!(await this.stillFails({ operationsPerSecond: rate }))) break;
   }

@@ -35,6 +35,7 @@ export const EXERCISED: Readonly<Record<keyof Exercised, string>> = {
   operations: 'operations',
   unknownOperations: 'operations of unknown outcome',
   keysOperations: 'operations on ordered keys',
+  transactions: 'transactions checked for isolation',
   leaseEnds: 'leases that ended with their keys',
   etcdOperations: "operations through etcd's API",
   rebuilds: 'clusters restored or recovered',

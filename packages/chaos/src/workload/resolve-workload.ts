@@ -1,3 +1,5 @@
+import { TRANSACTION_MODELS, type TransactionModel } from '@seaworthy/porcupine';
+
 import { ChaosError } from '../errors.ts';
 import type { Json } from '../history/operation.ts';
 import { KEYS_WORKLOAD_NAMES } from './workload-names.ts';
@@ -10,6 +12,11 @@ export function builtInWorkload(
   options?: Readonly<Record<string, Json>>,
 ): Workload | undefined {
   return Object.hasOwn(workloads, name) ? workloads[name as BuiltInWorkloadName](options) : undefined;
+}
+
+/** The model of `list-append` and `rw-register`, whose operations a `TestClient` can perform too. */
+export function transactionModelOf({ name, storeModel }: Workload): TransactionModel | undefined {
+  return storeModel === undefined ? TRANSACTION_MODELS.find((model) => model === name) : undefined;
 }
 
 /**
@@ -28,10 +35,10 @@ export function resolveWorkload(experiment: {
       'bad_arguments',
       `workload: ${given as string} needs makeClient, and a client with the method call`,
     );
-  if (client === undefined && workload.storeModel === undefined)
+  if (client === undefined && workload.storeModel === undefined && transactionModelOf(workload) === undefined)
     throw new ChaosError(
       'bad_arguments',
-      `workload: ${workload.name} needs the option client; makeClient serves kv, register, ${KEYS_WORKLOAD_NAMES.join(', ')}`,
+      `workload: ${workload.name} needs the option client; makeClient serves kv, register, ${[...KEYS_WORKLOAD_NAMES, ...TRANSACTION_MODELS].join(', ')}`,
     );
   return workload;
 }

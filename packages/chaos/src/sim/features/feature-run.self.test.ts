@@ -25,8 +25,10 @@ describe('plans with features', () => {
   it('are those of about one seed in eight, and leave the other seeds as they are', () => {
     expect(PLANS.length).toBeGreaterThan(100);
     expect(PLANS.length).toBeLessThan(150);
-    for (let seed = 0; seed < 50; seed++)
-      expect(choosePlan(seed)).toEqual(chooseFeaturePlan(seed) ?? chooseOrdinaryPlan(seed, {}));
+    for (let seed = 0; seed < 50; seed++) {
+      const { transactionLoad: _, ...plan } = choosePlan(seed);
+      expect(plan).toEqual(chooseFeaturePlan(seed) ?? chooseOrdinaryPlan(seed, {}));
+    }
   });
 
   it('are not generated when overrides are given', () => {

@@ -41,6 +41,7 @@ const NOTHING: Exercised = {
   operations: 10,
   unknownOperations: 0,
   keysOperations: 0,
+  transactions: 0,
   leaseEnds: 0,
   etcdOperations: 0,
   rebuilds: 0,

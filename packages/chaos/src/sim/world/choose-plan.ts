@@ -4,18 +4,25 @@ import { chooseFeaturePlan } from '../features/choose-features.ts';
 import type { LinkQuality, Plan } from '../plan.ts';
 import { chooseFaults } from './choose-faults.ts';
 import { addStress } from './choose-stress.ts';
+import { chooseTransactionLoad } from './choose-transactions.ts';
 
 const ELECTION_TIMEOUT_MS = 500;
 
 /** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`. */
 export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
   const featurePlan = Object.keys(overrides).length === 0 ? chooseFeaturePlan(seed) : null;
-  return featurePlan ?? chooseOrdinaryPlan(seed, overrides);
+  if (featurePlan !== null) return featurePlan;
+  const transactionLoad = overrides.faults === undefined ? chooseTransactionLoad(seed) : undefined;
+  return {
+    ...chooseOrdinaryPlan(seed, overrides),
+    ...(transactionLoad && { transactionLoad }),
+    ...overrides,
+  };
 }
 
 /**
- * Draws a plan without `features`. Which kinds of fault happen at all is drawn first, so that runs differ in
- * character and not only in detail ("swarm testing", Groce et al., ISSTA 2012).
+ * Draws a plan without `features` and `transactionLoad`. Which kinds of fault happen at all is drawn first, so that
+ * runs differ in character and not only in detail ("swarm testing", Groce et al., ISSTA 2012).
  */
 export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
   const random = new SeededRandom(seed);

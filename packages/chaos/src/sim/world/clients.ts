@@ -15,6 +15,7 @@ import { shorten, withLongValues } from './long-values.ts';
 import { ComputerClock, ProcessClock } from './node-clock.ts';
 import { simulatedAgent } from './simulated-agent.ts';
 import { CLIENT_PORT } from './simulated-node.ts';
+import { TransactionClients } from './transaction-clients.ts';
 import type { World } from './world.ts';
 
 const TIMEOUT_MS = 3_000;
@@ -53,6 +54,7 @@ export class Clients {
   readonly #load: Load;
   readonly #cancelRandom: SeededRandom;
   readonly #keys: KeysClients | null;
+  readonly #transactions: TransactionClients | null;
   #stopped = false;
   #open = 0;
 
@@ -82,11 +84,17 @@ export class Clients {
     }
     const make: MakeProcess = (number) => this.#makeClient(number, randomFor(plan.seed, number));
     this.#keys = plan.keysLoad === undefined ? null : new KeysClients(world, recorder, plan.keysLoad, make);
+    this.#transactions =
+      plan.transactionLoad === undefined || plan.transactionLoad.clients === 0
+        ? null
+        : new TransactionClients(world, plan.transactionLoad, (number) =>
+            this.#makeLibraryClient(number, randomFor(plan.seed, number)),
+          );
   }
 
   /** The number of operations in flight. */
   get open(): number {
-    return this.#open + (this.#keys?.open ?? 0);
+    return this.#open + (this.#keys?.open ?? 0) + (this.#transactions?.open ?? 0);
   }
 
   start(): void {
@@ -98,7 +106,9 @@ export class Clients {
         timeoutMs: TIMEOUT_MS,
       });
     for (const process of this.#processes) this.#next(process);
-    this.#keys?.start({ nodes: this.#addresses(), routing: 'follow', timeoutMs: TIMEOUT_MS });
+    const context = { nodes: this.#addresses(), routing: 'follow', timeoutMs: TIMEOUT_MS } as const;
+    this.#keys?.start(context);
+    this.#transactions?.start(context);
   }
 
   #addresses(): readonly NodeAddress[] {
@@ -111,12 +121,19 @@ export class Clients {
   stop(): void {
     this.#stopped = true;
     this.#keys?.stop();
+    this.#transactions?.stop();
   }
 
   /** Node retains the signals of open watches, and through them the memory of the whole run. */
   close(): void {
     this.stop();
     this.#keys?.close();
+    this.#transactions?.close();
+  }
+
+  /** Checks the isolation of the plan's `transactionLoad`. */
+  judgeTransactions(): void {
+    this.#transactions?.judge();
   }
 
   /** Lets leases end and watches catch up. */
@@ -150,6 +167,7 @@ export class Clients {
   /** Reads every key that was ever touched, one after the other, over library clients. */
   readAll(onRead: () => void): void {
     const reads = this.#workload.finalReads();
+    this.#transactions?.readAll();
     const [process] = this.#processes;
     const next = (): void => {
       const read = reads.pop();
@@ -163,17 +181,22 @@ export class Clients {
   #makeClient(number: number, random?: SeededRandom): readonly [TestClient, EventLoop] {
     const world = this.#world;
     const { scheduler, nodes } = world;
-    const loop = new EventLoop(scheduler);
     // Ordered keys are not reached over HTTP here.
     const isAlone = number % 2 === 1 && (random === undefined || world.connections === null);
-    if (isAlone) {
-      if (world.connections !== null)
-        return [new HttpClient({ agent: simulatedAgent(), clock: scheduler }), loop];
-      const node = nodes[number % world.plan.size];
-      if (node === undefined) throw new RangeError(`there is no node for process ${number}`);
-      const later: Schedule = (delayMs, run) => scheduler.schedule(delayMs, run);
-      return [new DirectClient(world.senderTo(node), later, TIMEOUT_MS), loop];
-    }
+    if (!isAlone) return this.#makeLibraryClient(number, random);
+    const loop = new EventLoop(scheduler);
+    if (world.connections !== null)
+      return [new HttpClient({ agent: simulatedAgent(), clock: scheduler }), loop];
+    const node = nodes[number % world.plan.size];
+    if (node === undefined) throw new RangeError(`there is no node for process ${number}`);
+    const later: Schedule = (delayMs, run) => scheduler.schedule(delayMs, run);
+    return [new DirectClient(world.senderTo(node), later, TIMEOUT_MS), loop];
+  }
+
+  #makeLibraryClient(number: number, random?: SeededRandom): readonly [LibraryClient, EventLoop] {
+    const world = this.#world;
+    const { scheduler } = world;
+    const loop = new EventLoop(scheduler);
     const client = new LibraryClient({
       clock: new ProcessClock(new ComputerClock(scheduler, 0), loop),
       random: random ?? new SeededRandom(world.random.uint32()),

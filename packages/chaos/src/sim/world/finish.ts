@@ -25,7 +25,7 @@ export async function finish(world: World, faults: FaultInjector, clients: Clien
     );
   let read = false;
   clients.readAll(() => (read = true));
-  if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => read)))
+  if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, () => read && clients.open === 0)))
     return world.violate('liveness', 'not every key could be read after healing');
   let isDrained = false;
   clients.drain(() => (isDrained = true));

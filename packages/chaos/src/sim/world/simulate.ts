@@ -58,7 +58,10 @@ async function play(world: World): Promise<RunResult> {
     await world.run(plan.durationMs);
     if (world.violation === null) await finish(world, faults, clients);
     watchers.end();
-    return resultOf(world, world.violation === null ? judge(world, recorder, watchers) : null);
+    const unknown = world.violation === null ? judge(world, recorder, watchers) : null;
+    // Last, so that this property names only what the other checks have missed.
+    if (world.violation === null) clients.judgeTransactions();
+    return resultOf(world, world.violation === null ? unknown : null);
   } finally {
     world.endTrace();
     clients.close();

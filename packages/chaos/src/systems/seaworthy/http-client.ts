@@ -1,20 +1,29 @@
 import { z } from 'zod';
 
-import type { StoreCompletion, StoreOperation } from '../../clients/client.ts';
+import type {
+  StoreCompletion,
+  StoreOperation,
+  StoreTransaction,
+  TransactionCompletion,
+} from '../../clients/client.ts';
 import {
   JsonHttpClient,
   type Dialect,
   type HttpAnswer,
   type HttpClientSettings,
+  type HttpFailure,
   type HttpRequest,
   type Redirect,
 } from '../../clients/json-http-client.ts';
+import { isReadOnly } from '../../clients/stored-transaction.ts';
 import { nameOfMember } from './member-name.ts';
+import { planOf } from './transaction-plan.ts';
 
 const revision = z.number().optional();
 const keyState = z.object({ value: z.string() });
 const getAnswer = keyState.extend({ revision, modRevision: revision });
 const writeAnswer = z.object({ succeeded: z.boolean(), revision, current: keyState.nullish() });
+const planAnswer = z.object({ results: z.array(z.object({ items: z.array(keyState).optional() })) });
 const errorAnswer = z.object({
   error: z.string(),
   code: z.string(),
@@ -30,6 +39,21 @@ export class HttpClient extends JsonHttpClient {
   /** Default: Seaworthy's routes, and the network and the clock of this computer. */
   constructor(settings: HttpClientSettings = {}) {
     super({ ...settings, dialect: settings.dialect ?? SEAWORTHY_DIALECT, readRedirect });
+  }
+
+  /** Sends the transaction as one plan. */
+  async transact(transaction: StoreTransaction, signal: AbortSignal): Promise<TransactionCompletion> {
+    const { plan, stepsOf } = planOf(transaction);
+    const isRead = isReadOnly(transaction);
+    return await this.exchange<TransactionCompletion>(signal, {
+      isRead,
+      describe: (clientUrl) => ({ url: `${clientUrl}/v1/txn`, method: 'POST', body: plan }),
+      read({ status, body }) {
+        if (status !== 200) return readError(isRead, status, body);
+        const { results } = planAnswer.parse(body);
+        return { type: 'ok', value: stepsOf(results.map(({ items }) => items?.[0]?.value)) };
+      },
+    });
   }
 }
 
@@ -55,7 +79,11 @@ function describe(clientUrl: string, operation: StoreOperation): HttpRequest {
 }
 
 function read(operation: StoreOperation, { status, body }: HttpAnswer): StoreCompletion {
-  if (status !== 200) return readError(operation, status, body);
+  const isRead = operation.f === 'get';
+  if (status !== 200) {
+    const isMissing = isRead && errorAnswer.safeParse(body).data?.code === 'key_not_found';
+    return isMissing ? { type: 'ok', value: null } : readError(isRead, status, body);
+  }
   if (operation.f === 'get') {
     const { value, modRevision } = getAnswer.parse(body);
     return { type: 'ok', value, ...(modRevision === undefined ? {} : { revision: modRevision }) };
@@ -75,13 +103,11 @@ function read(operation: StoreOperation, { status, body }: HttpAnswer): StoreCom
   }
 }
 
-function readError(operation: StoreOperation, status: number, body: unknown): StoreCompletion {
+function readError(isRead: boolean, status: number, body: unknown): HttpFailure {
   const parsed = errorAnswer.safeParse(body);
-  if (!parsed.success)
-    return { type: operation.f === 'get' ? 'fail' : 'info', error: `HTTP status ${status}` };
+  if (!parsed.success) return { type: isRead ? 'fail' : 'info', error: `HTTP status ${status}` };
   const { code, error } = parsed.data;
-  if (operation.f === 'get' && code === 'key_not_found') return { type: 'ok', value: null };
-  const unclear = operation.f !== 'get' && INDETERMINATE_CODES.has(code);
+  const unclear = !isRead && INDETERMINATE_CODES.has(code);
   return { type: unclear ? 'info' : 'fail', error: `${code}: ${error}` };
 }
 

@@ -5,18 +5,23 @@ import {
   type Client,
   type ClientOptions,
 } from '@seaworthy/client';
+import type { Step } from '@seaworthy/porcupine';
 
 import type {
   ClientContext,
   KeysCompletion,
   StoreCompletion,
   StoreOperation,
+  StoreTransaction,
   TestClient,
+  TransactionCompletion,
 } from '../../clients/client.ts';
+import { performSteps } from '../../clients/stored-transaction.ts';
 import { messageOf } from '../../errors.ts';
 import type { KeysRequest } from '../../history/keys.ts';
 import { LibraryCalls } from './library-calls.ts';
 import { nameOfMember } from './member-name.ts';
+import { planOf } from './transaction-plan.ts';
 
 type Settings = Pick<
   ClientOptions,
@@ -39,6 +44,7 @@ export class LibraryClient implements TestClient {
   readonly #settings: Settings;
   #client: Client | undefined;
   #calls: LibraryCalls | undefined;
+  #transactions = 0;
 
   /**
    * `settings` may replace the clock, the random source and the network. With `discover`, the client learns
@@ -84,6 +90,22 @@ export class LibraryClient implements TestClient {
       return { type: 'ok', answer: await calls.call(request, signal), ...nodeOf(client) };
     } catch (error) {
       return { ...failureOf(error), ...nodeOf(client) };
+    }
+  }
+
+  /** Every third transaction is a plan, the others are functions. The completion says which, as `form`. */
+  async transact(
+    transaction: StoreTransaction,
+    signal: AbortSignal,
+  ): Promise<TransactionCompletion & { readonly form: 'plan' | 'function' }> {
+    const client = this.#client;
+    if (client === undefined) throw new Error('the client was not opened');
+    const form = ++this.#transactions % 3 === 0 ? 'plan' : 'function';
+    try {
+      const value = await (form === 'plan' ? runPlan : runFunction)(client, transaction, signal);
+      return { type: 'ok', value, form, ...nodeOf(client) };
+    } catch (error) {
+      return { ...failureOf(error), form, ...nodeOf(client) };
     }
   }
 
@@ -139,6 +161,24 @@ async function execute(
     case 'cas':
       return casCompletion(await client.cas(key, operation.expected, operation.value, { signal }));
   }
+}
+
+async function runPlan(client: Client, transaction: StoreTransaction, signal: AbortSignal): Promise<Step[]> {
+  const { plan, stepsOf } = planOf(transaction);
+  const { results } = await client.transaction(plan, { signal });
+  return stepsOf(results.map((result) => (result.did === 'get' ? result.items[0]?.text : undefined)));
+}
+
+/** The library repeats the function only after an attempt that wrote nothing, and returns the result of the last. */
+function runFunction(client: Client, transaction: StoreTransaction, signal: AbortSignal): Promise<Step[]> {
+  return client.transaction(
+    (draft) =>
+      performSteps(transaction, {
+        get: async (key) => (await draft.get(key))?.text,
+        put: (key, text) => draft.put(key, text),
+      }),
+    { signal },
+  );
 }
 
 function casCompletion({ succeeded, revision, current }: CasResult): StoreCompletion {

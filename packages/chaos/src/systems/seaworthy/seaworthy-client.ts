@@ -3,7 +3,9 @@ import type {
   KeysCompletion,
   StoreCompletion,
   StoreOperation,
+  StoreTransaction,
   TestClient,
+  TransactionCompletion,
 } from '../../clients/client.ts';
 import type { KeysRequest } from '../../history/keys.ts';
 import { HttpClient } from './http-client.ts';
@@ -14,7 +16,7 @@ import { LibraryClient } from './library-client.ts';
  * HTTP API of one node.
  */
 export class SeaworthyClient implements TestClient {
-  #client: TestClient | undefined;
+  #client: LibraryClient | HttpClient | undefined;
 
   async open(context: ClientContext): Promise<void> {
     this.#client = context.routing === 'follow' ? new LibraryClient({ discover: true }) : new HttpClient();
@@ -31,9 +33,13 @@ export class SeaworthyClient implements TestClient {
 
   /** The HTTP client handles single keys only; processes that use ordered keys have the routing `follow`. */
   async call(request: KeysRequest, signal: AbortSignal): Promise<KeysCompletion> {
-    const client = this.#opened;
+    const client: TestClient = this.#opened;
     if (client.call === undefined) throw new Error('this client has no transactions');
     return await client.call(request, signal);
+  }
+
+  async transact(transaction: StoreTransaction, signal: AbortSignal): Promise<TransactionCompletion> {
+    return await this.#opened.transact(transaction, signal);
   }
 
   async teardown(): Promise<void> {
@@ -44,7 +50,7 @@ export class SeaworthyClient implements TestClient {
     await this.#client?.close();
   }
 
-  get #opened(): TestClient {
+  get #opened(): LibraryClient | HttpClient {
     if (this.#client === undefined) throw new Error('the client was not opened');
     return this.#client;
   }

@@ -1,0 +1,51 @@
+import type { Scalar, Step, TransactionModel } from '@seaworthy/porcupine';
+
+import type { StoreTransaction } from './client.ts';
+
+/** The reads and writes of one attempt at a transaction. A read sees the attempt's own writes. */
+export interface TextStore {
+  get(key: string): Promise<string | undefined> | string | undefined;
+  put(key: string, text: string): void;
+}
+
+/** The store's key for that of a step. No other workload uses this prefix. */
+export function storedKey(key: Scalar): string {
+  return `txn/${String(key)}`;
+}
+
+/** The text of a key after a step has written to it. A list has a line for each element. */
+export function textAfter([f, , value]: Step, before = ''): string {
+  return f === 'append' ? `${before}${JSON.stringify(value)}\n` : JSON.stringify(value);
+}
+
+/** The step that read this text from the key. */
+export function readStep(model: TransactionModel, key: Scalar, text: string | undefined): Step {
+  if (text === undefined) return ['r', key, null];
+  return ['r', key, model === 'list-append' ? text.replace(/\n$/, '').split('\n').map(parse) : parse(text)];
+}
+
+/** Performs the steps in their order, an append as a read and a write, and returns them with what they read. */
+export async function performSteps({ model, steps }: StoreTransaction, store: TextStore): Promise<Step[]> {
+  const performed: Step[] = [];
+  for (const step of steps) {
+    const [f, key] = step;
+    const text = f === 'w' ? undefined : await store.get(storedKey(key));
+    if (f !== 'r') store.put(storedKey(key), textAfter(step, text));
+    performed.push(f === 'r' ? readStep(model, key, text) : step);
+  }
+  return performed;
+}
+
+export function isReadOnly({ steps }: StoreTransaction): boolean {
+  return steps.every(([f]) => f === 'r');
+}
+
+/** Damaged text is kept as it is, so that the checker reports a value that no client wrote. */
+function parse(text: string): Scalar {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' ? text : (value as Scalar);
+  } catch {
+    return text;
+  }
+}

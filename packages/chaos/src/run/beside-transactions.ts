@@ -1,0 +1,15 @@
+import type { Checker, ReportedResult } from '../checkers/checker.ts';
+import { checkersOf } from '../checkers/checkers-of.ts';
+import type { Workload } from '../workload/workload.ts';
+import { workloads } from '../workload/workloads.ts';
+
+/** The transactions that `besides` asks for, if any. They use few keys, so that they conflict at a low rate too. */
+export function besideTransactions(besides: readonly string[] = []): Workload | undefined {
+  if (!besides.includes('list-append')) return undefined;
+  return workloads['list-append']({ isolation: 'strict-serializable', keys: 3 });
+}
+
+export function besideCheckers(besides: readonly string[] | undefined): Checker<ReportedResult>[] {
+  const workload = besideTransactions(besides);
+  return workload === undefined ? [] : checkersOf(workload);
+}
