@@ -8,17 +8,9 @@ import type { TransactionLoad } from '../plan.ts';
  */
 export function chooseTransactionLoad(seed: number): TransactionLoad | undefined {
   const random = new SeededRandom(seed ^ 0xad7a);
-  const model = random.pick([
-    'list-append',
-    'list-append',
-    'list-append',
-    'rw-register',
-    undefined,
-    undefined,
-  ] as const);
-  if (model === undefined) return undefined;
+  if (random.chance(1 / 3)) return undefined;
   return {
-    model,
+    model: random.chance(0.75) ? 'list-append' : 'rw-register',
     clients: random.pick([3, 5]),
     operationsPerSecond: random.pick([15, 30]),
     keys: random.pick([2, 4]),

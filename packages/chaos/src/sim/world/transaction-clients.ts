@@ -94,7 +94,8 @@ export class TransactionClients {
   /** Violates `strict-serializable` with the first anomaly, its transactions and its edges. */
   judge(): void {
     if (this.#recorder.events.length === 0) return;
-    const history = readTransactions(this.#recorder.events, { model: this.#load.model });
+    const events = this.#recorder.events.map((event) => ({ ...event, key: null }));
+    const history = readTransactions(events, { model: this.#load.model });
     const [first] = checkIsolation(history, 'strict-serializable').anomalies;
     if (first !== undefined) this.#world.violate('strict-serializable', describe(first));
   }
