@@ -128,7 +128,9 @@ export type {
   Routing,
   StoreCompletion,
   StoreOperation,
+  StoreTransaction,
   TestClient,
+  TransactionCompletion,
 } from './clients/client.ts';
 export { HttpClient } from './systems/seaworthy/http-client.ts';
 export { LibraryClient } from './systems/seaworthy/library-client.ts';
