@@ -3,10 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import type { IsolationLevel } from '@seaworthy/porcupine';
 import { TestProcess } from '@seaworthy/test-support';
 import { it } from 'vitest';
 
-import { exitCodeOf, type Results, type Verdict } from '../index.ts';
+import type { Results, Verdict } from '../check/results.ts';
+import { exitCodeOf } from '../run/exit-codes.ts';
 
 const CLI = fileURLToPath(new URL('../../bin/seaworthy-chaos.js', import.meta.url));
 const RUN_MS = 200_000;
@@ -18,8 +20,8 @@ interface Example {
   readonly verdict: Verdict;
   /** An anomaly that must be shown: as a violation, or as allowed. */
   readonly shows?: RegExp;
-  /** Arguments of `analyze`, with which the same history is invalid. */
-  readonly violates?: string;
+  /** A level at which `analyze` finds the same history invalid. */
+  readonly violates?: IsolationLevel;
 }
 
 const EXAMPLES: readonly Example[] = [
@@ -36,7 +38,7 @@ const EXAMPLES: readonly Example[] = [
   {
     args: 'postgres --workload rw-register --isolation snapshot-isolation',
     verdict: 'valid',
-    shows: /write skew/,
+    shows: /write skew \(G2-item\)/,
     violates: 'repeatable-read',
   },
   {
@@ -50,7 +52,7 @@ const EXAMPLES: readonly Example[] = [
   {
     args: 'mariadb --isolation snapshot-isolation --variant snapshot',
     verdict: 'valid',
-    shows: /write skew/,
+    shows: /write skew \(G2-item\)/,
   },
 ];
 
@@ -77,7 +79,9 @@ for (const { args, verdict, shows, violates } of EXAMPLES) {
         last = await command(
           `run --system ${args}${calm} --env namespaces --seed 1 --keys 4 --rate 400 --min-operations 20`,
         );
-        if (last.results.verdict !== 'unknown' && (shows?.test(last.summary) ?? true)) break;
+        const status = violates && last.results.checks?.[0]?.isolation?.levels[violates];
+        const isShown = (shows?.test(last.summary) ?? true) && (status ?? 'violated') === 'violated';
+        if (last.results.verdict !== 'unknown' && isShown) break;
         if (verdict === 'valid') expect(last.results.verdict, last.summary).not.toBe('invalid');
       }
       expect(last?.results.verdict, last?.summary).toBe(verdict);
