@@ -49,7 +49,8 @@ function badClient(message: RegExp): object {
 
 describe.skipIf(process.platform !== 'linux')('a client program', () => {
   it('gets its node and operations, and may answer with a byte order mark, CRLF and blank lines', async () => {
-    const variables = '$CHAOS_NODE $CHAOS_HOST $CHAOS_PORT $CHAOS_PORT_ADMIN_UI $CHAOS_NODES $CHAOS_PROCESS $CHAOS_ISOLATION';
+    const variables =
+      '$CHAOS_NODE $CHAOS_HOST $CHAOS_PORT $CHAOS_PORT_ADMIN_UI $CHAOS_NODES $CHAOS_PROCESS $CHAOS_ISOLATION';
     const { add } = await start(
       `while read -r op; do printf '\\357\\273\\277\\r\\n{"type":"ok","value":[%s,"%s"]}\\r\\n\\n' "$op" "${variables}"; done`,
     );

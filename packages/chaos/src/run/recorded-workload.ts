@@ -33,11 +33,17 @@ export function atIsolation(workload: Workload, isolation: IsolationLevel, sourc
 /** The options from which the workload's checkers can be made again, if they can. */
 function builtInOptions(workload: Workload): Workload['options'] {
   const { name, options } = workload;
-  // A test may spread a built-in workload and replace its checker.
-  const builtIn = options === undefined ? undefined : builtInWorkload(name, options);
-  return builtIn !== undefined && sourceOfCheckers(builtIn) === sourceOfCheckers(workload)
-    ? options
-    : undefined;
+  try {
+    // A test may spread a built-in workload and replace its checker.
+    const builtIn = options === undefined ? undefined : builtInWorkload(name, options);
+    return builtIn !== undefined && sourceOfCheckers(builtIn) === sourceOfCheckers(workload)
+      ? options
+      : undefined;
+  } catch (error) {
+    // It may also give it the name of another built-in one, which has other options.
+    if (error instanceof ChaosError) return undefined;
+    throw error;
+  }
 }
 
 function sourceOfCheckers({ checker }: Workload): string {

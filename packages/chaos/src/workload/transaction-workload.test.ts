@@ -2,9 +2,11 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { Step } from '@seaworthy/porcupine';
 import { describe, expect, it } from 'vitest';
 
+import { isolation as isolationChecker } from '../checkers/isolation.ts';
 import type { Client } from '../clients/connection.ts';
 import { TransactionGenerator } from '../generators/transaction-generator.ts';
 import type { Json, Outcome } from '../history/operation.ts';
+import { recordOfWorkload } from '../run/recorded-workload.ts';
 import { judge, runWorkload } from '../run/run-workload.test.support.ts';
 import { workloads } from './workloads.ts';
 
@@ -128,4 +130,15 @@ it('the generator writes each value to a key once, retires keys, and prefers som
   const writes = retired.flat().filter(([f]) => f === 'append');
   expect(new Set(writes.map(String)).size).toBe(writes.length);
   expect(Math.max(...writes.map(([, , value]) => value as number))).toBe(5);
+});
+
+it('a stored run knows the level, unless the test has changed the checker or borrowed the name', () => {
+  const builtIn = workloads['list-append']({ isolation: 'causal' });
+  expect(recordOfWorkload(builtIn).workloadOptions).toEqual({ isolation: 'causal' });
+  const changed = { ...builtIn, checker: isolationChecker('list-append', 'serializable') };
+  const renamed = { ...workloads.log({ operationsPerKey: 5 }), name: 'list-append' };
+  expect([changed, renamed].map(recordOfWorkload)).toMatchObject([
+    { isOwnWorkload: true },
+    { isOwnWorkload: true },
+  ]);
 });
