@@ -25,7 +25,7 @@ const GAP = 3;
 /** How far an arrow between two bars of one row swings out. */
 const SWING = 12;
 /** The room that a label takes beside a vertical arrow. */
-const LABEL_WIDTH = 64;
+const LABEL_WIDTH = 60;
 /** Where a vertical arrow may stand, as shares of the overlap of its bars, the best first. */
 const SHARES = [0.5, 0.75, 0.25, 0.95, 0.05];
 
@@ -35,6 +35,7 @@ export function drawEdges(frame: PlotFrame, edges: readonly DrawnEdge[]): void {
   for (const { from, to } of edges) routes.push(routeOf(inSight(frame, from), inSight(frame, to), routes));
   frame.ctx.save();
   edges.forEach(({ type }, i) => drawArrow(frame, type, routes[i]!));
+  frame.ctx.shadowBlur = 0;
   edges.forEach((edge, i) => drawLabel(frame, edge, routes[i]!.label));
   frame.ctx.restore();
 }
@@ -67,7 +68,21 @@ function routeOf(from: Box, to: Box, earlier: readonly Route[]): Route {
     const label = { x: start.x + (end.x - start.x) * 0.58, y: start.y + (end.y - start.y) / 64 };
     return { points: [start, corner, corner, end], heading, label };
   }
-  const top = heading === 1 ? from.y + from.height + GAP : from.y - GAP;
+  return routeAcross(from, to, [first, last], earlier);
+}
+
+/** A vertical arrow between bars that overlap from `first` to `last`, clear of earlier ones if there is room. */
+function routeAcross(
+  from: Box,
+  to: Box,
+  [first, last]: readonly [number, number],
+  earlier: readonly Route[],
+): Route {
+  const heading = to.y > from.y ? 1 : -1;
+  // Between bars of neighbouring rows there may be no room, so the arrow runs from middle to middle.
+  const reach = Math.abs(to.y - from.y) - from.height < 2 * (GAP + HEAD) ? 0 : from.height / 2 + GAP;
+  const top = from.y + from.height / 2 + heading * reach;
+  const y = to.y + to.height / 2 - heading * (reach + HEAD);
   const isFree = (x: number): boolean =>
     earlier.every(
       ({ points: [a, , , b] }) =>
@@ -94,6 +109,9 @@ function drawArrow(
   type: EdgeType,
   { points: [a, b, c, d], heading }: Route,
 ): void {
+  // A halo keeps the arrow visible upon bars.
+  ctx.shadowColor = theme.surface;
+  ctx.shadowBlur = 3;
   ctx.strokeStyle = ctx.fillStyle = theme.edges[type];
   ctx.lineWidth = 2;
   ctx.setLineDash(type === 'process' || type === 'realtime' ? [5, 3] : []);

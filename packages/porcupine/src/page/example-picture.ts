@@ -140,7 +140,7 @@ function placeInRing(box: HTMLElement, arrow: HTMLElement, i: number, size: numb
 }
 
 function drawArrow(edge: ExampleEdge, i: number, links: ExampleLinks): HTMLElement {
-  const label = edge.key === null ? edge.type : `${edge.type} ${edge.key}`;
+  const label = edge.key === null ? edge.type : `${edge.type} on ${edge.key}`;
   const link = button('', () => links.edge(i), {
     class: 'edge-label',
     title: edge.sentence,

@@ -48,9 +48,8 @@ export function encodeIsolationPicture(
       label: clip(one.label),
       detail: clip(one.detail ?? ''),
     })),
-    ...gaps.map(({ from, to, count }) => ({
-      from,
-      to,
+    ...gaps.map(({ after, count }) => ({
+      from: after,
       kind: 'left out',
       label: `${plural(count, 'transaction')} left out`,
     })),

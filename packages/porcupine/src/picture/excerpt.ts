@@ -4,10 +4,9 @@ import { lowerBound } from '../page/search.ts';
 /** A history of up to so many transactions is shown whole; of a longer one, at most so many. */
 const MOST_TRANSACTIONS = 20_000;
 
-/** Transactions that are left out: how many, and the ids of the ones that are shown before and after them. */
+/** Transactions that are left out: how many, and the id of the last one before them. */
 interface Gap {
-  readonly from: number;
-  readonly to: number;
+  readonly after: number;
   readonly count: number;
 }
 
@@ -29,7 +28,7 @@ export function excerptOf(
   let next = 0;
   for (const centre of [...centres].sort((a, b) => a - b)) {
     const first = Math.max(next, centre - reach);
-    if (first > next) gaps.push({ from: ids[next - 1]!, to: ids[first]!, count: first - next });
+    if (first > next) gaps.push({ after: ids[next - 1]!, count: first - next });
     for (next = first; next < length && next <= centre + reach; next++) kept.add(ids[next]!);
   }
   const rows: number[] = [];
