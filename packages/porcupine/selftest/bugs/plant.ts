@@ -12,6 +12,9 @@ import type { Catch } from './hunt.ts';
 /** A checker that goes round in circles has been caught, too: one that takes so long over a hunt, unless told. */
 const LIMIT_MS = 180_000;
 
+/** The programs that hunt: one for linearizability, and one for isolation. */
+type Hunt = 'hunt.ts' | 'hunt-isolation.ts';
+
 /** What came of one bug. */
 export interface Outcome {
   readonly bug: Bug;
@@ -37,7 +40,7 @@ export async function plantBugs(
     const outcomes: Outcome[] = [];
     for (const bug of bugs) {
       const begin = performance.now();
-      const caught = await hunt(src, join(folder, `${bug.id}.mjs`), bug, seeds, limitMs);
+      const caught = await hunt(src, folder, huntOf(bug), bug, seeds, limitMs);
       const outcome = { bug, caught, milliseconds: performance.now() - begin };
       outcomes.push(outcome);
       onOutcome(outcome);
@@ -46,9 +49,21 @@ export async function plantBugs(
   });
 }
 
-/** What the same hunt, however long it takes, finds in the checker as it is. */
-export async function huntSound(src: string, seeds: number): Promise<Outcome['caught']> {
-  return await inFolder((folder) => hunt(src, join(folder, 'sound.mjs'), undefined, seeds, 0));
+/** What the hunts for these bugs, however long they take, find in the checker as it is. */
+export async function huntSound(
+  src: string,
+  bugs: readonly Bug[],
+  seeds: number,
+): Promise<Outcome['caught']> {
+  for (const program of new Set(bugs.map(huntOf))) {
+    const caught = await inFolder((folder) => hunt(src, folder, program, undefined, seeds, 0));
+    if (caught !== null) return caught;
+  }
+  return null;
+}
+
+function huntOf({ edit }: Bug): Hunt {
+  return edit.file.startsWith('isolation/') ? 'hunt-isolation.ts' : 'hunt.ts';
 }
 
 async function inFolder<T>(act: (folder: string) => Promise<T>): Promise<T> {
@@ -62,12 +77,14 @@ async function inFolder<T>(act: (folder: string) => Promise<T>): Promise<T> {
 
 async function hunt(
   src: string,
-  outfile: string,
+  folder: string,
+  program: Hunt,
   bug: Bug | undefined,
   seeds: number,
   timeout: number,
 ): Promise<Outcome['caught']> {
-  await bundle(src, outfile, bug);
+  const outfile = join(folder, `${bug?.id ?? 'sound'}.mjs`);
+  await bundle(src, program, outfile, bug);
   try {
     const run = promisify(execFile);
     const { stdout } = await run(process.execPath, [outfile, String(seeds)], { timeout });
@@ -78,10 +95,10 @@ async function hunt(
   }
 }
 
-async function bundle(src: string, outfile: string, bug: Bug | undefined): Promise<void> {
+async function bundle(src: string, program: Hunt, outfile: string, bug: Bug | undefined): Promise<void> {
   const planted: string[] = [];
   await build({
-    entryPoints: [join(src, '..', 'selftest', 'bugs', 'hunt.ts')],
+    entryPoints: [join(src, '..', 'selftest', 'bugs', program)],
     outfile,
     bundle: true,
     platform: 'node',

@@ -93,15 +93,15 @@ export function compareWithDatabase(history: SeededHistory): void {
   judge(history, (level) => satisfies !== undefined && impliesLevel(satisfies, level));
 }
 
-/** Where the checker is not exact, this share of the histories may be missed, or not proved; and a few more by chance. */
-const LEFT_OPEN = { 'list-append': 0.005, 'rw-register': 0.025 } as const;
+/** By {@link Order}: the share of histories that may be missed, or not proved. A few more may be by chance. */
+const LEFT_OPEN = { 'list-append': [0.003, 0.001, 0.001], 'rw-register': [0.025, 0.008, 0.003] } as const;
 const BY_CHANCE = 5;
 
 /** Names a level from snapshot isolation up at which the checker leaves more open than it is known to. */
 export function excessOf(model: TransactionModel, { levels }: Tally): string | undefined {
   for (const [level, { invalid, missed, valid, unproved }] of levels) {
     if (!impliesLevel(level, 'snapshot-isolation')) continue;
-    const share = LEFT_OPEN[model];
+    const share = LEFT_OPEN[model][partsOf(level).order];
     if (missed > share * invalid + BY_CHANCE) return `missed ${missed} of ${invalid} violations of ${level}`;
     if (unproved > share * valid + BY_CHANCE) return `did not prove ${unproved} of ${valid} at ${level}`;
   }
