@@ -10,7 +10,7 @@ import { MAX_MISSED, requireVisible } from './visibility.ts';
 import type { MissedWrite } from './visibility.ts';
 
 /** The work allowed for a history, and for each of its steps. Several hundred sessions that last throughout fit. */
-const BASE_BUDGET = 100_000_000;
+const BASE_BUDGET = 20_000_000;
 const BUDGET_PER_STEP = 500;
 /** A fact costs memory too. */
 const COST_OF_FACT = 100;
