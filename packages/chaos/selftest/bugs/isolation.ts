@@ -8,7 +8,7 @@ function bug(id: string, what: string, precedent: string, edit: Edit): PlantedBu
   return { id, what, precedent, edits: [edit], needsTransactions: true };
 }
 
-/** Bugs with which every single request is answered rightly at its revision, and transactions are not isolated. */
+/** Bugs of the client library that break the isolation of transactions, while the store answers each request rightly. */
 export const ISOLATION_BUGS: readonly PlantedBug[] = [
   bug(
     'only-writes-guarded',

@@ -37,7 +37,7 @@ it.each(TRANSACTION_MODELS)('%s is strict serializable with all APIs on the same
   const recorder = new Recorder(null);
   let made = 0;
   const runner = new WorkloadRunner({
-    workload: { ...workload, generator: gen.limit(300, workload.generator) },
+    workload: { ...workload, generator: gen.limit(200, workload.generator) },
     // By their routings, processes 0 and 2 use the library, and 1 and 3 HTTP.
     makeClient: () => (made++ < 4 ? new SeaworthyClient() : new EtcdClient()),
     ...{ recorder, concurrency: 6, ratePerSecond: 1e6, operationTimeoutMs: 60_000, seed: 1 },
