@@ -70,6 +70,13 @@ describe('reading transactions', () => {
     expect(stepsOf(single)).toBe('[["append","k",1],["r","k",[1]]]');
   });
 
+  it('reads independent keys without invocations', () => {
+    const single = '{:type :ok :f :write :value [1 5]} {:type :ok :f :read :value [2 nil]}';
+    expect(stepsOf(single, REGISTERS)).toBe('[["w",1,5],["r",2,null]]');
+    expect(stepsOf('{:type :ok :f :txn :value [7 [[:w 1 2]]]}', REGISTERS)).toBe('[["w","[7,1]",2]]');
+    expect(stepsOf('{:type :ok :f :read :value [1 2]}')).toBe('[["r","value",[1,2]]]');
+  });
+
   it("reads Jepsen's history.txt, also packed", async () => {
     const text = '3\t:invoke\t:txn\t[[:append 9 1]]\n3\t:fail\t:txn\t[[:append 9 1]]\t:timeout\n';
     expect(rowsOf(await readTransactionStream([gzipSync(text)], LISTS))).toMatchObject([

@@ -48,6 +48,7 @@ export class TransactionRecorder {
   /** Open invocations without a process that an earlier completion may have belonged to. Their time is not used. */
   readonly #interchangeable = new Set<Invocation>();
   #position = 0;
+  #hasInvocations = false;
   #firstOkLine: number | undefined;
   #history: TransactionHistory | undefined;
 
@@ -77,7 +78,7 @@ export class TransactionRecorder {
 
   /** @internal */
   addRaw(raw: RawEvent): void {
-    const fields = this.#independent.separate(readFields(raw), raw);
+    const fields = this.#separateKey(readFields(raw), raw);
     const index = this.#pairing.number(fields, raw);
     if (index === undefined) return;
     const type = readType(fields, raw);
@@ -104,6 +105,17 @@ export class TransactionRecorder {
     }
     this.#history = { table, ...this.#pairing.background() };
     return this.#history;
+  }
+
+  /** In a history without invocations, the completions tell whether values are `[key, value]`. */
+  #separateKey(fields: Fields, raw: RawEvent): Fields {
+    const { type, f, value } = fields;
+    this.#hasInvocations ||= type === 'invoke' && fields['process'] !== 'nemesis';
+    if (this.#hasInvocations) return this.#independent.separate(fields, raw);
+    if (!Array.isArray(value) || beginsWithStep(value)) return fields;
+    const isListRead = this.#table.model === 'list-append' && stepFunction(f) === 'r';
+    if (isListRead && typeof value[1] !== 'object') return fields;
+    return { ...this.#independent.separate({ ...fields, type: 'invoke' }, raw), type };
   }
 
   #complete(
