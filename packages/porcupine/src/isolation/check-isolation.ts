@@ -48,7 +48,7 @@ export function checkIsolation(
 
   function mistakes(): TestMistake[] {
     if (counts.ok === 0) return [NOTHING_COMMITTED];
-    if (anomalies.length > 0) return suspectMistakes(analysis);
+    if (anomalies.length > 0) return suspectMistakes(analysis, anomalies, history.time);
     return dependencies === 0 ? [NO_DEPENDENCIES] : [];
   }
 

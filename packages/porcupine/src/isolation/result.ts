@@ -56,7 +56,8 @@ export interface Anomaly {
 
 /** A sign that the test is at fault, and not the database. */
 export interface TestMistake {
-  readonly type: 'key-not-empty' | 'timeout-as-fail' | 'nothing-committed' | 'no-dependencies';
+  readonly type:
+    'key-not-empty' | 'timeout-as-fail' | 'lines-out-of-order' | 'nothing-committed' | 'no-dependencies';
   readonly sentence: string;
 }
 

@@ -10,6 +10,8 @@ const SHOWN_ELEMENTS = 8;
 /** Of a longer transaction, the steps on the keys of the anomaly are shown. */
 const SHOWN_STEPS = 6;
 const MAX_STEPS = 20;
+/** A cycle can be as long as the history. So many of its transactions and edges are shown. */
+const MAX_ROWS = 20;
 
 const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> = {
   'nothing-committed': 'no transaction committed',
@@ -37,9 +39,7 @@ export function describeIsolation(result: IsolationResult): string[] {
     ...anomalies.flatMap(describeAnomaly),
     ...section(
       `Also found, and allowed by ${isolation}:`,
-      allowed.map(
-        (each) => `- ${title(each)}: ${each.transactions.map(nameOf).join(', ')}; ${forbiddenBy(each)}`,
-      ),
+      allowed.map((each) => `- ${title(each)}: ${listNames(each.transactions)}; ${forbiddenBy(each)}`),
     ),
   ];
 }
@@ -57,6 +57,11 @@ function section(heading: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : ['', heading, ...lines.map((line) => (line === '' ? '' : `  ${line}`))];
 }
 
+function listNames(transactions: readonly Transaction[]): string {
+  const rest = transactions.length > MAX_ROWS ? [`and ${transactions.length - MAX_ROWS} more`] : [];
+  return [...transactions.slice(0, MAX_ROWS).map(nameOf), ...rest].join(', ');
+}
+
 function title({ type, name, count: times = 1 }: Anomaly): string {
   const names = name === type.replaceAll('-', ' ') ? type : `${type} (${name})`;
   return times > 1 ? `${names}, ${times} times` : names;
@@ -69,19 +74,23 @@ function forbiddenBy({ violates }: Anomaly): string {
 function describeAnomaly(anomaly: Anomaly): string[] {
   const { sentence, transactions, cycle = [] } = anomaly;
   const keys = new Set([anomaly.key, ...cycle.map(({ key }) => key)]);
-  const edges = cycle.map(
-    ({ from, to, type, sentence }) => [`T${from} -${type}-> T${to}`, sentence] as const,
-  );
   return section(`${title(anomaly)}: ${forbiddenBy(anomaly)}`, [
     sentence,
-    ...columns(transactions.map((each) => [introduce(each), describeSteps(each, keys)])),
-    ...columns(edges),
+    ...columns(transactions, 'transaction', (each) => [introduce(each), describeSteps(each, keys)]),
+    ...columns(cycle, 'edge', (edge) => [`T${edge.from} -${edge.type}-> T${edge.to}`, edge.sentence]),
   ]);
 }
 
-function columns(rows: readonly (readonly [string, string])[]): string[] {
+function columns<T>(
+  items: readonly T[],
+  noun: string,
+  describe: (item: T) => readonly [string, string],
+): string[] {
+  const rows = items.slice(0, MAX_ROWS).map(describe);
   const width = rows.reduce((widest, [first]) => Math.max(widest, first.length), 0);
   const lines = rows.map(([first, second]) => `${first.padEnd(width)}  ${second}`);
+  if (items.length > MAX_ROWS)
+    lines.push(`and ${count(items.length - MAX_ROWS, `more ${noun}`)}; --json has all`);
   return lines.length === 0 ? [] : ['', ...lines];
 }
 

@@ -66,6 +66,33 @@ describe('porcupine check with transactions', () => {
     expect((out + json.out).replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
   });
 
+  it('shows the start of a long cycle, and leaves the whole to --json', async () => {
+    const ring = history(...Array.from({ length: 60 }, (_, at) => `[:r ${at} nil] [:w ${(at + 1) % 60} 1]`));
+    const forbidden = (await check('--model rw-register --isolation serializable', ring)).out;
+    expect(forbidden.match(/ -rw-> /g)).toHaveLength(20);
+    expect(forbidden).toContain('and 40 more edges; --json has all');
+    expect(forbidden).toContain('and 40 more transactions');
+    const allowed = (await check('--model rw-register --isolation read-committed', ring)).out;
+    expect(allowed).toMatch(/write skew\): (T\d+, ){20}and 40 more;/);
+  });
+
+  it('sums up many unknown outcomes of a cycle in one sentence', async () => {
+    const keys = [0, 1, 2, 3, 4, 5, 6];
+    const ring = history(...keys.map((key) => `[:append ${key} 1] [:append ${(key + 1) % 7} 2]`));
+    const text = `${ring.replaceAll(':ok', ':info')} {:type :ok :value [${keys.map((key) => `[:r ${key} [2 1]]`).join(' ')}]}`;
+    const { out } = await check('--model list-append --isolation serializable', text);
+    expect(out).toContain('each other. The outcomes of 7 transactions were unknown');
+  });
+
+  it('suspects the order of the lines where times contradict a stale read', async () => {
+    const timed = (...times: number[]): string =>
+      history('[:w 1 1]', '[:r 1 nil]').replaceAll(':ts', () => `:time ${times.shift()} :ts`);
+    const joined = await check('--model rw-register', timed(10, 20, 1, 2));
+    expect(joined.out).toMatch(/at fault:\n.*By its time, line 4 is earlier than line 2/);
+    // A process may read the clock some time before it writes its invocation.
+    expect((await check('--model rw-register', timed(10, 20, 15, 30))).out).not.toContain('at fault');
+  });
+
   it('says that a limit has no effect, and lets Ctrl-C end the check', async () => {
     let isReleased = false;
     const releaseInterrupt = (): void => void (isReleased = true);

@@ -7,7 +7,7 @@ import { EvidenceCollector } from './evidence.ts';
 import { isEdge, saw, wrote } from './verify.ts';
 import { enumerate, nameOf, show } from './words.ts';
 
-/** Of a longer cycle the first sentence gives only the number. */
+/** Of more transactions than this, the first sentence gives only the number. */
 const NAMED = 6;
 
 const MEANINGS: Readonly<Record<CycleName, string>> = {
@@ -50,7 +50,7 @@ export function explainCycle(analysis: Analysis, { edges, type, name, violates }
 }
 
 function explainUnknownOutcomes({ table, writes }: Analysis, collector: EvidenceCollector): string[] {
-  return [...collector.transactions].flatMap(([row, transaction]) => {
+  const sentences = [...collector.transactions].flatMap(([row, transaction]) => {
     if (transaction.outcome === 'ok') return [];
     const seen = writes.seen.get(row);
     invariant(seen !== undefined, `a read that shows the commit of ${nameOf(transaction)}`);
@@ -63,4 +63,6 @@ function explainUnknownOutcomes({ table, writes }: Analysis, collector: Evidence
     const proof = `${nameOf(reader)} read its ${show(value)} from key ${show(key)}`;
     return [`The outcome of ${nameOf(transaction)} was unknown, but ${proof}.`];
   });
+  if (sentences.length <= NAMED) return sentences;
+  return [`The outcomes of ${sentences.length} transactions were unknown, but a write of each was read.`];
 }

@@ -1,4 +1,6 @@
-import type { TestMistake } from '../result.ts';
+import { Order, partsOf } from '../levels.ts';
+import type { Anomaly, TestMistake } from '../result.ts';
+import type { TransactionHistory } from '../transaction-history.ts';
 import { NONE, Outcome } from '../transaction-table.ts';
 import type { Analysis } from '../versions/analysis.ts';
 import { nameOf, show } from './words.ts';
@@ -20,8 +22,39 @@ export const NO_DEPENDENCIES: TestMistake = {
 };
 
 /** Signs that a violation is the fault of the test. The history cannot prove them, so they change no verdict. */
-export function suspectMistakes(analysis: Analysis): TestMistake[] {
-  return [keyNotEmpty(analysis), timeoutAsFail(analysis)].filter((mistake) => mistake !== undefined);
+export function suspectMistakes(
+  analysis: Analysis,
+  anomalies: readonly Anomaly[],
+  time: TransactionHistory['time'],
+): TestMistake[] {
+  const restsOnOrder = anomalies.some(({ violates }) =>
+    violates.some((level) => partsOf(level).order === Order.realtime),
+  );
+  return [
+    keyNotEmpty(analysis),
+    timeoutAsFail(analysis),
+    restsOnOrder ? linesOutOfOrder(analysis, time) : undefined,
+  ].filter((mistake) => mistake !== undefined);
+}
+
+/** Completions are compared, as a process may read the clock some time before it writes its invocation. */
+function linesOutOfOrder(
+  { table, precedence }: Analysis,
+  time: TransactionHistory['time'],
+): TestMistake | undefined {
+  if (time === undefined) return undefined;
+  const end = table.return.data;
+  const row = precedence.inTime.findIndex(
+    (before, later) =>
+      before !== NONE && table.outcome.data[later] === Outcome.ok && time(end[later]!) < time(end[before]!),
+  );
+  if (row === NONE) return undefined;
+  return {
+    type: 'lines-out-of-order',
+    sentence:
+      `By its time, line ${table.at(row).line} is earlier than line ${table.at(precedence.inTime[row]!).line}. ` +
+      'Real time is taken from the order of the lines: if files were joined, sort their events by time.',
+  };
 }
 
 function timeoutAsFail({ table, findings }: Analysis): TestMistake | undefined {
