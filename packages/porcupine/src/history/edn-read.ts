@@ -16,6 +16,13 @@ export interface EdnField {
   readonly fault?: HistoryTextError;
 }
 
+const SETS = new WeakSet<readonly unknown[]>();
+
+/** Whether an array was written as a set, so that the order of its elements means nothing. */
+export function isEdnSet(array: readonly unknown[]): boolean {
+  return SETS.has(array);
+}
+
 /** Nothing that deep is an operation. */
 const MAX_DEPTH = 200;
 const BLANK = /[\s,]/;
@@ -196,7 +203,11 @@ class EdnReader {
   #readDispatch(): Edn {
     const from = this.#at++;
     const next = this.#text[this.#at];
-    if (next === '{') return this.#readMany('}');
+    if (next === '{') {
+      const set = this.#readMany('}');
+      SETS.add(set);
+      return set;
+    }
     if (next === '"') this.#readText();
     else if (next === '<') this.#at = endOfOldObject(this.#text, this.#at);
     else {

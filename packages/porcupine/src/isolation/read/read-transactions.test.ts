@@ -103,6 +103,7 @@ describe('reading transactions', () => {
   it.each([
     ['{"type":"ok","value":[["w",1,1]]}', 'belongs to the model rw-register'],
     ['{"type":"ok","value":[["r",1,1]]}', 'belongs to the model rw-register'],
+    ['{:type :ok :value [[:r 1 #{1 2}]]}', 'a set, which has no order'],
     ['{"type":"ok","value":[["append",1]]}', 'a written value'],
     ['{"type":"ok","value":[["delete",1,1]]}', 'steps such as'],
     ['{"type":"ok"}', 'the steps of a transaction'],

@@ -1,4 +1,5 @@
 import type { HistoryError } from '../../errors.ts';
+import { isEdnSet } from '../../history/edn-read.ts';
 import { problem, refuseRounded, show } from '../../history/event.ts';
 import type { RawEvent } from '../../history/event.ts';
 import type { Scalar, Step, TransactionModel } from '../transaction.ts';
@@ -74,6 +75,13 @@ export class StepReader {
     if (value === null || !isOk) return [f, key, null];
     if (!this.#isList) return [f, key, this.#scalar(value, 'a value that was read', step, raw)];
     if (!Array.isArray(value)) throw this.#otherModel('INVALID_VALUE', step, raw);
+    if (value.length > 1 && isEdnSet(value))
+      throw problem(
+        raw,
+        'INVALID_VALUE',
+        'a read to be a list in the order of its appends',
+        'a set, which has no order',
+      );
     if (arePlain(value)) return [f, key, value];
     return [f, key, Array.from(value, (element) => this.#scalar(element, 'an element of a list', step, raw))];
   }
