@@ -76,6 +76,13 @@ describe('porcupine check with transactions', () => {
     expect(allowed).toMatch(/write skew\): (T\d+, ){20}and 40 more;/);
   });
 
+  it('leaves out the middle of a long path in the reason of an edge', async () => {
+    const chain = Array.from({ length: 20 }, (_, at) => `[:r ${at} 1] [:w ${at + 1} 1]`);
+    const text = history('[:w :z 0]', '[:r :z 0] [:w :z 1] [:w 0 1]', ...chain, '[:r 20 1] [:r :z 0]');
+    const { out } = await check('--model rw-register --isolation causal', text);
+    expect(out).toContain('; 15 more dependencies lead from T8 to T38; ');
+  });
+
   it('sums up many unknown outcomes of a cycle in one sentence', async () => {
     const keys = [0, 1, 2, 3, 4, 5, 6];
     const ring = history(...keys.map((key) => `[:append ${key} 1] [:append ${(key + 1) % 7} 2]`));

@@ -3,6 +3,9 @@ import type { Evidence, VersionPair } from './evidence.ts';
 import { listWithout, wrote } from './verify.ts';
 import { describeWrite, nameOf, show, verbOf } from './words.ts';
 
+/** Of a long path, a sentence has so many edges at each end. */
+const PATH_ENDS = 3;
+
 /** Why the source of an edge comes before its target, without a full stop. */
 export function describeEdge(model: TransactionModel, edge: Evidence): string {
   const [from, to] = [nameOf(edge.from), nameOf(edge.to)];
@@ -56,9 +59,20 @@ function describeReason(model: TransactionModel, edge: Evidence & VersionPair): 
         ...(isWriter && edge.type === 'ww'
           ? []
           : [`${nameOf(first)} ${isWriter ? 'wrote' : 'read'} ${show(earlier)}`]),
-        ...path.map((step) => describeEdge(model, step)),
+        ...describePath(model, path),
         ...(wrote(second, key, later) ? [] : [`${nameOf(second)} read ${show(later)}`]),
       ].join('; ');
     }
   }
+}
+
+function describePath(model: TransactionModel, path: readonly Evidence[]): string[] {
+  const describe = (edges: readonly Evidence[]): string[] => edges.map((edge) => describeEdge(model, edge));
+  const middle = path.slice(PATH_ENDS, -PATH_ENDS);
+  if (middle.length < 2) return describe(path);
+  return [
+    ...describe(path.slice(0, PATH_ENDS)),
+    `${middle.length} more dependencies lead from ${nameOf(middle[0]!.from)} to ${nameOf(middle.at(-1)!.to)}`,
+    ...describe(path.slice(-PATH_ENDS)),
+  ];
 }
