@@ -4,12 +4,13 @@ import type { TextOptions } from '../history/event-reader.ts';
 import { problem, readFields, readType, show } from '../history/event.ts';
 import type { RawEvent } from '../history/event.ts';
 import { EventPairing, readSession } from '../isolation/read/event-pairing.ts';
+import type { Process } from '../isolation/read/event-pairing.ts';
 import { findBankFault, totalOf } from './find-bank-fault.ts';
 import type { Balances } from './find-bank-fault.ts';
 import type { InvariantResult, InvariantViolation } from './invariant-result.ts';
 
 export interface BankOptions {
-  /** What the balances add up to. Default: what they do in the first read that finds a balance in every account. */
+  /** What the balances add up to. Default: what they do in `init`, or in the first read that finds a balance in every account. */
   readonly total?: number | undefined;
   /** Whether a balance may be below 0. Default: false. */
   readonly negativeBalances?: boolean | undefined;
@@ -62,6 +63,10 @@ class Bank {
   readonly #pairing = new EventPairing<{ readonly call: number }>();
   readonly #reads: Read[] = [];
   readonly #inTransfers = new Set<string>();
+  /** The operation with which the chaos runner creates the accounts. */
+  #init: Read | undefined;
+  /** The processes that have read all accounts of `init`. The others may read a replica that has yet to get them. */
+  readonly #informed = new Set<Process>();
 
   constructor(options: BankOptions) {
     if (options.total !== undefined && !Number.isSafeInteger(options.total))
@@ -75,27 +80,31 @@ class Bank {
     if (index === undefined) return;
     const { f, value } = fields;
     const [type, process] = [readType(fields, raw), readSession(fields, raw)];
-    if (f !== 'read' && f !== 'transfer')
-      throw problem(raw, 'UNKNOWN_FUNCTION', '"f" to be one of read, transfer', show(f));
+    if (f !== 'read' && f !== 'transfer' && f !== 'init')
+      throw problem(raw, 'UNKNOWN_FUNCTION', '"f" to be one of read, transfer, init', show(f));
     if (f === 'transfer') this.#noteAccounts(value);
     if (type === 'invoke') return this.#pairing.open(process, { call: index }, raw);
     const id = this.#pairing.close(process)?.call ?? index;
-    if (f === 'read' && type === 'ok')
-      this.#reads.push({ id, line: raw.line, balances: readBalances(value, raw) });
+    if (f === 'transfer' || type !== 'ok') return;
+    const read = { id, line: raw.line, balances: readBalances(value, raw) };
+    if (f === 'init') this.#init = read;
+    else if (fields['final'] === true || this.#isInformed(process, read)) this.#reads.push(read);
   }
 
   check(): InvariantResult {
     const reads = this.#reads;
     const common = { model: 'bank', reads: reads.length } as const;
     const first =
+      this.#init ??
       reads.find(({ balances }) => isComplete(balances)) ??
       reads.find(({ balances }) => Object.keys(balances).length > 0);
     const { total = first && totalOf(first.balances), negativeBalances = false } = this.#options;
     if (total === undefined || reads.length === 0)
       return { verdict: 'unknown', reason: 'no-reads', ...common, anomalies: [] };
     const accounts = [...new Set([...Object.keys((first ?? reads[0]!).balances), ...this.#inTransfers])];
+    const origin = this.#init === undefined ? 'the read' : 'init';
     const source =
-      this.#options.total === undefined ? ` The total is that of the read in line ${first!.line}.` : '';
+      this.#options.total === undefined ? ` The total is that of ${origin} in line ${first!.line}.` : '';
     const anomalies = new Map<string, InvariantViolation>();
     for (const { id, line, balances } of reads) {
       const fault = findBankFault(balances, { accounts, total, negativeBalances });
@@ -116,6 +125,13 @@ class Bank {
       total,
       anomalies: [...anomalies.values()],
     };
+  }
+
+  #isInformed(process: Process, { balances }: Read): boolean {
+    if (this.#init === undefined || this.#informed.has(process)) return true;
+    const hasAll = Object.keys(this.#init.balances).every((account) => Object.hasOwn(balances, account));
+    if (hasAll) this.#informed.add(process);
+    return hasAll;
   }
 
   #noteAccounts(transfer: unknown): void {

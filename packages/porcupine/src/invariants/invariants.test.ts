@@ -36,6 +36,16 @@ describe('bank', () => {
     expect(checkBank(reads({ a: 11, b: -1 }), { total: 10, negativeBalances: true }).verdict).toBe('valid');
   });
 
+  it('takes the total from init, whose accounts a process may miss until it has read them all', () => {
+    const init = ['invoke', 'ok'].map((type) => ({ process: 1, type, f: 'init', value: { a: 4, b: 6 } }));
+    expect(checkBank([...init, ...reads({}, { a: 4 }, { a: 5, b: 5 })]).verdict).toBe('valid');
+    expect(checkBank([...init, ...reads({ a: 5, b: 5 }, {})]).verdict).toBe('invalid');
+    expect(checkBank([...init, { process: 0, type: 'ok', f: 'read', value: {}, final: true }]).verdict).toBe(
+      'invalid',
+    );
+    expect(checkBank([...init, ...reads({ a: 5, b: 6 })])).toMatchObject({ verdict: 'invalid', total: 10 });
+  });
+
   it('judges nothing without a read, and refuses what it cannot add up', () => {
     expect(checkBank(reads({ a: 1 }).slice(0, 1), { total: 1 }).reason).toBe('no-reads');
     expect(() => checkBank(reads({ a: '1' }))).toThrow('line 2: expected "value" of a read');
