@@ -61,7 +61,11 @@ describe('bad arguments', () => {
       /--isolation: expected one of read-uncommitted, .*"?si/,
     ],
     [['run', '--isolation', 'serializable'], /--isolation: requires one of the built-in workloads/],
-    [['run', '--system', 'postgres', '--isolation', 'causal'], /--isolation: requires one of/],
+    [['run', '--system', 'redis', '--isolation', 'causal'], /--isolation: requires one of/],
+    [
+      ['run', '--system', 'postgres', '--workload', 'register', '--isolation', 'causal'],
+      /--isolation: requires one of/,
+    ],
     [['run', '--system', 'mariadb', '--workload', 'set'], /--workload: requires --client/],
     [['analyze', 'run', '--isolation', 'si'], /--isolation: expected one of/],
     [['run', '--rate', '0'], /--rate: expected operations per second, above 0/],

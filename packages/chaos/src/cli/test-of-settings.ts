@@ -50,10 +50,11 @@ export async function testOfSettings(
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }
 
-/** The example whose client serves the workload that the settings name, if that is one of transactions. */
-function transactionalExample({ system, workload, client }: RunSettings): string | undefined {
-  if (client !== undefined || workload === undefined || !ISOLATION_WORKLOAD_NAMES.includes(workload))
-    return undefined;
+/** The example whose client serves transactions, if the settings name such a workload or only a level. */
+function transactionalExample({ system, workload, isolation, client }: RunSettings): string | undefined {
+  const isAsked =
+    workload === undefined ? isolation !== undefined : ISOLATION_WORKLOAD_NAMES.includes(workload);
+  if (client !== undefined || !isAsked) return undefined;
   return system === 'postgres' ? 'postgres-transactions' : system === 'mariadb' ? system : undefined;
 }
 
