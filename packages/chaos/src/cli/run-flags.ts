@@ -34,7 +34,7 @@ export function addRun(program: Command): Command {
     .optionsGroup('Workload:')
     .option(
       '--workload <name>',
-      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, and up to 30m also txn, watch, lease and lock)`,
+      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, and up to 30m also txn, watch, lease, lock and list-append)`,
     )
     .option(
       '--consistency <name>',
