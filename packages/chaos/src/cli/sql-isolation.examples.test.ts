@@ -14,6 +14,8 @@ const CLI = fileURLToPath(new URL('../../bin/seaworthy-chaos.js', import.meta.ur
 const RUN_MS = 200_000;
 /** Whether transactions overlap depends on timing, so a run that lacks its anomaly is followed by a longer one. */
 const SECONDS = [1, 5, 20, 60];
+/** What a run with faults takes more. On a slow machine, they too may need one of the longer runs. */
+const FAULT_SECONDS = 11;
 
 interface Example {
   readonly args: string;
@@ -26,7 +28,7 @@ interface Example {
 
 const EXAMPLES: readonly Example[] = [
   {
-    args: 'postgres --workload list-append --isolation serializable --nemesis kill-all,partition-one --time-limit 12 --interval 2',
+    args: 'postgres --workload list-append --isolation serializable --nemesis kill-all,partition-one --interval 2',
     verdict: 'valid',
   },
   {
@@ -75,9 +77,11 @@ for (const { args, verdict, shows, violates } of EXAMPLES) {
 
       let last;
       for (const seconds of SECONDS) {
-        const calm = args.includes('--nemesis') ? '' : ` --nemesis none --nodes 1 --time-limit ${seconds}`;
+        const length = args.includes('--nemesis')
+          ? `--time-limit ${FAULT_SECONDS + seconds}`
+          : `--nemesis none --nodes 1 --time-limit ${seconds}`;
         last = await command(
-          `run --system ${args}${calm} --env namespaces --seed 1 --keys 4 --rate 400 --min-operations 20`,
+          `run --system ${args} ${length} --env namespaces --seed 1 --keys 4 --rate 400 --min-operations 20`,
         );
         const status = violates && last.results.checks?.[0]?.isolation?.levels[violates];
         const isShown = (shows?.test(last.summary) ?? true) && (status ?? 'violated') === 'violated';
