@@ -44,6 +44,8 @@ export const LAYERS = {
     'index.ts',
     'client.ts',
     'admin',
+    'keys/keyspace.ts',
+    'recipes',
     ['keys', 'connection', 'backup'],
     'options.ts',
     'system',
