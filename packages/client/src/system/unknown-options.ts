@@ -1,0 +1,66 @@
+import { nearest } from '../util/nearest.ts';
+import { warn } from './warn.ts';
+
+/** The options that every call takes. */
+export const CALL_OPTIONS = ['timeoutMs', 'signal'] as const;
+
+/** Names that other libraries use and that are spelt nothing like ours, in lower case. */
+const MEANT: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    ttlMs: ['ex', 'px', 'expire', 'expirein', 'expires', 'expiresin', 'expiry', 'expirationttl'],
+    ifAbsent: ['nx', 'ifnotexists', 'onlyifnew'],
+    timeoutMs: ['commandtimeout', 'connecttimeout', 'dialtimeout', 'requesttimeout', 'deadline'],
+    endpoints: ['host', 'hosts', 'port', 'servers', 'url', 'urls', 'nodes', 'address'],
+    password: ['auth'],
+    tls: ['credentials', 'ssl'],
+    backoff: ['retrystrategy', 'reconnecttimewait'],
+    signal: ['abortsignal'],
+    ca: ['rootcertificate', 'rejectunauthorized'],
+    key: ['privatekey'],
+  }).flatMap(([ours, theirs]) => theirs.map((name) => [name, ours] as const)),
+);
+
+/** Bounds memory and output if a program passes data where options belong. */
+const MAX_WARNINGS = 100;
+
+const warned = new WeakMap<object, Set<string>>();
+
+/**
+ * Warns of each option that `method` does not know, once for each `owner`, which is usually a client's backend. An
+ * option that is undefined counts as absent. It does not throw, because a program that passes such an option works.
+ */
+export function warnOfUnknownOptions(
+  owner: object,
+  method: string,
+  options: unknown,
+  known: readonly string[],
+): void {
+  if (options === undefined || options === null) return;
+  if (typeof options !== 'object') {
+    if (isFirst(owner, method))
+      warn(CODE, `${method} ignores a ${typeof options} in place of its options: { ${known.join(', ')} }`);
+    return;
+  }
+  for (const name in options) {
+    if (known.includes(name) || !Object.hasOwn(options, name)) continue;
+    if ((options as Record<string, unknown>)[name] === undefined) continue;
+    if (isFirst(owner, `${method} ${name}`))
+      warn(CODE, `${method} ignores the unknown option ${describeUnknown(name, known)}`);
+  }
+}
+
+const CODE = 'SEAWORTHY_UNKNOWN_OPTION';
+
+/** Quotes an unknown name, and names the known one that was probably meant. */
+export function describeUnknown(name: string, known: readonly string[]): string {
+  const meant = MEANT.get(name.toLowerCase());
+  const best = meant !== undefined && known.includes(meant) ? meant : nearest(name, known);
+  return `${JSON.stringify(name)} (the nearest known one is ${JSON.stringify(best)})`;
+}
+
+function isFirst(owner: object, subject: string): boolean {
+  const subjects = warned.get(owner) ?? new Set();
+  if (subjects.has(subject) || subjects.size >= MAX_WARNINGS) return false;
+  warned.set(owner, subjects.add(subject));
+  return true;
+}
