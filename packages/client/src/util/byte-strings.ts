@@ -1,0 +1,18 @@
+/** Orders bytes as the store orders keys: negative if `a` comes first, 0 if they are equal. */
+export function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  const length = Math.min(a.length, b.length);
+  for (let at = 0; at < length; at++) if (a[at] !== b[at]) return (a[at] as number) - (b[at] as number);
+  return a.length - b.length;
+}
+
+/** A function takes only so many arguments. */
+const CHUNK_BYTES = 8_192;
+
+/** One character for each byte: a key for a `Map` that tells all keys apart, and sorts as they do. */
+export function binaryString(bytes: Uint8Array): string {
+  if (bytes.length <= CHUNK_BYTES) return Reflect.apply(String.fromCharCode, null, bytes) as string;
+  let text = '';
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+    text += binaryString(bytes.subarray(at, at + CHUNK_BYTES));
+  return text;
+}
