@@ -19,7 +19,7 @@ import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
 import { Keyspace } from './keys/keyspace.ts';
-import { toCasResult, toDeleteResult, toFoundValue, toWriteResult } from './keys/single-results.ts';
+import { casResultOf, foundValueOf, toDeleteResult, toWriteResult } from './keys/single-results.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './keys/single-results.ts';
 import { casIf, isExpectation, putWith } from './keys/single.ts';
 import type { Expected, PutOptions, PutResult } from './keys/single.ts';
@@ -148,7 +148,7 @@ export class Client extends Keyspace {
       const serializable = isSerializable(options);
       const request: Request = { op: 'get', key: keyBytes(key), serializable };
       const channel = serializable ? this.#localChannel(options.endpoint) : this.#channel;
-      const call = this.#newCall(request, options, channel, toFoundValue);
+      const call = this.#newCall(request, options, channel, foundValueOf(request.key));
       channel.submit(call);
       return call;
     });
@@ -193,7 +193,7 @@ export class Client extends Keyspace {
         expected: expected === null ? null : valueBytes(expected),
         value: valueBytes(value),
       };
-      return this.#write(request, options, toCasResult);
+      return this.#write(request, options, casResultOf(request.key));
     });
   }
 

@@ -34,6 +34,7 @@ export type { ClientEvents, ClientListener } from './connection/events.ts';
 export type { TransactionPlan } from './keys/backend.ts';
 export type { Draft } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';
+export type { WrittenValue } from './keys/plain-item.ts';
 export type { DeleteRangeResult } from './keys/delete-range.ts';
 export type { IncrementResult, Keyspace } from './keys/keyspace.ts';
 export type { Lease, LeaseOptions, ReleaseOptions } from './keys/lease.ts';

@@ -3,7 +3,7 @@ import type { Encoding } from '../wire/index.ts';
 import { bodyOf, type Backend, type TransactionPlan } from './backend.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
-import { parseJson } from './single-results.ts';
+import { writtenItem, type WrittenValue } from './plain-item.ts';
 import { toTransactionResult, type TransactionPart } from './transaction-results.ts';
 
 type Condition = NonNullable<TransactionPlan['if']>[number];
@@ -36,9 +36,10 @@ export class Draft {
   }
 
   /** The value of a key, as text and as bytes; null where it does not exist. */
-  async get(key: Bytes): Promise<Pick<KeyValue, 'text' | 'value' | 'json'> | null> {
+  async get(key: Bytes): Promise<(WrittenValue & Partial<KeyValue>) | null> {
     const written = this.#written.get(this.#nameOf(key));
-    if (written !== undefined) return written.value === null ? null : asWritten(valueBytes(written.value));
+    if (written !== undefined)
+      return written.value === null ? null : writtenItem(valueBytes(key), valueBytes(written.value));
     const name = this.#nameOf(key);
     const known = this.#read.get(name);
     if (known !== undefined) return known.found;
@@ -103,9 +104,4 @@ export class Draft {
 /** The caller may reuse its buffer before the transaction is sent. */
 function copyOf(bytes: Bytes): Bytes {
   return typeof bytes === 'string' ? bytes : new Uint8Array(bytes);
-}
-
-function asWritten(value: Uint8Array): Pick<KeyValue, 'text' | 'value' | 'json'> {
-  const text = new TextDecoder().decode(value);
-  return { value, text, json: (schema) => parseJson(text, schema) };
 }

@@ -30,7 +30,7 @@ describe('a key that was read', () => {
 
   it('shows its key and its text in JSON and on the console', async () => {
     const [first] = await listed();
-    const numbers = { createRevision: 3, modRevision: 3, version: 1, lease: 7, revision: 9 };
+    const numbers = { revision: 9, createRevision: 3, modRevision: 3, version: 1, lease: 7 };
     const shown = { key: 'é', text: '{"a":1}', ...numbers };
     expect(JSON.parse(JSON.stringify(first))).toEqual(shown);
     expect(inspect(first)).toBe(inspect(shown));

@@ -1,38 +1,66 @@
-import type { ByteReader } from '../wire/index.ts';
+import type { ByteReader, KeyChange } from '../wire/index.ts';
 import { ItemInPlace } from '../wire/outcome.ts';
-import { parseJson, type ReadValue, type Schema } from './single-results.ts';
-
-const decoder = new TextDecoder();
-const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
+import { asItem, consoleFormOf, INSPECT, jsonFormOf, parseJson, plainItem, textOf } from './plain-item.ts';
+import type { ReadValue, Schema } from './single-results.ts';
 
 /** A key with its value, revisions and lease. */
 export interface KeyValue extends ReadValue {
-  /** The key decoded as UTF-8, without the prefix of its scope. */
-  readonly key: string;
-  readonly keyBytes: Uint8Array;
   /** The lease that the key is attached to; 0 for none. */
   readonly lease: number;
 }
 
-/**
- * A key whose bytes are views of its page: copying each of a thousand keys would dominate the cost
- * of a read.
- */
-export class ReadKey extends ItemInPlace implements KeyValue {
-  revision: number;
+/** Decodes the next item, which was read at `revision`. `scopeBytes` of its key are left out. */
+export type ReadKeyValue = (reader: ByteReader, scopeBytes: number, revision: number) => KeyValue;
 
-  /** `scopeBytes` of the key are left out. */
+export const readPlain: ReadKeyValue = (reader, scopeBytes, revision) =>
+  toPlain(new ItemInPlace(reader, scopeBytes), revision);
+
+export const readRaw: ReadKeyValue = (reader, scopeBytes, revision) =>
+  new RawKeyValue(reader, scopeBytes, revision);
+
+function toPlain(item: ItemInPlace, revision: number): KeyValue {
+  return plainItem(new Uint8Array(item.keyBytes), item, revision);
+}
+
+/** A change as plain data; its revision is that of the change. */
+export function toKeyEvent({
+  item,
+  previous,
+}: KeyChange<ItemInPlace>): KeyValue & {
+  readonly type: 'put' | 'delete';
+  readonly previous: KeyValue | null;
+} {
+  const { keyBytes, value, createRevision, modRevision, version, lease } = item;
+  return asItem({
+    type: version === 0 ? 'delete' : 'put',
+    key: textOf(keyBytes),
+    text: textOf(value),
+    revision: modRevision,
+    createRevision,
+    modRevision,
+    version,
+    lease,
+    previous: previous === null ? null : toPlain(previous, modRevision),
+    keyBytes: new Uint8Array(keyBytes),
+    value: new Uint8Array(value),
+  } as const);
+}
+
+/** The raw form of a key, for large scans: its bytes are views of its page, decoded on demand. */
+class RawKeyValue extends ItemInPlace implements KeyValue {
+  readonly revision: number;
+
   constructor(reader: ByteReader, scopeBytes: number, revision: number) {
     super(reader, scopeBytes);
     this.revision = revision;
   }
 
   get key(): string {
-    return decoder.decode(this.keyBytes);
+    return textOf(this.keyBytes);
   }
 
   get text(): string {
-    return decoder.decode(this.value);
+    return textOf(this.value);
   }
 
   json<Value = unknown>(schema?: Schema<Value>): Value {
@@ -41,10 +69,10 @@ export class ReadKey extends ItemInPlace implements KeyValue {
 
   /** For `JSON.stringify` and `console.log`, which skip accessors. */
   toJSON(): object {
-    return Object.assign({ key: this.key, text: this.text }, Object.fromEntries(Object.entries(this)));
+    return jsonFormOf(toPlain(this, this.revision));
   }
 
   [INSPECT](): object {
-    return this.toJSON();
+    return consoleFormOf(toPlain(this, this.revision));
   }
 }

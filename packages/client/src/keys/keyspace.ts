@@ -9,6 +9,7 @@ import { Lease, type LeaseOptions } from './lease.ts';
 import { count, keysIn, list, type ListOptions, type RangeOptions } from './list.ts';
 import { holderOf, Lock, type LockOptions } from './lock.ts';
 import { transactOptimistically } from './optimistic.ts';
+import { withoutPrefix } from './plain-item.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './single-results.ts';
 import type { Expected, PutOptions, PutResult } from './single.ts';
 import { onlyOutcome, toTransactionResult, type TransactionResult } from './transaction-results.ts';
@@ -147,19 +148,22 @@ export abstract class Keyspace {
 class Scope extends Keyspace {
   readonly #parent: Keyspace;
   readonly #toParent: (key: Bytes) => Uint8Array;
+  readonly #prefixBytes: number;
 
   constructor(parent: Keyspace, backend: () => Backend, encoding: Encoding<Bytes>, prefix: Bytes) {
     super(backend, encoding.key(prefix));
     this.#parent = parent;
     this.#toParent = encodingOf(encodingOf(new Uint8Array(0)).key(prefix)).key;
+    this.#prefixBytes = this.#toParent('').length;
   }
 
   override async get(key: Bytes, options?: GetOptions): Promise<ReadValue | null> {
-    return await this.#parent.get(this.#toParent(key), options);
+    return this.#fromParent(await this.#parent.get(this.#toParent(key), options));
   }
 
   override async put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutResult> {
-    return await this.#parent.put(this.#toParent(key), value, options);
+    const result = await this.#parent.put(this.#toParent(key), value, options);
+    return result.previous ? { ...result, previous: this.#fromParent(result.previous) } : result;
   }
 
   override async append(key: Bytes, value: Bytes, options?: CallOptions): Promise<WriteResult> {
@@ -176,6 +180,11 @@ class Scope extends Keyspace {
     value: Bytes,
     options?: CallOptions,
   ): Promise<CasResult> {
-    return await this.#parent.cas(this.#toParent(key), expected, value, options);
+    const result = await this.#parent.cas(this.#toParent(key), expected, value, options);
+    return { ...result, current: this.#fromParent(result.current) };
+  }
+
+  #fromParent<Item extends ReadValue>(item: Item | null): Item | null {
+    return item === null ? null : withoutPrefix(item, this.#prefixBytes);
   }
 }

@@ -2,7 +2,7 @@ import type { GetOptions } from '../options.ts';
 import { toRange, encodeTransaction, type Encoding, type KeyRange, type Keys } from '../wire/index.ts';
 import type { Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import type { KeyValue } from './key-value.ts';
+import { readPlain, readRaw, type KeyValue } from './key-value.ts';
 import { onlyOutcome } from './transaction-results.ts';
 import { checkList } from './validate.ts';
 
@@ -22,6 +22,11 @@ export interface ListOptions extends RangeOptions, GetOptions {
   readonly keysOnly?: boolean | undefined;
   /** Reads the keys as they were at this revision. Default: the current one. */
   readonly revision?: number | undefined;
+  /**
+   * Faster, for large scans: an item's key and value are accessors over its page. Such an item keeps
+   * the page in memory, and cannot be spread, cloned or compared.
+   */
+  readonly raw?: boolean | undefined;
 }
 
 export function keysIn({ prefix, from, to }: RangeOptions): Keys<Bytes> {
@@ -39,6 +44,7 @@ export async function* list(
   let range: KeyRange | null = toRange(keysIn(options), encoding);
   let revision = options.revision ?? 0;
   let left = limit;
+  const read = options.raw === true ? readRaw : readPlain;
   while (range !== null && left > 0) {
     const want = keysOnly ? 'keys' : 'values';
     const most = left === Infinity ? 0 : left;
@@ -46,7 +52,7 @@ export async function* list(
     const answer = await backend.query(encodeTransaction({ if: [], then: [page], else: [] }), options);
     // Later pages read at the first page's revision, because the keys may have changed meanwhile.
     if (revision === 0) revision = answer.revision;
-    const { items, next } = onlyOutcome(answer, 'get', encoding.scope.length, revision);
+    const { items, next } = onlyOutcome(answer, 'get', encoding.scope.length, revision, read);
     for (const item of items) yield item;
     left -= items.length;
     range = rangeAfter(range, next, reverse);

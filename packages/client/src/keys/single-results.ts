@@ -1,4 +1,5 @@
-import type { Answer, KeyState } from '../wire/index.ts';
+import type { Answer } from '../wire/index.ts';
+import { plainItem } from './plain-item.ts';
 
 /** A key's value and its revisions. */
 export interface StoredValue {
@@ -15,8 +16,13 @@ export interface StoredValue {
   readonly version: number;
 }
 
-/** The result of a read. */
+/** The result of a read: plain data, which can be logged, spread, cloned and compared. */
 export interface ReadValue extends StoredValue {
+  /** The key decoded as UTF-8, without the prefix of its scope. */
+  readonly key: string;
+  readonly keyBytes: Uint8Array;
+  /** The lease that the key is attached to; 0 for none. Missing where the server does not report it. */
+  readonly lease?: number;
   /** Parses the value as JSON. With a schema, such as one of zod, returns the schema's result. */
   json<Value = unknown>(schema?: Schema<Value>): Value;
 }
@@ -24,11 +30,6 @@ export interface ReadValue extends StoredValue {
 /** Validates and types a parsed value. */
 export interface Schema<Value> {
   parse(value: unknown): Value;
-}
-
-export function parseJson<Value>(text: string, schema: Schema<Value> | undefined): Value {
-  const parsed: unknown = JSON.parse(text);
-  return schema === undefined ? (parsed as Value) : schema.parse(parsed);
 }
 
 /** A write that was carried out. */
@@ -50,35 +51,7 @@ export interface CasResult {
   /** The store's revision: of this change, or of the state that did not match. */
   readonly revision: number;
   /** If it did not match: the key as it is, null where it does not exist. Otherwise null. */
-  readonly current: StoredValue | null;
-}
-
-const decoder = new TextDecoder();
-
-/** A class, because defining an accessor on each object would dominate the cost of a read. */
-class FoundValue implements ReadValue {
-  readonly value: Uint8Array;
-  readonly revision: number;
-  readonly createRevision: number;
-  readonly modRevision: number;
-  readonly version: number;
-
-  constructor({ value, createRevision, modRevision, version }: KeyState, revision: number) {
-    // A copy, because the bytes are a view of a frame that may hold thousands of answers.
-    this.value = value.slice();
-    this.revision = revision;
-    this.createRevision = createRevision;
-    this.modRevision = modRevision;
-    this.version = version;
-  }
-
-  get text(): string {
-    return decoder.decode(this.value);
-  }
-
-  json<Value = unknown>(schema?: Schema<Value>): Value {
-    return parseJson(this.text, schema);
-  }
+  readonly current: ReadValue | null;
 }
 
 export function toWriteResult({ revision }: Answer): WriteResult {
@@ -89,11 +62,15 @@ export function toDeleteResult({ succeeded, revision }: Answer): DeleteResult {
   return { existed: succeeded, revision };
 }
 
-export function toFoundValue({ current, revision }: Answer): ReadValue | null {
-  return current === null ? null : new FoundValue(current, revision);
+/** Makes the result of a `get` of `key`. */
+export function foundValueOf(key: Uint8Array): (answer: Answer) => ReadValue | null {
+  // A copy, because the caller may reuse its buffer before the answer comes.
+  const keyBytes = new Uint8Array(key);
+  return ({ current, revision }) => (current === null ? null : plainItem(keyBytes, current, revision));
 }
 
-export function toCasResult(answer: Answer): CasResult {
-  const { succeeded, revision } = answer;
-  return { succeeded, revision, current: toFoundValue(answer) };
+/** Makes the result of a `cas` of `key`. */
+export function casResultOf(key: Uint8Array): (answer: Answer) => CasResult {
+  const toFound = foundValueOf(key);
+  return (answer) => ({ succeeded: answer.succeeded, revision: answer.revision, current: toFound(answer) });
 }

@@ -1,7 +1,7 @@
 import { SeaworthyError } from '../errors.ts';
 import type { Answer, Outcome } from '../wire/index.ts';
 import { decodeOutcomesWith } from '../wire/outcome.ts';
-import { ReadKey, type KeyValue } from './key-value.ts';
+import { readPlain, type KeyValue, type ReadKeyValue } from './key-value.ts';
 
 /** The result of one action of a transaction. */
 export type TransactionPart =
@@ -31,9 +31,14 @@ export function toTransactionResult(answer: Answer, scopeBytes: number): Transac
   return { succeeded, revision, results: outcomesOf(answer, scopeBytes, revision).map(toPart) };
 }
 
-function outcomesOf({ result }: Answer, scopeBytes: number, revision: number): readonly Outcome<KeyValue>[] {
+function outcomesOf(
+  { result }: Answer,
+  scopeBytes: number,
+  revision: number,
+  read = readPlain,
+): readonly Outcome<KeyValue>[] {
   if (result === undefined) throw new SeaworthyError('protocol', 'the server sent no transaction results');
-  return decodeOutcomesWith(result, (reader) => new ReadKey(reader, scopeBytes, revision));
+  return decodeOutcomesWith(result, (reader) => read(reader, scopeBytes, revision));
 }
 
 /**
@@ -45,8 +50,9 @@ export function onlyOutcome<Did extends Outcome['did']>(
   did: Did,
   scopeBytes = 0,
   revision: number = answer.revision,
+  read?: ReadKeyValue,
 ): Extract<Outcome<KeyValue>, { did: Did }> {
-  const [outcome] = outcomesOf(answer, scopeBytes, revision);
+  const [outcome] = outcomesOf(answer, scopeBytes, revision, read);
   if (outcome?.did !== did) throw new SeaworthyError('protocol', `the server sent no result for ${did}`);
   return outcome as Extract<Outcome<KeyValue>, { did: Did }>;
 }

@@ -48,6 +48,7 @@ const LIST = shape({
   revision: whole,
   reverse: flag,
   keysOnly: flag,
+  raw: flag,
   consistency: option,
   endpoint: option,
   timeoutMs: option,

@@ -6,15 +6,15 @@ import {
   toRange,
   type Answer,
   type Encoding,
-  type KeyChange,
   type KeyRange,
   type WatchRequest,
 } from '../wire/index.ts';
+import { ItemInPlace } from '../wire/outcome.ts';
 import { decodeChangesWith } from '../wire/watch.ts';
 import { sleepUnlessAborted, type Backend, type WatchHandle } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { IdleTimer } from './idle-timer.ts';
-import { ReadKey, type KeyValue } from './key-value.ts';
+import { toKeyEvent, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue } from './page-queue.ts';
 import { checkWatch } from './validate.ts';
@@ -183,8 +183,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   *#read({ revision, result = NO_BYTES }: Answer): Generator<RevisionEvents, void, undefined> {
-    const changes = decodeChangesWith(result, (reader) => new ReadKey(reader, this.#scopeBytes, revision));
-    for (const [changed, events] of byRevision(changes.map(toEvent))) {
+    const changes = decodeChangesWith(result, (reader) => new ItemInPlace(reader, this.#scopeBytes));
+    for (const [changed, events] of byRevision(changes.map(toKeyEvent))) {
       this.#next = changed + 1;
       yield { revision: changed, events };
     }
@@ -240,12 +240,6 @@ function historyReplaced(cause: SeaworthyError): SeaworthyError {
 }
 
 const NOTHING = { if: [], then: [], else: [] } as const;
-
-function toEvent({ item, previous }: KeyChange<ReadKey>): KeyEvent {
-  item.revision = item.modRevision;
-  if (previous !== null) previous.revision = item.modRevision;
-  return Object.assign(item, { type: item.version === 0 ? 'delete' : 'put', previous } as const);
-}
 
 /** Events come in the order of their revisions. */
 function byRevision(events: readonly KeyEvent[]): Map<number, KeyEvent[]> {

@@ -1,0 +1,113 @@
+import type { KeyState } from '../wire/index.ts';
+import type { KeyValue } from './key-value.ts';
+import type { ReadValue, Schema } from './single-results.ts';
+
+/** Keeps a byte order mark, so that text that is written back gives the same bytes. */
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+const encoder = new TextEncoder();
+export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
+
+type Content = Pick<KeyValue, 'key' | 'keyBytes' | 'text' | 'value'>;
+/** The fields that showing an item depends on. An item of a typed scope has no bytes in `value`. */
+type Shown = Omit<Content, 'value'> & { readonly value: unknown };
+type WithJson = Pick<ReadValue, 'json'>;
+
+/** A value that a transaction has written and that has no revisions yet. */
+export type WrittenValue = Content & WithJson;
+
+export function textOf(bytes: Uint8Array): string {
+  return decoder.decode(bytes);
+}
+
+export function parseJson<Value>(text: string, schema: Schema<Value> | undefined): Value {
+  const parsed: unknown = JSON.parse(text.startsWith('\uFEFF') ? text.slice(1) : text);
+  return schema === undefined ? (parsed as Value) : schema.parse(parsed);
+}
+
+/** Whether `text`, the decoded form of `bytes`, has lost nothing. */
+export function isExact(text: string, bytes: Uint8Array): boolean {
+  if (!text.includes('\uFFFD')) return true;
+  const encoded = encoder.encode(text);
+  return encoded.length === bytes.length && encoded.every((byte, at) => byte === bytes[at]);
+}
+
+function toBase64(bytes: Uint8Array): string {
+  let latin1 = '';
+  for (const byte of bytes) latin1 += String.fromCharCode(byte);
+  return btoa(latin1);
+}
+
+/** An item for `JSON.stringify`: bytes are left out where the text says the same, and are base64 otherwise. */
+export function jsonFormOf({ key, keyBytes, text, value, ...rest }: Shown): object {
+  const name = isExact(key, keyBytes) ? { key } : { key, keyBase64: toBase64(keyBytes) };
+  if (!(value instanceof Uint8Array)) return { ...name, value, ...rest };
+  return { ...name, text, ...(isExact(text, value) ? {} : { valueBase64: toBase64(value) }), ...rest };
+}
+
+/** An item for `console.log`: text where it is exact, and bytes otherwise. */
+export function consoleFormOf({ key, keyBytes, text, value, ...rest }: Shown): object {
+  const isText = value instanceof Uint8Array && isExact(text, value);
+  return {
+    ...(isExact(key, keyBytes) ? { key } : { keyBytes }),
+    ...(isText ? { text } : { value }),
+    ...rest,
+  };
+}
+
+function hidden(value: unknown): PropertyDescriptor {
+  return { value, writable: true, configurable: true };
+}
+
+const JSON_METHOD = hidden(function json(this: Shown, schema?: Schema<unknown>): unknown {
+  return parseJson(this.text, schema);
+});
+const TO_JSON_METHOD = hidden(function toJSON(this: Shown): object {
+  return jsonFormOf(this);
+});
+const INSPECT_METHOD = hidden(function inspect(this: Shown): object {
+  return consoleFormOf(this);
+});
+
+/**
+ * Adds an item's methods to `fields`. They are not enumerable, and there is no class, so that an
+ * item is strictly equal to its spread and to its structured clone.
+ */
+export function asItem<Fields extends Shown>(fields: Fields): Fields & WithJson {
+  Object.defineProperty(fields, 'json', JSON_METHOD);
+  Object.defineProperty(fields, 'toJSON', TO_JSON_METHOD);
+  Object.defineProperty(fields, INSPECT, INSPECT_METHOD);
+  return fields as Fields & WithJson;
+}
+
+type State = KeyState & { readonly lease?: number };
+
+/**
+ * A key as plain data. It takes `keyBytes` as they are, and copies the value, which may be a view of
+ * a frame with thousands of other keys.
+ */
+export function plainItem(keyBytes: Uint8Array, state: Required<State>, revision: number): KeyValue;
+export function plainItem(keyBytes: Uint8Array, state: State, revision: number): ReadValue;
+export function plainItem(keyBytes: Uint8Array, state: State, revision: number): ReadValue {
+  const { createRevision, modRevision, version, lease } = state;
+  const value = new Uint8Array(state.value);
+  // The original is decoded: reading the buffer of a small copy would move it off the heap.
+  const text = textOf(state.value);
+  const key = textOf(keyBytes);
+  return asItem(
+    lease === undefined
+      ? { key, text, revision, createRevision, modRevision, version, keyBytes, value }
+      : { key, text, revision, createRevision, modRevision, version, lease, keyBytes, value },
+  );
+}
+
+/** A transaction's own write, as its reads return it. */
+export function writtenItem(keyBytes: Uint8Array, value: Uint8Array): WrittenValue {
+  const [key, text] = [textOf(keyBytes), textOf(value)];
+  return asItem({ key, text, keyBytes: new Uint8Array(keyBytes), value: new Uint8Array(value) });
+}
+
+/** The item as a scope sees it, whose prefix has `prefixBytes`. */
+export function withoutPrefix<Item extends ReadValue>(item: Item, prefixBytes: number): Item {
+  const keyBytes = item.keyBytes.slice(prefixBytes);
+  return asItem({ ...item, key: textOf(keyBytes), keyBytes });
+}
