@@ -2,6 +2,7 @@ import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
+import { pinnedToScope } from '../wire/plain.ts';
 import { bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
@@ -27,10 +28,12 @@ export class Lock implements AsyncDisposable {
   /** The fencing token: higher than that of every earlier holder. */
   readonly token: number;
   readonly #lease: Lease;
+  readonly #encoding: Encoding<Bytes>;
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
 
-  private constructor(key: string, token: number, lease: Lease) {
+  private constructor(key: string, token: number, lease: Lease, encoding: Encoding<Bytes>) {
+    this.#encoding = encoding;
     this.key = key;
     this.token = token;
     this.#lease = lease;
@@ -56,7 +59,7 @@ export class Lock implements AsyncDisposable {
       const answer = await backend.transact(bodyOf(plan, encoding), { signal: end });
       await waitForPredecessors(backend, encoding, name, answer.revision, end);
       lease.signal.throwIfAborted();
-      const lock = new Lock(key, answer.revision, lease);
+      const lock = new Lock(key, answer.revision, lease, encoding);
       void lock.#watchKey(backend, encoding);
       return lock;
     } catch (error) {
@@ -73,9 +76,9 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  /** Holds for as long as the lock does: a condition for transactions. */
+  /** Holds for as long as the lock does: a condition for transactions of any scope. */
   get held(): Condition<Bytes> {
-    return { of: this.key, createRevision: this.token };
+    return pinnedToScope({ of: this.key, createRevision: this.token }, this.#encoding);
   }
 
   /** Aborted when the lock was lost, or may have been, without having been released. */

@@ -25,6 +25,26 @@ export interface Condition<Text> {
   readonly is?: Relation | undefined;
 }
 
+const WHOLE_KEY = Symbol.for('seaworthy.client.wholeKey');
+
+interface PinnedCondition<Text> extends Condition<Text> {
+  readonly [WHOLE_KEY]?: { readonly of: Text; readonly key: Uint8Array };
+}
+
+/**
+ * A condition on a key of `encoding`'s scope that means this key in transactions of any scope. The
+ * whole key is kept under a symbol, which a spread copies and JSON omits. It is ignored once `of`
+ * has been replaced.
+ */
+export function pinnedToScope<Text>(
+  condition: Condition<Text> & { readonly of: Text },
+  encoding: Encoding<Text>,
+): Condition<Text> {
+  const { of } = condition;
+  const pinned: PinnedCondition<Text> = { ...condition, [WHOLE_KEY]: { of, key: encoding.key(of) } };
+  return pinned;
+}
+
 export type PlainAction<Text> =
   | {
       readonly get: Keys<Text>;
@@ -79,8 +99,13 @@ export function toTransaction<Text>(plain: PlainTransaction<Text>, encoding: Enc
   };
 }
 
-function toComparisons<Text>(condition: Condition<Text>, encoding: Encoding<Text>): readonly Comparison[] {
-  const range = toRange(condition.of, encoding);
+function toComparisons<Text>(
+  condition: PinnedCondition<Text>,
+  encoding: Encoding<Text>,
+): readonly Comparison[] {
+  const whole = condition[WHOLE_KEY];
+  const isPinned = whole !== undefined && whole.of === condition.of;
+  const range = isPinned ? { key: whole.key, end: null } : toRange(condition.of, encoding);
   const relation = condition.is ?? 'equal';
   const comparisons: Comparison[] = [];
   if (condition.exists !== undefined)
