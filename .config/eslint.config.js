@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
-import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT } from './imports.js';
+import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT, TESTING_MAY_IMPORT } from './imports.js';
 import { layersRule } from './layers.js';
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**', '**/*.teeth.ts'];
@@ -62,7 +62,7 @@ const generalRunner = {
   rules: boundaries('chaos', ['core', 'porcupine']),
 };
 
-const pages = Object.entries(PAGE_MAY_IMPORT).flatMap(([folder, allowed]) => {
+const folders = Object.entries({ ...PAGE_MAY_IMPORT, ...TESTING_MAY_IMPORT }).flatMap(([folder, allowed]) => {
   const files = [`packages/${folder}/**/*.ts`];
   return [
     { files, rules: { 'no-restricted-imports': 'off' } },
@@ -156,7 +156,7 @@ export default tseslint.config(
   generalRunner,
   { plugins: { seaworthy: { rules: { layers: layersRule } } } },
   ...layered,
-  ...pages,
+  ...folders,
   ...onNode,
   {
     files: ['packages/core/src/raft/**/*.ts'],

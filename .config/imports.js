@@ -17,10 +17,15 @@ export const PAGE_MAY_IMPORT = {
   'chaos/src/scenarios/live/page': ['kv-server/live/page', 'porcupine/page'],
 };
 
+/** Folders under `packages` that are entry points for the tests of users. The daemon does not contain them. */
+export const TESTING_MAY_IMPORT = {
+  'kv-server/src/test-cluster': ['core', 'transport-ws', 'client'],
+};
+
 /** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
 export const LAYERS = {
   'kv-server': [
-    ['cli.ts', 'index.ts'],
+    ['cli.ts', 'index.ts', 'test-cluster'],
     'deprecated.ts',
     'commands',
     'config',

@@ -136,10 +136,19 @@ export class KvServer {
 
   /** Where clients reach this node. */
   get clientUrl(): string {
-    const { advertiseClients, listenClients } = this.#options;
-    const { host, port } = this.#listener?.address ?? listenClients;
+    const { host, port } = this.clientAddress;
     const address = formatAddress({ host: isWildcard(host) ? '127.0.0.1' : host, port });
-    return advertisedUrl(advertiseClients ?? `http://${address}`, this.#options);
+    return advertisedUrl(this.#options.advertiseClients ?? `http://${address}`, this.#options);
+  }
+
+  /** @internal Where this node listens for clients, whatever it advertises. */
+  get clientAddress(): Address {
+    return this.#listener?.address ?? this.#options.listenClients;
+  }
+
+  /** @internal The feature level of the cluster, as far as this node has applied the log. */
+  get featureLevel(): number {
+    return this.#stateMachine.level;
   }
 
   /** Where peers reach this node. */

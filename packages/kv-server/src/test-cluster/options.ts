@@ -1,0 +1,36 @@
+import { SeaworthyError, type ClientOptions } from '@seaworthy/client';
+
+import type { KvServerOptions } from '../server/server-options.ts';
+
+/** The options of `connect`, but for the addresses, which the cluster supplies. */
+export type TestClientOptions = Omit<ClientOptions, 'endpoints' | 'discover' | 'tls'>;
+
+export interface TestClusterOptions {
+  /** 1 to 7. Default 1. It takes three to survive the loss of one. */
+  readonly nodes?: number | undefined;
+  /** Whether clients need credentials. The cluster's own clients are `root` unless they are given others. Default false. */
+  readonly accessControl?: boolean | undefined;
+  /** For `cluster.client`, and the defaults of `cluster.connect()`. */
+  readonly client?: Omit<TestClientOptions, 'user' | 'password' | 'token'> | undefined;
+  /** For every node, such as `limits`, `settings` or `onWarning`. */
+  readonly server?: Partial<KvServerOptions> | undefined;
+}
+
+const KNOWN = ['nodes', 'accessControl', 'client', 'server'];
+const MAX_NODES = 7;
+
+/** Throws `invalid_argument`. */
+export function checkOptions(options: TestClusterOptions): void {
+  if (typeof options !== 'object' || options === null)
+    throw invalidArgument(`expected options such as { nodes: 3 }, got ${String(options)}`);
+  const unknown = Object.keys(options).find((name) => !KNOWN.includes(name));
+  if (unknown !== undefined)
+    throw invalidArgument(`startTestCluster has no option ${unknown}; it has ${KNOWN.join(', ')}`);
+  const { nodes = 1 } = options;
+  if (!Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES)
+    throw invalidArgument(`expected nodes to be a whole number from 1 to ${MAX_NODES}, got ${nodes}`);
+}
+
+export function invalidArgument(message: string): SeaworthyError {
+  return new SeaworthyError('invalid_argument', message);
+}
