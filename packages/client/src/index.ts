@@ -43,6 +43,7 @@ export type { Lock, LockOptions } from './keys/lock.ts';
 export type { TransactionPart, TransactionResult } from './keys/transaction-results.ts';
 export type { Expected, PutOptions, PutResult } from './keys/single.ts';
 export type { KeyEvent, RevisionEvents, Watch, WatchOptions } from './keys/watch.ts';
+export type { Mirror, MirrorChange, MirrorEvents, MirrorOptions } from './recipes/mirror.ts';
 export type { LeaderResult } from './admin/members/changes.ts';
 export type { Member, MemberRole, Members } from './admin/members/member.ts';
 export type { AddOptions, JoinProgress, Membership, WaitOptions } from './admin/members/membership.ts';

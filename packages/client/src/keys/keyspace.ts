@@ -1,4 +1,5 @@
 import type { CallOptions, GetOptions } from '../options.ts';
+import { Mirror, type MirrorOptions } from '../recipes/mirror.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Backend, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
@@ -65,6 +66,11 @@ export abstract class Keyspace {
   /** Changes as they happen, of a key or a range. */
   watch(options: WatchOptions = {}): Watch {
     return new Watch(this.#backend(), this.#encoding, options);
+  }
+
+  /** Reads a range into memory and keeps it up to date, until the mirror or the client is closed. */
+  async mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return await Mirror.open(this.#backend(), this.#encoding, options);
   }
 
   /** Adds to a whole number, which is kept in decimal; a key that does not exist counts as 0. */

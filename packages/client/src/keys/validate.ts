@@ -63,8 +63,18 @@ const WATCH = shape({
     (value) =>
       value === Infinity || (typeof value === 'number' && value >= MIN_SILENCE_MS && value <= MAX_TIMER_MS),
   ),
+  initial: flag,
   previous: flag,
   only: oneOf('puts', 'deletes'),
+  timeoutMs: option,
+  signal: option,
+});
+const MIRROR = shape({
+  ...BOUNDS,
+  maxLagMs: expecting(
+    `from ${MIN_SILENCE_MS} to ${MAX_TIMER_MS} milliseconds`,
+    (value) => typeof value === 'number' && value >= MIN_SILENCE_MS && value <= MAX_TIMER_MS,
+  ),
   timeoutMs: option,
   signal: option,
 });
@@ -131,6 +141,15 @@ export function checkList(options: unknown): void {
 
 export function checkWatch(options: unknown): void {
   checkRange(options, 'a watch', WATCH);
+  const { initial, since } = options as { readonly initial?: boolean; readonly since?: number };
+  if (initial === true && since !== undefined)
+    throw invalidArgument(
+      'a watch begins either with the keys as they are (initial), or at a revision (since)',
+    );
+}
+
+export function checkMirror(options: unknown): void {
+  checkRange(options, 'a mirror', MIRROR);
 }
 
 export function checkLease(options: unknown): void {

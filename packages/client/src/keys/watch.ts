@@ -1,7 +1,8 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import type { CallOptions } from '../options.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import {
-  encodeTransaction,
   encodeWatch,
   toRange,
   type Answer,
@@ -17,7 +18,10 @@ import { IdleTimer } from './idle-timer.ts';
 import { toKeyEvent, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue } from './page-queue.ts';
+import { asItem } from './plain-item.ts';
+import { readRange, readRevision } from './read-range.ts';
 import { checkWatch } from './validate.ts';
+import { waitWithin } from './wait-within.ts';
 
 export interface WatchOptions extends RangeOptions {
   /** A single key, in the place of a range. */
@@ -27,6 +31,8 @@ export interface WatchOptions extends RangeOptions {
    * reached. Default: the first revision after the watch has begun.
    */
   readonly since?: number | undefined;
+  /** Whether the keys as they are come first, as puts that are marked `initial`. Not with `since`. */
+  readonly initial?: boolean | undefined;
   /** Whether events include the key's previous state. */
   readonly previous?: boolean | undefined;
   readonly only?: 'puts' | 'deletes' | undefined;
@@ -35,6 +41,8 @@ export interface WatchOptions extends RangeOptions {
    * store without changes does not count as silence. Default 30 s; `Infinity` waits forever.
    */
   readonly maxSilenceMs?: number | undefined;
+  /** The default timeout of `ready` and `synced`, and that of each request before the watch begins. */
+  readonly timeoutMs?: number | undefined;
   /** Ends the watch. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -44,12 +52,16 @@ export interface KeyEvent extends KeyValue {
   readonly type: 'put' | 'delete';
   /** The key's previous state, if requested. */
   readonly previous: KeyValue | null;
+  /** Set if this is no change, but a key as it was when the watch began. */
+  readonly initial?: true;
 }
 
 /** Changes of one revision, which happened together. */
 export interface RevisionEvents {
   readonly revision: number;
   readonly events: readonly KeyEvent[];
+  /** Set on the first group of a watch with `initial`: all keys at `revision`, which may be none. */
+  readonly initial?: true;
 }
 
 /** The wait between attempts while no server answers. */
@@ -85,10 +97,18 @@ export class Watch implements AsyncIterable<KeyEvent> {
    * events.
    */
   #rest: KeyEvent[] = [];
+  /** The keys of a watch with `initial`, from their read until they are handed to the reader. */
+  #initial: KeyEvent[] | undefined;
+  /** Resolves when the reader has got past the initial keys; rejects if the watch fails or ends before. */
+  readonly #synced: Promise<void>;
+  #onSynced: () => void = () => undefined;
+  #isSynced = false;
+  readonly #progressMs: number | undefined;
 
-  /** @internal */
-  constructor(backend: Backend, encoding: Encoding<Bytes>, options: WatchOptions) {
+  /** @internal With `progressMs`, `revisions` also yields empty groups, which report progress that often. */
+  constructor(backend: Backend, encoding: Encoding<Bytes>, options: WatchOptions, progressMs?: number) {
     checkWatch(options);
+    this.#progressMs = progressMs;
     this.#backend = backend;
     this.#options = options;
     this.#replaced = backend.cluster();
@@ -98,19 +118,60 @@ export class Watch implements AsyncIterable<KeyEvent> {
         ? toRange(keysIn(options), encoding)
         : { key: encoding.key(options.key), end: null };
     this.#begun = options.since === undefined ? this.#findNow() : Promise.resolve(options.since);
+    this.#synced = new Promise((resolve, reject) => {
+      this.#onSynced = resolve;
+      this.#begun.then(() => options.initial === true || resolve(), reject);
+    });
     // The reader gets this error; it must not count as unhandled before then.
-    this.#begun.catch(() => undefined);
+    this.#synced.catch(() => undefined);
   }
 
   /** Everything up to this revision was delivered. */
   get revision(): number {
+    if (this.#initial !== undefined || this.#rest[0]?.initial === true) return 0;
     return Math.max(0, this.#next - (this.#rest.length === 0 ? 1 : 2));
   }
 
-  /** Resolves when the watch has begun: every later change will be delivered. */
-  async ready(): Promise<this> {
-    await this.#begun;
+  /**
+   * Resolves when the watch has begun: every later change will be delivered. Rejects with `unavailable` after the
+   * client's timeout, or after `maxSilenceMs` if that was given.
+   */
+  async ready(options: CallOptions = {}): Promise<this> {
+    await this.#wait('ready', this.#begun, options, (timeoutMs) => notServed(timeoutMs));
     return this;
+  }
+
+  /**
+   * Resolves when the loop over a watch with `initial` has handled the last initial key, if any. To be awaited beside
+   * that loop, not in it.
+   */
+  async synced(options: CallOptions = {}): Promise<this> {
+    const tooLate = (timeoutMs: number): SeaworthyError =>
+      new SeaworthyError('timeout', `the initial keys of the watch were not read within ${timeoutMs} ms`);
+    const { signal, unlink } = linkSignals(options.signal, this.#options.signal, this.#backend.end);
+    try {
+      if (!this.#isSynced) await this.#wait('synced', this.#synced, { ...options, signal }, tooLate);
+    } catch (error) {
+      this.#backend.end.throwIfAborted();
+      throw error;
+    } finally {
+      unlink();
+    }
+    return this;
+  }
+
+  #wait(
+    method: string,
+    promise: Promise<unknown>,
+    options: CallOptions,
+    tooLate: (timeoutMs: number) => SeaworthyError,
+  ): Promise<unknown> {
+    warnOfUnknownOptions(this.#backend, `watch.${method}`, options, CALL_OPTIONS);
+    // With `maxSilenceMs`, the start fails by itself after that time.
+    const { maxSilenceMs, timeoutMs: own = maxSilenceMs === undefined ? undefined : Infinity } =
+      this.#options;
+    const { timeoutMs = own, signal } = options;
+    return waitWithin(this.#backend, promise, { timeoutMs, signal }, tooLate);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<KeyEvent, void, undefined> {
@@ -123,7 +184,19 @@ export class Watch implements AsyncIterable<KeyEvent> {
   /** Iterates over the changes grouped by revision. */
   async *revisions(): AsyncGenerator<RevisionEvents, void, undefined> {
     this.#next = Math.max(this.#next, await this.#begun);
-    if (this.#rest.length > 0) yield { revision: this.#next - 1, events: this.#rest.splice(0).reverse() };
+    const events = this.#initial ?? this.#rest.splice(0).reverse();
+    const isInitial = this.#initial !== undefined || events[0]?.initial === true;
+    this.#initial = undefined;
+    try {
+      if (isInitial) yield { revision: this.#next - 1, events, initial: true };
+      else if (events.length > 0) yield { revision: this.#next - 1, events };
+    } finally {
+      // A reader of single events may have left its loop before the last initial key.
+      if (isInitial && this.#rest.length === 0) {
+        this.#isSynced = true;
+        this.#onSynced();
+      }
+    }
     while (!this.#isOver) {
       if (this.#replaced.aborted) throw historyReplaced(this.#replaced.reason as SeaworthyError);
       const pages = new PageQueue();
@@ -150,7 +223,11 @@ export class Watch implements AsyncIterable<KeyEvent> {
     const request: WatchRequest = {
       range: this.#range,
       since: this.#next,
-      waitMs: Math.min(PROGRESS_MS, Math.ceil(maxSilenceMs / PROGRESS_PER_LIMIT)),
+      waitMs: Math.min(
+        this.#progressMs ?? PROGRESS_MS,
+        PROGRESS_MS,
+        Math.ceil(maxSilenceMs / PROGRESS_PER_LIMIT),
+      ),
       previous,
       only,
       stays: true,
@@ -188,7 +265,10 @@ export class Watch implements AsyncIterable<KeyEvent> {
       this.#next = changed + 1;
       yield { revision: changed, events };
     }
+    const hasProgressed = this.#next <= revision;
     this.#next = revision + 1;
+    if (this.#progressMs !== undefined && (hasProgressed || changes.length === 0))
+      yield { revision, events: [] };
   }
 
   async #findNow(): Promise<number> {
@@ -198,10 +278,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
     for (;;) {
       try {
         const leftMs = Math.max(1, Math.ceil(givesUpAt - clock.monotonicNow()));
-        const timeoutMs = Math.min(this.#backend.timeoutMs, leftMs);
-        const { revision } = await this.#backend.query(encodeTransaction(NOTHING), { signal, timeoutMs });
-        this.#replaced = this.#backend.cluster();
-        return revision + 1;
+        const timeoutMs = Math.min(this.#options.timeoutMs ?? this.#backend.timeoutMs, leftMs);
+        return (await this.#readStart({ signal, timeoutMs })) + 1;
       } catch (error) {
         if (!this.#isOver && clock.monotonicNow() >= givesUpAt)
           throw isSeaworthyError(error) && error.code === 'timeout' ? notServed(maxSilenceMs, error) : error;
@@ -210,6 +288,26 @@ export class Watch implements AsyncIterable<KeyEvent> {
         if (this.#isOver) return 0;
       }
     }
+  }
+
+  /** Resolves with the revision after which the changes begin. */
+  async #readStart(options: CallOptions): Promise<number> {
+    if (this.#options.initial !== true) {
+      const revision = await readRevision(this.#backend, options);
+      this.#replaced = this.#backend.cluster();
+      return revision;
+    }
+    const { revision, items, cluster } = await readRange(
+      this.#backend,
+      this.#range,
+      this.#scopeBytes,
+      options,
+    );
+    this.#replaced = cluster;
+    this.#initial = items.map((item) =>
+      asItem({ type: 'put', initial: true, ...item, previous: null } as const),
+    );
+    return revision;
   }
 
   /**
@@ -238,8 +336,6 @@ function historyReplaced(cause: SeaworthyError): SeaworthyError {
     since: cause.since ?? 1,
   });
 }
-
-const NOTHING = { if: [], then: [], else: [] } as const;
 
 /** Events come in the order of their revisions. */
 function byRevision(events: readonly KeyEvent[]): Map<number, KeyEvent[]> {

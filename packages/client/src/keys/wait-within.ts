@@ -1,0 +1,31 @@
+import { SeaworthyError } from '../errors.ts';
+import { checkTimeout, type CallOptions } from '../options.ts';
+import { onAbort } from '../util/abort.ts';
+import type { Backend } from './backend.ts';
+
+/**
+ * Waits for `promise` as a call does: until its timeout, which by default is the client's, or its signal. The work
+ * behind the promise goes on.
+ */
+export async function waitWithin<Result>(
+  backend: Backend,
+  promise: Promise<Result>,
+  { timeoutMs = backend.timeoutMs, signal }: CallOptions,
+  tooLate: (timeoutMs: number) => SeaworthyError,
+): Promise<Result> {
+  checkTimeout(timeoutMs);
+  const aborted = (): SeaworthyError =>
+    new SeaworthyError('aborted', 'the call was aborted', { cause: signal?.reason });
+  if (signal?.aborted === true) throw aborted();
+  const cancels: (() => void)[] = [];
+  try {
+    return await new Promise<Result>((resolve, reject) => {
+      promise.then(resolve, reject);
+      if (signal !== undefined) cancels.push(onAbort(signal, () => reject(aborted())));
+      if (timeoutMs !== Infinity)
+        cancels.push(backend.clock.schedule(timeoutMs, () => reject(tooLate(timeoutMs))));
+    });
+  } finally {
+    for (const cancel of cancels) cancel();
+  }
+}
