@@ -1,11 +1,13 @@
+import { takeBackup } from '#take-backup';
+
 import { AccessControl } from './admin/access-control.ts';
-import { takeBackup, type BackupOptions } from './admin/backup/take-backup.ts';
+import type { BackupOptions } from './admin/backup/take-backup.ts';
 import { examine, type Finding } from './admin/doctor.ts';
 import { JsonApi } from './admin/http/json-api.ts';
 import type { LeaderResult } from './admin/members/changes.ts';
 import { Membership } from './admin/members/membership.ts';
 import { fetchStatus, type EndpointStatus, type ServerStatus } from './admin/status.ts';
-import type { BackupHeader } from './backup/backup-header.ts';
+import type { BackupHeader } from './backup/backup-types.ts';
 import { AddressBook } from './connection/address-book.ts';
 import { Call } from './connection/call.ts';
 import { Channel, type ChannelHooks } from './connection/channel.ts';

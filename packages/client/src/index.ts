@@ -1,3 +1,4 @@
+/// <reference lib="esnext.disposable" preserve="true" />
 /**
  * A client of a Seaworthy cluster: finds the leader, retries lost requests without applying them
  * twice, and reports when a write's outcome is unknown.
@@ -17,7 +18,7 @@ export type {
   User,
   UserOptions,
 } from './admin/access-control.ts';
-export type { BackupHeader } from './backup/backup-header.ts';
+export type { BackupHeader } from './backup/backup-types.ts';
 export type { BackupOptions, BackupProgress } from './admin/backup/take-backup.ts';
 export type { Bytes } from './keys/bytes.ts';
 export { connect, createClient, type Client } from './client.ts';

@@ -1,3 +1,5 @@
+import { platform } from '#platform';
+
 import { invalidArgument, SeaworthyError } from './errors.ts';
 import type { Backoff } from './system/backoff.ts';
 import { systemClock } from './system/clock.ts';
@@ -12,10 +14,8 @@ import type {
   RequestJson,
 } from './system/ports.ts';
 import { systemRandom } from './system/random.ts';
-import { jsonRequests } from './system/request-json.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
-import { webSockets } from './system/web-socket.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
@@ -52,7 +52,7 @@ export interface ClientOptions extends Credentials {
   readonly clock?: ClientClock | undefined;
   /** Default: `Math.random`. */
   readonly random?: ClientRandom | undefined;
-  /** Default: a WebSocket of the `ws` package. */
+  /** Default: a WebSocket of the `ws` package, or in a browser its own. */
   readonly connectSocket?: ConnectSocket | undefined;
   /** Fetches a server's status. Default: Node's HTTP client. */
   readonly fetchJson?: FetchJson | undefined;
@@ -108,7 +108,7 @@ export function resolveOptions(options: ClientOptions): Settings {
     throw invalidArgument(`expected maxPending to be a whole number from 1, got ${maxPending}`);
   const scheme = options.tls === undefined ? 'http' : 'https';
   const security = securityOf(options);
-  const requestJson = jsonRequests(security);
+  const requestJson = platform.jsonRequests(security);
   const endpoints = parseEndpoints(options.endpoints, scheme);
   const plain = scheme === 'https' ? endpoints.filter((it) => it.startsWith('http:')) : [];
   if (plain.length > 0)
@@ -128,7 +128,7 @@ export function resolveOptions(options: ClientOptions): Settings {
     ports: {
       clock: options.clock ?? systemClock,
       random: options.random ?? systemRandom,
-      connectSocket: options.connectSocket ?? webSockets(options.clock ?? systemClock, security),
+      connectSocket: options.connectSocket ?? platform.webSockets(options.clock ?? systemClock, security),
       fetchJson: options.fetchJson ?? jsonFetcher(requestJson),
       // A caller that replaced one HTTP port does not expect real requests through the other.
       requestJson: options.requestJson ?? (options.fetchJson === undefined ? requestJson : noRequestJson),

@@ -2,8 +2,9 @@ import { createCipheriv, createDecipheriv, createHash, randomBytes, type Hash } 
 import { open, type FileHandle } from 'node:fs/promises';
 
 import { BackupError } from './backup-error.ts';
-import { headerIn, headerLine, type BackupHeader } from './backup-header.ts';
-import { checkKey, cipherKeyOf, isBinary, type BackupKey } from './backup-key.ts';
+import { headerIn, headerLine } from './backup-header.ts';
+import { checkKey, cipherKeyOf, isBinary } from './backup-key.ts';
+import type { BackupHeader, BackupKey } from './backup-types.ts';
 
 /*
  * The backup file format: a line that names the format, a JSON header line with its own checksum, then frames. A frame is

@@ -1,26 +1,7 @@
 import { createHash } from 'node:crypto';
 
 import { BackupError } from './backup-error.ts';
-
-/** The metadata at the start of a backup file. */
-export interface BackupHeader {
-  readonly cluster: string;
-  /** Milliseconds since 1970. */
-  readonly createdAt: number;
-  readonly revision: number;
-  readonly keys: number;
-  /** The release of the server that wrote the state. */
-  readonly release: string;
-  /**
-   * True if the backup may lack writes that were acknowledged before it began. Absent in backups of
-   * older releases.
-   */
-  readonly possiblyStale?: boolean;
-  /** The server and backup id that the file came from; an interrupted backup resumes there. */
-  readonly source?: { readonly endpoint: string; readonly id: string };
-  /** Base64; null where the backup is not encrypted. */
-  readonly salt: string | null;
-}
+import type { BackupHeader } from './backup-types.ts';
 
 /** A header as it was read. */
 export interface ReadHeader {

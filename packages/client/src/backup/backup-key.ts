@@ -2,9 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { scryptSync } from 'node:crypto';
 
 import { BackupError } from './backup-error.ts';
-
-/** The secret that encrypts a backup: text, or the bytes of a key file. White space around text does not count. */
-export type BackupKey = string | Uint8Array;
+import type { BackupKey } from './backup-types.ts';
 
 const KEY_COST = { N: 32_768, r: 8, p: 1, maxmem: 128 * 1_048_576 } as const;
 const MIN_KEY_LENGTH = 16;

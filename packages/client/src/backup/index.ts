@@ -15,6 +15,5 @@ export {
   openBackup,
   type OpenBackup,
 } from './backup-file.ts';
-export type { BackupHeader } from './backup-header.ts';
-export type { BackupKey } from './backup-key.ts';
+export type { BackupHeader, BackupKey } from './backup-types.ts';
 export { verifyBackup, type VerifiedBackup } from './verify-backup.ts';

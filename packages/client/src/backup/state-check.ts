@@ -2,7 +2,8 @@ import { crc32 } from 'node:zlib';
 
 import { decodeReply, loggedLeaseId, loggedLeaseTime, WireError } from '../wire/index.ts';
 import { BackupError } from './backup-error.ts';
-import { fieldsIn, type BackupHeader } from './backup-header.ts';
+import { fieldsIn } from './backup-header.ts';
+import type { BackupHeader } from './backup-types.ts';
 
 /*
  * Streaming validation of the state in a backup, so that `backup verify` rejects what a restore would reject.

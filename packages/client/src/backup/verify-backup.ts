@@ -1,5 +1,5 @@
 import { openBackup, type OpenBackup } from './backup-file.ts';
-import type { BackupKey } from './backup-key.ts';
+import type { BackupKey } from './backup-types.ts';
 import { checkState } from './state-check.ts';
 
 /** @internal A backup that can be restored. */

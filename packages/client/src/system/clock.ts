@@ -1,3 +1,5 @@
+import { platform } from '#platform';
+
 import type { ClientClock } from './ports.ts';
 
 /** The computer's clock. */
@@ -9,7 +11,5 @@ export const systemClock: ClientClock = {
       clearTimeout(timer);
     };
   },
-  defer: (run) => {
-    setImmediate(run);
-  },
+  defer: platform.defer,
 };

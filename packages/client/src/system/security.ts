@@ -1,6 +1,5 @@
-import type { SecureContextOptions } from 'node:tls';
-
 import { invalidArgument } from '../errors.ts';
+import { binaryString } from '../util/byte-strings.ts';
 
 /** TLS, for endpoints of `https://`. Each is the text of a PEM file. */
 export interface ClientTlsOptions {
@@ -20,28 +19,17 @@ export interface Credentials {
 
 /** The TLS options and headers of every connection to a server. */
 export interface Security {
-  readonly tls: SecureContextOptions;
-  readonly headers: Readonly<Record<string, string>>;
+  readonly tls: ClientTlsOptions;
+  readonly headers: { readonly authorization?: string };
 }
-
-export const NO_SECURITY: Security = { tls: {}, headers: {} };
 
 /** Throws `invalid_argument` if the options do not go together. */
 export function securityOf(options: Credentials & { readonly tls?: ClientTlsOptions | undefined }): Security {
   const { ca, cert, key } = options.tls ?? {};
   if ((cert === undefined) !== (key === undefined))
     throw invalidArgument('expected tls.cert and tls.key together');
-  const given = Object.entries({ ca, cert, key }).filter(([, value]) => value !== undefined);
-  const tls = Object.fromEntries(
-    given.map(([name, value]) => [
-      name,
-      typeof value === 'string' ? value : Buffer.from(value as Uint8Array),
-    ]),
-  );
   const authorization = authorizationOf(options);
-  // An intermediate authority in `ca` is trusted without its root, as the servers do.
-  const trust = ca === undefined ? {} : { allowPartialTrustChain: true };
-  return { tls: { ...tls, ...trust }, headers: authorization === null ? {} : { authorization } };
+  return { tls: { ca, cert, key }, headers: authorization === null ? {} : { authorization } };
 }
 
 function authorizationOf({ user, password, token }: Credentials): string | null {
@@ -55,5 +43,5 @@ function authorizationOf({ user, password, token }: Credentials): string | null 
   if (user === undefined || password === undefined) throw invalidArgument('expected a user and a password');
   if (user.includes(':')) throw invalidArgument('expected a user name without a colon');
   // RFC 7617, 2.1: as UTF-8.
-  return `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+  return `Basic ${btoa(binaryString(new TextEncoder().encode(`${user}:${password}`)))}`;
 }

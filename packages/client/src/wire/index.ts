@@ -4,6 +4,7 @@
  *
  * @packageDocumentation
  */
+export { authorizationIn, authorizationProtocol } from './authorization-protocol.ts';
 export {
   commandBytes,
   COMMAND_HEADER_BYTES,

@@ -1,4 +1,4 @@
-import type { BackupHeader } from '../../backup/backup-header.ts';
+import type { BackupHeader } from '../../backup/backup-types.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import type { JsonCallOptions, JsonApi, JsonCall } from '../http/json-api.ts';
 import type { JsonFields } from '../http/json-fields.ts';

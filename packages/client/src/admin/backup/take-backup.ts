@@ -3,8 +3,7 @@ import { dirname } from 'node:path';
 
 import { BackupError } from '../../backup/backup-error.ts';
 import { BackupWriter } from '../../backup/backup-file.ts';
-import type { BackupHeader } from '../../backup/backup-header.ts';
-import type { BackupKey } from '../../backup/backup-key.ts';
+import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
 import { SeaworthyError } from '../../errors.ts';
 import { isSerializable } from '../../options.ts';
 import type { JsonApi } from '../http/json-api.ts';

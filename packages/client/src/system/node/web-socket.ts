@@ -1,8 +1,13 @@
-import { WebSocket, type RawData } from 'ws';
+// The order of these two imports matters.
+import { removeGlobalRequire } from './global-require.ts';
+import { WebSocket, type ClientOptions, type RawData } from 'ws';
 
-import { NATIVE_PROTOCOL } from '../wire/index.ts';
-import type { ClientClock, ConnectSocket, Socket, SocketHandlers } from './ports.ts';
-import { NO_SECURITY, type Security } from './security.ts';
+import { NATIVE_PROTOCOL } from '../../wire/index.ts';
+import type { ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
+import type { Security } from '../security.ts';
+import { tlsOptionsOf } from './tls-options.ts';
+
+removeGlobalRequire();
 
 /** The largest message taken from a server; answers to many reads share one. */
 const MAX_MESSAGE_BYTES = 67_108_864;
@@ -13,10 +18,8 @@ const MAX_MESSAGE_BYTES = 67_108_864;
 const CLOSE_MS = 500;
 
 /** Opens WebSockets with `ws`. */
-export function webSockets(
-  clock: Pick<ClientClock, 'schedule'>,
-  security: Security = NO_SECURITY,
-): ConnectSocket {
+export function webSockets(clock: Pick<ClientClock, 'schedule'>, { tls, headers }: Security): ConnectSocket {
+  const security = { ...tlsOptionsOf(tls), headers };
   return (url, handlers) => connect(url, handlers, clock, security);
 }
 
@@ -24,11 +27,10 @@ function connect(
   url: string,
   handlers: SocketHandlers,
   clock: Pick<ClientClock, 'schedule'>,
-  { tls, headers }: Security,
+  security: ClientOptions,
 ): Socket {
   const socket = new WebSocket(url, NATIVE_PROTOCOL, {
-    ...tls,
-    headers,
+    ...security,
     perMessageDeflate: false,
     followRedirects: false,
     maxPayload: MAX_MESSAGE_BYTES,

@@ -1,16 +1,16 @@
 import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as requestHttps } from 'node:https';
 
-import type { JsonRequest, RequestJson } from './ports.ts';
-import { NO_SECURITY, type Security } from './security.ts';
-
-const MAX_BYTES = 1_048_576;
+import { MAX_JSON_BYTES, parseJson } from '../json-body.ts';
+import type { JsonRequest, RequestJson } from '../ports.ts';
+import type { Security } from '../security.ts';
+import { tlsOptionsOf } from './tls-options.ts';
 
 /**
  * Sends requests over HTTP; follows no redirects and reads no more than 1 MiB. Unlike `fetch`, it
  * blocks no ports.
  */
-export function jsonRequests(security: Security = NO_SECURITY): RequestJson {
+export function jsonRequests(security: Security): RequestJson {
   const agents = new WeakMap<AbortSignal, HttpAgent>();
   const agentOf = ({ url, connection }: JsonRequest): HttpAgent | false => {
     // A connection of its own, so that nothing stays open afterwards.
@@ -24,7 +24,7 @@ export function jsonRequests(security: Security = NO_SECURITY): RequestJson {
   };
   return async (request, signal) => {
     const response = await respond(request, signal, security, agentOf(request));
-    return { status: response.statusCode ?? 0, body: parse(await readText(response)) };
+    return { status: response.statusCode ?? 0, body: parseJson(await readText(response)) };
   };
 }
 
@@ -44,7 +44,7 @@ function respond(
       : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
   };
   return new Promise((resolve, reject) => {
-    request(url, { ...security.tls, method, signal, agent, headers }, resolve)
+    request(url, { ...tlsOptionsOf(security.tls), method, signal, agent, headers }, resolve)
       .on('error', reject)
       .end(text);
   });
@@ -55,16 +55,8 @@ async function readText(response: IncomingMessage): Promise<string> {
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Uint8Array>) {
     bytes += chunk.length;
-    if (bytes > MAX_BYTES) throw new Error(`answered with more than ${MAX_BYTES} bytes`);
+    if (bytes > MAX_JSON_BYTES) throw new Error(`answered with more than ${MAX_JSON_BYTES} bytes`);
     chunks.push(chunk);
   }
   return new TextDecoder().decode(Buffer.concat(chunks));
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    return undefined;
-  }
 }

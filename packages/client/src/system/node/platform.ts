@@ -1,0 +1,13 @@
+import type { Platform } from '../platform.ts';
+import { jsonRequests } from './request-json.ts';
+import { webSockets } from './web-socket.ts';
+
+/** Node.js, and Bun and Deno, which have its modules. */
+export const platform: Platform = {
+  defer: (run) => {
+    setImmediate(run);
+  },
+  warn: (code, text) => process.emitWarning(text, { code }),
+  webSockets,
+  jsonRequests,
+};
