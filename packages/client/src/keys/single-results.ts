@@ -21,7 +21,7 @@ export interface ReadValue extends StoredValue {
   /** The key decoded as UTF-8, without the prefix of its scope. */
   readonly key: string;
   readonly keyBytes: Uint8Array;
-  /** The lease that the key is attached to; 0 for none. Missing where the server does not report it. */
+  /** The lease that the key is attached to; 0 for none. Missing after a `cas` by value, and from older servers. */
   readonly lease?: number;
   /** Parses the value as JSON. With a schema, such as one of zod, returns the schema's result. */
   json<Value = unknown>(schema?: Schema<Value>): Value;
@@ -66,7 +66,12 @@ export function toDeleteResult({ succeeded, revision }: Answer): DeleteResult {
 export function foundValueOf(key: Uint8Array): (answer: Answer) => ReadValue | null {
   // A copy, because the caller may reuse its buffer before the answer comes.
   const keyBytes = new Uint8Array(key);
-  return ({ current, revision }) => (current === null ? null : plainItem(keyBytes, current, revision));
+  return ({ current, revision, session }) => {
+    if (current === null) return null;
+    if (session === 0) return plainItem(keyBytes, current, revision);
+    const { value, createRevision, modRevision, version } = current;
+    return plainItem(keyBytes, { value, createRevision, modRevision, version, lease: session - 1 }, revision);
+  };
 }
 
 /** Makes the result of a `cas` of `key`. */

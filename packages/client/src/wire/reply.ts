@@ -20,7 +20,7 @@ export interface Answer {
   readonly revision: number;
   /** `get`, and a `cas` that did not match: the key as it is, or null where it does not exist. Otherwise null. */
   readonly current: KeyState | null;
-  /** `open-session`: the new session. Otherwise 0. */
+  /** `open-session`: the new session. `get`: the key's lease plus one, or 0 if it is not reported. Otherwise 0. */
   readonly session: number;
   /** `txn` and `query`: what `decodeOutcomes` reads. `watch`: what `decodeChanges` reads. */
   readonly result?: Uint8Array;

@@ -79,7 +79,7 @@ describe('the data model', () => {
       succeeded: true,
       revision: 3,
       current: { value: text('13'), createRevision: 1, modRevision: 3, version: 2 },
-      session: 0,
+      session: 1,
     });
     expect(revisionOf(replica.run(remove('a')))).toBe(4);
     replica.run(put('a', '4'));

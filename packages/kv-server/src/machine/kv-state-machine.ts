@@ -186,7 +186,10 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** Reads `key` at this replica's applied index. */
   get(key: Uint8Array): Answer {
     const current = this.#store.get(key);
-    return { succeeded: current !== null, revision: this.revision, current, session: 0 };
+    // The field `session` carries the lease plus one, because older servers send 0 for any lease.
+    const lease = current === null ? Infinity : this.#store.leaseOf(key);
+    const session = lease < Number.MAX_SAFE_INTEGER ? lease + 1 : 0;
+    return { succeeded: current !== null, revision: this.revision, current, session };
   }
 
   apply(entries: readonly Entry[]): readonly Replies[] {

@@ -148,6 +148,12 @@ export class KeyValueStore {
     return this.#records.heldBytes + this.keys.heldBytes + this.#journal.heldBytes;
   }
 
+  /** The lease of a key that exists; 0 for none. */
+  leaseOf(key: Uint8Array): number {
+    const location = this.keys.locationOf(this.keys.find(this.keys.hashOf(key), key) as number);
+    return this.#records.pageAt(location).leaseAt(offsetOf(location));
+  }
+
   get(key: Uint8Array): KeyState | null {
     const number = this.keys.find(this.keys.hashOf(key), key);
     if (number === undefined) return null;
