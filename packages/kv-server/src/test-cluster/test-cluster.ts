@@ -7,12 +7,13 @@ import {
   type Credentials,
   type Permission,
 } from '@seaworthy/client';
-import { systemClock, systemRandom } from '@seaworthy/core';
+import { systemRandom } from '@seaworthy/core';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { MemoryNode } from './memory-node.ts';
 import { checkOptions, invalidArgument, type TestClientOptions, type TestClusterOptions } from './options.ts';
+import { StoppableClock } from './stoppable-clock.ts';
 import { TcpProxy } from './tcp-proxy.ts';
 
 const POLL_MS = 2;
@@ -26,6 +27,7 @@ type Route = ReadonlyMap<MemoryNode, TcpProxy>;
 export class TestCluster {
   readonly #options: TestClusterOptions;
   readonly #nodes: readonly MemoryNode[];
+  readonly #networkClock = new StoppableClock();
   readonly #routes: Route[] = [];
   readonly #clients = new Map<Client, Route>();
   /** Set by {@link run}, like the client. */
@@ -39,7 +41,7 @@ export class TestCluster {
   /** @internal */
   constructor(options: TestClusterOptions) {
     this.#options = options;
-    const network = new MemoryNetwork({ clock: systemClock, random: systemRandom });
+    const network = new MemoryNetwork({ clock: this.#networkClock, random: systemRandom });
     this.#nodes = Array.from(
       { length: options.nodes ?? 1 },
       (_, at) => new MemoryNode(`n${at + 1}`, network),
@@ -227,6 +229,7 @@ export class TestCluster {
     await Promise.all([...this.#clients.keys()].map((client) => client.close()));
     await Promise.all(this.#routes.flatMap((route) => [...route.values()].map((proxy) => proxy.close())));
     await Promise.all(this.#nodes.map((node) => node.stop()));
+    this.#networkClock.stop();
   }
 }
 

@@ -5,7 +5,7 @@ import { codeSpans, ManualPage, withDeadline } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
-import { startSingleNode } from '../../testing/single-node.ts';
+import { startTestCluster } from '../../test-cluster/index.ts';
 
 const PROTOCOL = 'reference/native-protocol.md';
 const TRANSACTIONS = 'reference/native-transactions.md';
@@ -18,8 +18,8 @@ interface RawClient extends AsyncDisposable {
 
 /** A connection to a new server that uses none of the client's code. */
 async function connectRaw(): Promise<RawClient> {
-  const node = await startSingleNode();
-  const socket = new WebSocket(`ws://${node.host}/v1/native`, 'seaworthy.v1');
+  const cluster = await startTestCluster();
+  const socket = new WebSocket(`${cluster.endpoints[0]?.replace('http', 'ws')}/v1/native`, 'seaworthy.v1');
   const messages = on(socket, 'message');
   const receive = async (): Promise<Buffer> =>
     ((await withDeadline('a frame of the server', messages.next())).value as [Buffer])[0];
@@ -29,7 +29,7 @@ async function connectRaw(): Promise<RawClient> {
     receive,
     async [Symbol.asyncDispose]() {
       socket.terminate();
-      await node[Symbol.asyncDispose]();
+      await cluster.close();
     },
   };
 }

@@ -10,7 +10,7 @@ import { HttpError } from '../../api/http/http-error.ts';
 import { LINE_OPERATIONS } from '../../api/lines/line-operations.ts';
 import { API_ERROR_CODES } from '../../api/shared/api-error.ts';
 import { EXIT } from '../../commands/exit-codes.ts';
-import { startSingleNode } from '../../testing/single-node.ts';
+import { startTestCluster } from '../../test-cluster/index.ts';
 
 const sorted = (values: Iterable<string>): string[] => [...new Set(values)].sort();
 
@@ -32,8 +32,8 @@ interface OpenApi {
 }
 
 it('the page of the HTTP API lists every route with its query parameters', async () => {
-  await using node = await startSingleNode();
-  const { paths } = (await (await fetch(`http://${node.host}/openapi.json`)).json()) as OpenApi;
+  await using cluster = await startTestCluster();
+  const { paths } = (await (await fetch(`${cluster.endpoints[0]}/openapi.json`)).json()) as OpenApi;
   const actual = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, { parameters = [] }]) => {
       const query = parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name);
@@ -49,8 +49,8 @@ it('the page of the HTTP API lists every route with its query parameters', async
 });
 
 it('the page of monitoring lists every condition', async () => {
-  await using node = await startSingleNode();
-  const response = await fetch(`http://${node.host}/readyz?verbose`);
+  await using cluster = await startTestCluster();
+  const response = await fetch(`${cluster.endpoints[0]}/readyz?verbose`);
   const { conditions } = (await response.json()) as { conditions: { name: string }[] };
   const rows = ManualPage.read('operating/monitoring.md').rows('condition');
   expect(rows.flatMap(([name]) => codeSpans(name))).toEqual(conditions.map(({ name }) => name));
