@@ -17,19 +17,21 @@ import { ReadyWait, type Pending } from './connection/pending.ts';
 import { SessionManager } from './connection/session-manager.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
-import { isSeaworthyError, SeaworthyError } from './errors.ts';
+import { forCaller, isSeaworthyError, SeaworthyError } from './errors.ts';
 import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
 import { Keyspace } from './keys/keyspace.ts';
 import { casResultOf, foundValueOf, toDeleteResult, toWriteResult } from './keys/single-results.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './keys/single-results.ts';
-import { casIf, isExpectation, putWith } from './keys/single.ts';
+import { casIf, getAt, isExpectation, needsTransaction, putWith } from './keys/single.ts';
 import type { Expected, PutOptions, PutResult } from './keys/single.ts';
 import { onlyOutcome } from './keys/transaction-results.ts';
-import { isSerializable, checkTimeout, resolveOptions } from './options.ts';
-import type { CallOptions, ClientOptions, GetOptions, Settings } from './options.ts';
+import { isSerializable, checkTimeout, clientOptionsOf, resolveOptions } from './options.ts';
+import type { CallOptions, ClientOptions, ConnectOptions, GetOptions, Settings } from './options.ts';
+import type { ClusterUrl } from './system/cluster-url.ts';
 import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
 import { traceCall } from './system/tracing.ts';
+import { CALL_OPTIONS, GET_OPTIONS, warnOfUnknownOptions } from './system/unknown-options.ts';
 import { Emitter } from './util/emitter.ts';
 import { Slab } from './util/slab.ts';
 import { encodeWatch, type Answer, type Request, type Welcome } from './wire/index.ts';
@@ -40,6 +42,8 @@ const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = 
   onLeader: () => undefined,
 };
 const NO_OPTIONS: CallOptions = {};
+const PUT_OPTIONS = [...CALL_OPTIONS, 'lease', 'ttlMs', 'ifAbsent', 'previous'];
+const BACKUP_OPTIONS = ['signal', 'key', 'consistency', 'onProgress'];
 /**
  * The timeout of one attempt to open a session, which bounds how long it outlives the writes that
  * wait for it.
@@ -138,6 +142,7 @@ export class Client extends Keyspace {
 
   /** Waits for a connection to the leader or, if only followers can be reached, to a follower. */
   async ready(options: CallOptions = {}): Promise<void> {
+    this.#warn('ready', options);
     const timeoutMs = this.#admit(options);
     const wait = new ReadyWait({ open: this.#open, timeoutMs, signal: options.signal }, this.#channel);
     this.#channel.whenReady(wait);
@@ -146,6 +151,8 @@ export class Client extends Keyspace {
 
   /** Reads a key; null where it does not exist. Linearizable by default. */
   override get(key: Bytes, options: GetOptions = NO_OPTIONS): Promise<ReadValue | null> {
+    this.#warn('get', options, GET_OPTIONS);
+    if (options?.revision !== undefined) return getAt(this.#backend, key, options);
     return promised(() => {
       const serializable = isSerializable(options);
       const request: Request = { op: 'get', key: keyBytes(key), serializable };
@@ -153,27 +160,33 @@ export class Client extends Keyspace {
       const call = this.#newCall(request, options, channel, foundValueOf(request.key));
       channel.submit(call);
       return call;
-    });
+    }, key);
   }
 
   /** Sets a key. */
   override put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutResult> {
-    if (options.lease !== undefined || options.previous === true) return putWith(this, key, value, options);
-    return promised(() =>
-      this.#write({ op: 'put', key: keyBytes(key), value: valueBytes(value) }, options, toWriteResult),
+    this.#warn('put', options, PUT_OPTIONS);
+    if (needsTransaction(options)) return putWith(this.#backend, key, value, options);
+    return promised(
+      () => this.#write({ op: 'put', key: keyBytes(key), value: valueBytes(value) }, options, toWriteResult),
+      key,
     );
   }
 
   /** Appends to a key's value; creates the key if it does not exist. */
   override append(key: Bytes, value: Bytes, options: CallOptions = NO_OPTIONS): Promise<WriteResult> {
-    return promised(() =>
-      this.#write({ op: 'append', key: keyBytes(key), value: valueBytes(value) }, options, toWriteResult),
+    this.#warn('append', options);
+    return promised(
+      () =>
+        this.#write({ op: 'append', key: keyBytes(key), value: valueBytes(value) }, options, toWriteResult),
+      key,
     );
   }
 
   /** Deletes a key; it need not exist. */
   override delete(key: Bytes, options: CallOptions = NO_OPTIONS): Promise<DeleteResult> {
-    return promised(() => this.#write({ op: 'delete', key: keyBytes(key) }, options, toDeleteResult));
+    this.#warn('delete', options);
+    return promised(() => this.#write({ op: 'delete', key: keyBytes(key) }, options, toDeleteResult), key);
   }
 
   /**
@@ -187,7 +200,8 @@ export class Client extends Keyspace {
     value: Bytes,
     options: CallOptions = NO_OPTIONS,
   ): Promise<CasResult> {
-    if (isExpectation(expected)) return casIf(this, key, expected, value, options);
+    this.#warn('cas', options);
+    if (isExpectation(expected)) return casIf(this.#backend, key, expected, value, options);
     return promised(() => {
       const request: Request = {
         op: 'cas',
@@ -196,13 +210,14 @@ export class Client extends Keyspace {
         value: valueBytes(value),
       };
       return this.#write(request, options, casResultOf(request.key));
-    });
+    }, key);
   }
 
   /**
    * Discards the history before `revision`. By default the store also compacts itself periodically.
    */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
+    this.#warn('compact', options);
     onlyOutcome(
       await this.#backend.transact(bodyOf({ then: [{ compact: revision }] }, encodingOf(NOTHING)), options),
       'compact',
@@ -215,6 +230,7 @@ export class Client extends Keyspace {
    * interrupted within the last five minutes. Has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
+    this.#warn('backup', options, BACKUP_OPTIONS);
     return await takeBackup(new JsonApi(this.#settings, this.#end.signal, 'backups'), file, options);
   }
 
@@ -223,6 +239,7 @@ export class Client extends Keyspace {
   /** Fetches the status of one server. Rejects with `unavailable` if it cannot be reached. */
   async status(endpoint: string, options?: CallOptions): Promise<ServerStatus>;
   async status(endpoint?: string, options: CallOptions = {}): Promise<EndpointStatus[] | ServerStatus> {
+    this.#warn('status', options);
     if (endpoint !== undefined)
       return await this.#status(parseEndpoint(endpoint, this.#settings.scheme), options);
     return await Promise.all(
@@ -242,7 +259,8 @@ export class Client extends Keyspace {
    * advice.
    */
   async examine(options: CallOptions = {}): Promise<readonly Finding[]> {
-    const { members } = await this.members.list(options);
+    this.#warn('examine', options);
+    const { members } = await this.members.list({ signal: options.signal, timeoutMs: options.timeoutMs });
     return await examine(this.#settings, members, this.#end.signal, options);
   }
 
@@ -251,6 +269,7 @@ export class Client extends Keyspace {
    * Resolves once that member leads.
    */
   async moveLeader(to?: string, options: CallOptions = {}): Promise<LeaderResult> {
+    this.#warn('moveLeader', options);
     return await this.members.moveLeader(to, options);
   }
 
@@ -277,6 +296,10 @@ export class Client extends Keyspace {
     for (const channel of this.#local.values()) channel.close();
     this.#watching.close();
   };
+
+  #warn(method: string, options: object, known: readonly string[] = CALL_OPTIONS): void {
+    if (options !== NO_OPTIONS) warnOfUnknownOptions(this.#backend, method, options, known);
+  }
 
   #write<Result>(
     request: Request,
@@ -355,7 +378,7 @@ export class Client extends Keyspace {
     const { signal } = options;
     const { tracer } = this.#settings;
     const call = new Call({ open: this.#open, timeoutMs, signal, request, toResult, channel });
-    if (tracer !== undefined) call.trace = traceCall(tracer, request.op, call.promise);
+    if (tracer !== undefined) call.trace = traceCall(tracer, request.op, call.observe());
     return call as CallFor<Result>;
   }
 
@@ -462,11 +485,13 @@ type CallFor<Result> = Call & { readonly promise: Promise<Result> };
  * Returns the call's promise, or a rejection if starting it throws. Unlike an async function, it
  * allocates no second promise.
  */
-function promised<Result>(begin: () => CallFor<Result>): Promise<Result> {
+function promised<Result>(begin: () => CallFor<Result>, key?: Bytes): Promise<Result> {
   try {
-    return begin().promise;
+    const call = begin();
+    call.key = key;
+    return call.promise;
   } catch (error) {
-    return rejected(error);
+    return rejected(forCaller(error, key));
   }
 }
 
@@ -476,18 +501,23 @@ async function rejected(error: unknown): Promise<never> {
 
 /**
  * A client that connects when its first call needs it. Throws `invalid_argument` if the options are
- * invalid.
+ * invalid. The default URL is `127.0.0.1:7400`.
  */
-export function createClient(options: ClientOptions): Client {
-  return new Client(options);
+export function createClient(url?: ClusterUrl, options?: ConnectOptions): Client;
+export function createClient(options: ClientOptions): Client;
+export function createClient(target?: ClientOptions | ClusterUrl, more?: ConnectOptions): Client {
+  return new Client(clientOptionsOf('createClient', target, more));
 }
 
 /**
  * Creates a client and waits for its connection. Rejects with `unavailable` if no server answers
- * within `timeoutMs`, and with `aborted` if the signal is aborted.
+ * within `timeoutMs`, and with `aborted` if the signal is aborted. The default URL is `127.0.0.1:7400`.
  */
-export async function connect(options: ClientOptions): Promise<Client> {
-  const client = createClient(options);
+export function connect(url?: ClusterUrl, options?: ConnectOptions): Promise<Client>;
+export function connect(options: ClientOptions): Promise<Client>;
+export async function connect(target?: ClientOptions | ClusterUrl, more?: ConnectOptions): Promise<Client> {
+  const options = clientOptionsOf('connect', target, more);
+  const client = new Client(options);
   try {
     await client.ready({ signal: options.signal });
     return client;

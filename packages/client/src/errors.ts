@@ -62,6 +62,8 @@ export class SeaworthyError extends Error {
   readonly retryable: boolean;
   /** With `compacted`: the first revision that can still be read. */
   readonly since: number | undefined;
+  /** Of a call on one key: that key as the caller passed it, so without the prefix of a scope. */
+  declare readonly key?: string | Uint8Array;
 
   constructor(code: SeaworthyErrorCode, message: string, options: SeaworthyErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -77,6 +79,21 @@ export class SeaworthyError extends Error {
 /** Whether `value` is a {@link SeaworthyError}, even from another copy of this package. */
 export function isSeaworthyError(value: unknown): value is SeaworthyError {
   return value instanceof Error && BRAND in value;
+}
+
+/**
+ * A copy of a {@link SeaworthyError} with the stack of the current caller, and with `key`. The original may be shared
+ * by many calls, and was made in a timer or a socket's handler. Any other value is returned as it is.
+ */
+export function forCaller(thrown: unknown, key?: string | Uint8Array): unknown {
+  if (!isSeaworthyError(thrown)) return thrown;
+  const copy = new SeaworthyError(thrown.code, thrown.message, { cause: thrown.cause });
+  return Object.assign(copy, thrown, key === undefined ? {} : { key });
+}
+
+/** A duration for a message. What is left of a deadline has fractions that tell a reader nothing. */
+export function formatMs(ms: number): string {
+  return `${Math.round(ms)} ms`;
 }
 
 export function invalidArgument(message: string): SeaworthyError {

@@ -42,6 +42,8 @@ export type { Lease, LeaseOptions, ReleaseOptions } from './keys/lease.ts';
 export type { ListOptions, RangeOptions } from './keys/list.ts';
 export type { Lock, LockOptions } from './keys/lock.ts';
 export type { TransactionPart, TransactionResult } from './keys/transaction-results.ts';
+export type { Entries } from './keys/many.ts';
+export type { ExpiryOptions } from './keys/put-keys.ts';
 export type { Expected, PutOptions, PutResult } from './keys/single.ts';
 export type { KeyEvent, RevisionEvents, Watch, WatchOptions } from './keys/watch.ts';
 export type { Mirror, MirrorChange, MirrorEvents, MirrorOptions } from './recipes/mirror.ts';
@@ -49,7 +51,8 @@ export type { LeaderResult } from './admin/members/changes.ts';
 export type { Member, MemberRole, Members } from './admin/members/member.ts';
 export type { AddOptions, JoinProgress, Membership, WaitOptions } from './admin/members/membership.ts';
 export type { Finding } from './admin/doctor.ts';
-export type { CallOptions, ClientOptions, GetOptions } from './options.ts';
+export type { CallOptions, ClientOptions, ConnectOptions, GetOptions } from './options.ts';
+export type { ClusterUrl } from './system/cluster-url.ts';
 export type {
   Cancel,
   ClientClock,

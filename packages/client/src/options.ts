@@ -3,6 +3,7 @@ import { platform } from '#platform';
 import { invalidArgument, SeaworthyError } from './errors.ts';
 import type { Backoff } from './system/backoff.ts';
 import { systemClock } from './system/clock.ts';
+import { isClusterUrl, parseClusterUrl, type ClusterUrl } from './system/cluster-url.ts';
 import { parseEndpoints, type Endpoint, type Scheme } from './system/endpoint.ts';
 import { jsonFetcher } from './system/fetch-json.ts';
 import type {
@@ -16,11 +17,14 @@ import type {
 import { systemRandom } from './system/random.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
+import { warnOfUnknownOptions } from './system/unknown-options.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
   /** Servers of one cluster, as `host:port` or `http://host:port`, in a list or separated by commas. One will do. */
   readonly endpoints: readonly string[] | string;
+  /** Another name for `user`. */
+  readonly username?: string | undefined;
   /** For TLS. With it, endpoints without a scheme are those of `https://`. */
   readonly tls?: ClientTlsOptions | undefined;
   /** How long a call may take, retries included; Infinity for no limit. Default 5000. */
@@ -63,6 +67,9 @@ export interface ClientOptions extends Credentials {
   readonly requestJson?: RequestJson | undefined;
 }
 
+/** The options that go with a URL. */
+export type ConnectOptions = Omit<ClientOptions, 'endpoints'>;
+
 /** The options of one call. */
 export interface CallOptions {
   /** Ends the wait. A write that was sent may still take effect: see the error's `outcome`. */
@@ -79,6 +86,8 @@ export interface GetOptions extends CallOptions {
   readonly consistency?: 'linearizable' | 'serializable' | undefined;
   /** With `serializable`: the server to read from. Default: any. */
   readonly endpoint?: string | undefined;
+  /** Reads the store as it was at this revision. Default: the current one. */
+  readonly revision?: number | undefined;
 }
 
 /** Options with every default in place. */
@@ -98,6 +107,53 @@ export interface Settings {
 
 /** The longest wait of a timer of Node. */
 export const MAX_TIMER_MS = 2_147_483_647;
+
+const DEFAULT_ENDPOINT = '127.0.0.1:7400';
+
+/** The type makes the compiler keep this list complete. */
+const CLIENT_OPTIONS = Object.keys({
+  ...{ endpoints: true, user: true, username: true, password: true, token: true, tls: true },
+  ...{ timeoutMs: true, attemptTimeoutMs: true, session: true, discover: true, maxPending: true },
+  ...{ backoff: true, tracer: true, signal: true, clock: true, random: true },
+  ...{ connectSocket: true, fetchJson: true, requestJson: true },
+} satisfies Record<keyof ClientOptions, true>);
+
+/** Makes one object of the arguments of `connect` or `createClient`, and warns of the options that have no effect. */
+export function clientOptionsOf(
+  method: string,
+  target: ClientOptions | ClusterUrl = DEFAULT_ENDPOINT,
+  more?: ConnectOptions,
+): ClientOptions {
+  const extra = typeof more === 'object' ? more : undefined;
+  const options = isClusterUrl(target)
+    ? withUrl(target, { ...extra })
+    : extra
+      ? { ...target, ...extra }
+      : target;
+  // Once a process, because a program may make a client for each request.
+  const warnOf = (where: string, given: unknown, known: readonly string[]): void =>
+    warnOfUnknownOptions(CLIENT_OPTIONS, where, given, known);
+  if (extra === undefined) warnOf(method, more, CLIENT_OPTIONS);
+  warnOf(method, options, CLIENT_OPTIONS);
+  // With `{ host, port }`, the default endpoint would be another cluster than the one that was meant.
+  if (typeof options?.endpoints !== 'string' && !Array.isArray(options?.endpoints))
+    throw invalidArgument(`expected a URL, or options with endpoints such as '${DEFAULT_ENDPOINT}'`);
+  const { tls, backoff, username, user, password } = options;
+  if ((tls as unknown) !== true) warnOf(`${method}'s tls`, tls, ['ca', 'cert', 'key']);
+  warnOf(`${method}'s backoff`, backoff, ['initialMs', 'maxMs']);
+  if (username === undefined || username === user) return options;
+  if (user === undefined && password !== undefined) return { ...options, user: username };
+  warnOf(`${method} ${user === undefined ? 'without a password' : 'with a user'}`, { username }, ['user']);
+  return options;
+}
+
+function withUrl(url: ClusterUrl, options: Partial<ClientOptions>): ClientOptions {
+  const { endpoints, credentials } = parseClusterUrl(url);
+  if (options.endpoints !== undefined) throw invalidArgument('expected either a URL or endpoints');
+  if (credentials !== null && (options.user ?? options.username ?? options.password) !== undefined)
+    throw invalidArgument('expected a user and a password either in the URL or in the options');
+  return { ...options, ...credentials, endpoints };
+}
 
 export function resolveOptions(options: ClientOptions): Settings {
   const initialMs = checkMs('backoff.initialMs', options.backoff?.initialMs ?? 25);

@@ -1,4 +1,5 @@
 import type { CallOptions, Settings } from '../options.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { JsonApi, type JsonCall } from './http/json-api.ts';
 import type { JsonFields } from './http/json-fields.ts';
 
@@ -85,6 +86,7 @@ export class AccessControl {
   }
 
   async status(options: CallOptions = {}): Promise<AccessStatus> {
+    this.#warn('status', options);
     return statusIn(await this.#request({ method: 'GET', path: 'access' }, options));
   }
 
@@ -93,18 +95,21 @@ export class AccessControl {
    * again.
    */
   async enable(options: CallOptions = {}): Promise<AccessStatus> {
+    this.#warn('enable', options);
     return statusIn(
       await this.#request({ method: 'POST', path: 'access', body: { enabled: true } }, options),
     );
   }
 
   async disable(options: CallOptions = {}): Promise<AccessStatus> {
+    this.#warn('disable', options);
     return statusIn(
       await this.#request({ method: 'POST', path: 'access', body: { enabled: false } }, options),
     );
   }
 
   async users(options: CallOptions = {}): Promise<readonly User[]> {
+    this.#warn('users', options);
     const answer = await this.#request({ method: 'GET', path: 'users' }, options);
     return answer.objects('users', 'a user').map((user) => ({
       name: user.text('name'),
@@ -115,17 +120,20 @@ export class AccessControl {
 
   /** Creates or changes a user. */
   async setUser(name: string, options: UserOptions = {}): Promise<void> {
+    this.#warn('setUser', options, 'password', 'roles', 'when');
     const { password, roles, when } = options;
     await this.#request({ method: 'POST', path: 'users', body: { name, password, roles, when } }, options);
   }
 
   /** Deletes a user with its tokens. */
   async deleteUser(name: string, options: CallOptions = {}): Promise<void> {
+    this.#warn('deleteUser', options);
     await this.#request({ method: 'DELETE', path: `users/${encodeURIComponent(name)}` }, options);
   }
 
   /** All roles but `root`. */
   async roles(options: CallOptions = {}): Promise<readonly Role[]> {
+    this.#warn('roles', options);
     const answer = await this.#request({ method: 'GET', path: 'roles' }, options);
     return answer.objects('roles', 'a role').map((role) => ({
       name: role.text('name'),
@@ -135,15 +143,18 @@ export class AccessControl {
 
   /** Creates a role, or replaces all of its permissions. */
   async setRole(name: string, permissions: readonly Permission[], options: RoleOptions = {}): Promise<void> {
+    this.#warn('setRole', options, 'when');
     const { when } = options;
     await this.#request({ method: 'POST', path: 'roles', body: { name, permissions, when } }, options);
   }
 
   async deleteRole(name: string, options: CallOptions = {}): Promise<void> {
+    this.#warn('deleteRole', options);
     await this.#request({ method: 'DELETE', path: `roles/${encodeURIComponent(name)}` }, options);
   }
 
   async tokens(options: CallOptions = {}): Promise<readonly Token[]> {
+    this.#warn('tokens', options);
     const answer = await this.#request({ method: 'GET', path: 'tokens' }, options);
     return answer.objects('tokens', 'a token').map((token) => ({
       id: token.text('id'),
@@ -155,6 +166,7 @@ export class AccessControl {
 
   /** Creates a token that authenticates as `user`. */
   async createToken(user: string, options: TokenOptions = {}): Promise<NewToken> {
+    this.#warn('createToken', options, 'ttlMs', 'note');
     const { ttlMs, note } = options;
     const answer = await this.#request(
       { method: 'POST', path: 'tokens', body: { user, ttlMs, note } },
@@ -164,7 +176,12 @@ export class AccessControl {
   }
 
   async deleteToken(id: string, options: CallOptions = {}): Promise<void> {
+    this.#warn('deleteToken', options);
     await this.#request({ method: 'DELETE', path: `tokens/${encodeURIComponent(id)}` }, options);
+  }
+
+  #warn(method: string, options: object, ...known: readonly string[]): void {
+    warnOfUnknownOptions(this, `access.${method}`, options, [...CALL_OPTIONS, ...known]);
   }
 
   async #request(call: JsonCall, options: CallOptions): Promise<JsonFields> {

@@ -1,4 +1,4 @@
-import { SeaworthyError } from '../errors.ts';
+import { formatMs, SeaworthyError } from '../errors.ts';
 import { Slab } from '../util/slab.ts';
 import type {
   Answer,
@@ -139,7 +139,7 @@ export class Call extends Pending {
 
   override expire(): void {
     const cause = this.#lastError ?? this.#channel.failure;
-    const after = `within ${this.timeoutMs} ms`;
+    const after = `within ${formatMs(this.timeoutMs)}`;
     if (this.mayHaveHappened) {
       this.#failUnknown(`no definite answer ${after}`, cause);
     } else if (this.#channel.failure?.code === 'cluster_changed') {

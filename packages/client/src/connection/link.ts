@@ -1,4 +1,4 @@
-import { messageOf, SeaworthyError } from '../errors.ts';
+import { messageOf, formatMs, SeaworthyError } from '../errors.ts';
 import type { Endpoint } from '../system/endpoint.ts';
 import { socketUrl } from '../system/endpoint.ts';
 import type { Cancel, ClientPorts, Socket } from '../system/ports.ts';
@@ -243,7 +243,7 @@ export class Link {
       this.#armTimer(this.#attemptTimeoutMs - quietMs);
       return;
     }
-    const text = `${this.endpoint} did not respond within ${this.#attemptTimeoutMs} ms`;
+    const text = `${this.endpoint} did not respond within ${formatMs(this.#attemptTimeoutMs)}`;
     this.#fail(new SeaworthyError('unavailable', text), true);
   }
 

@@ -1,4 +1,4 @@
-import { SeaworthyError } from '../errors.ts';
+import { forCaller, formatMs, SeaworthyError } from '../errors.ts';
 import { onAbort } from '../util/abort.ts';
 import type { Expiring, DeadlineQueue, DeadlineEntry } from './deadline-queue.ts';
 
@@ -17,19 +17,20 @@ export interface PendingOptions {
 export abstract class Pending implements Expiring {
   readonly promise: Promise<unknown>;
   readonly timeoutMs: number;
+  /** The key that its error names. */
+  key: string | Uint8Array | undefined;
   readonly #open: DeadlineQueue<Pending>;
   readonly #entry: DeadlineEntry<Pending>;
   #resolve!: (result: unknown) => void;
-  #reject!: (error: SeaworthyError) => void;
+  #observer: { resolve(): void; reject(error: SeaworthyError): void } | undefined;
   #settled = false;
   #stopListening: (() => void) | undefined;
 
   protected constructor({ open, timeoutMs, signal }: PendingOptions) {
     this.timeoutMs = timeoutMs;
     this.#open = open;
-    this.promise = new Promise((resolve, reject) => {
+    this.promise = new Promise((resolve) => {
       this.#resolve = resolve;
-      this.#reject = reject;
     });
     this.#entry = open.add(this);
     if (signal !== undefined) this.#listen(signal);
@@ -45,7 +46,16 @@ export abstract class Pending implements Expiring {
   }
 
   fail(error: SeaworthyError): void {
-    if (this.#end()) this.#reject(error);
+    if (!this.#end()) return;
+    this.#observer?.reject(error);
+    this.#resolve(this.#rejection(error));
+  }
+
+  /** A second promise for the end of the call. V8 finds the caller only through a promise that has one reaction. */
+  observe(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#observer = { resolve, reject };
+    });
   }
 
   /** The caller's deadline passed. */
@@ -62,12 +72,24 @@ export abstract class Pending implements Expiring {
   }
 
   protected succeedWith(result: unknown): void {
-    if (this.#end()) this.#resolve(result);
+    if (!this.#end()) return;
+    this.#observer?.resolve();
+    this.#resolve(result);
   }
 
   /** A hook that runs once, on success and on failure. */
   protected onSettled(): void {
     // Subclasses override this.
+  }
+
+  /**
+   * Rejects with the caller's stack, at no cost to calls that succeed: an error made in an async function lists the
+   * functions that await it (V8's async stack traces). {@link promise} adopts this one a microtask later.
+   */
+  async #rejection(error: SeaworthyError): Promise<never> {
+    await Promise.resolve();
+    await Promise.resolve();
+    throw forCaller(error, this.key);
   }
 
   #listen(signal: AbortSignal): void {
@@ -110,7 +132,7 @@ export class ReadyWait extends Pending {
 
   override expire(): void {
     this.fail(
-      new SeaworthyError('unavailable', `no server could be reached within ${this.timeoutMs} ms`, {
+      new SeaworthyError('unavailable', `no server could be reached within ${formatMs(this.timeoutMs)}`, {
         cause: this.#channel.failure,
       }),
     );

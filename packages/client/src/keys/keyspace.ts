@@ -1,5 +1,6 @@
 import type { CallOptions, GetOptions } from '../options.ts';
 import { Mirror, type MirrorOptions } from '../recipes/mirror.ts';
+import { CALL_OPTIONS, GET_OPTIONS, READ_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Backend, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
@@ -9,10 +10,12 @@ import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
 import { count, keysIn, list, type ListOptions, type RangeOptions } from './list.ts';
 import { holderOf, Lock, type LockOptions } from './lock.ts';
+import { deleteMany, getMany, putMany, type Entries } from './many.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { withoutPrefix } from './plain-item.ts';
+import type { ExpiryOptions } from './put-keys.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './single-results.ts';
-import type { Expected, PutOptions, PutResult } from './single.ts';
+import { onKey, type Expected, type PutOptions, type PutResult } from './single.ts';
 import { onlyOutcome, toTransactionResult, type TransactionResult } from './transaction-results.ts';
 import { checkDeletion, checkLease, checkLock, checkPlan } from './validate.ts';
 import { Watch, type WatchOptions } from './watch.ts';
@@ -21,6 +24,8 @@ import { Watch, type WatchOptions } from './watch.ts';
 export interface IncrementResult extends WriteResult {
   readonly value: number;
 }
+
+const COUNT_OPTIONS = [...GET_OPTIONS, 'prefix', 'from', 'to'];
 
 /** The operations on keys, for a whole cluster or for a prefix within it. */
 export abstract class Keyspace {
@@ -53,6 +58,21 @@ export abstract class Keyspace {
     options?: CallOptions,
   ): Promise<CasResult>;
 
+  /** Reads any number of keys at one revision: an item for each key in order, null where it does not exist. */
+  async getMany(keys: Iterable<Bytes>, options: GetOptions = {}): Promise<(KeyValue | null)[]> {
+    return await getMany(this.#backend(), this.#encoding, keys, options);
+  }
+
+  /** Sets up to 1,000 keys at one revision: all of them, or none. */
+  async putMany(entries: Entries, options: ExpiryOptions = {}): Promise<WriteResult> {
+    return await putMany(this.#backend(), this.#encoding, entries, options);
+  }
+
+  /** Deletes up to 1,000 keys at one revision; they need not exist. */
+  async deleteMany(keys: Iterable<Bytes>, options: CallOptions = {}): Promise<DeleteRangeResult> {
+    return await deleteMany(this.#backend(), this.#encoding, keys, options);
+  }
+
   /** The keys of a range in order, however many: they are read page by page, all as they were at one revision. */
   list(options: ListOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
     return list(this.#backend(), this.#encoding, options);
@@ -60,7 +80,10 @@ export abstract class Keyspace {
 
   /** The number of keys in a range. */
   async count(options: RangeOptions & GetOptions = {}): Promise<number> {
-    return await count(this.#backend(), this.#encoding, options);
+    const keys = await count(this.#backend(), this.#encoding, options);
+    // It accepts the options of `list`, of which some have no effect here.
+    warnOfUnknownOptions(this.#backend(), 'count', options, COUNT_OPTIONS);
+    return keys;
   }
 
   /** Changes as they happen, of a key or a range. */
@@ -75,7 +98,10 @@ export abstract class Keyspace {
 
   /** Adds to a whole number, which is kept in decimal; a key that does not exist counts as 0. */
   async increment(key: Bytes, by = 1, options: CallOptions = {}): Promise<IncrementResult> {
-    const answer = await this.#backend().transact(this.#body({ then: [{ increment: key, by }] }), options);
+    warnOfUnknownOptions(this.#backend(), 'increment', options, CALL_OPTIONS);
+    const answer = await onKey(key, () =>
+      this.#backend().transact(this.#body({ then: [{ increment: key, by }] }), options),
+    );
     return { value: onlyOutcome(answer, 'add').value, revision: answer.revision };
   }
 
@@ -83,6 +109,7 @@ export abstract class Keyspace {
    * Deletes all keys of a range: at one revision if there are no more than 10,000, otherwise in parts.
    */
   async deleteRange(range: RangeOptions, options: CallOptions = {}): Promise<DeleteRangeResult> {
+    warnOfUnknownOptions(this.#backend(), 'deleteRange', options, CALL_OPTIONS);
     checkDeletion(range);
     return await deleteRange(this.#backend(), toRange(keysIn(range), this.#encoding), options);
   }
@@ -107,6 +134,12 @@ export abstract class Keyspace {
     checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
     const body = encodeTransaction(transaction);
+    warnOfUnknownOptions(
+      backend,
+      'transaction',
+      options,
+      isReadOnly(transaction) ? READ_OPTIONS : CALL_OPTIONS,
+    );
     // A read-only transaction need not go through the log.
     const answer = await (isReadOnly(transaction)
       ? backend.query(body, options)
@@ -122,6 +155,7 @@ export abstract class Keyspace {
 
   /** The ids of all leases, of other scopes too. */
   async leases(options: CallOptions = {}): Promise<readonly number[]> {
+    warnOfUnknownOptions(this.#backend(), 'leases', options, READ_OPTIONS);
     const body = encodeTransaction({ if: [], then: [{ do: 'leases' }], else: [] });
     return onlyOutcome(await this.#backend().query(body, options), 'leases').leases;
   }
@@ -135,6 +169,7 @@ export abstract class Keyspace {
   /** The key and value of a lock's holder; null if the lock is free. */
   async holderOf(name: string, options: CallOptions = {}): Promise<KeyValue | null> {
     checkLock(name);
+    warnOfUnknownOptions(this.#backend(), 'holderOf', options, READ_OPTIONS);
     return await holderOf(this.#backend(), this.#encoding, name, options);
   }
 
@@ -164,20 +199,25 @@ class Scope extends Keyspace {
   }
 
   override async get(key: Bytes, options?: GetOptions): Promise<ReadValue | null> {
-    return this.#fromParent(await this.#parent.get(this.#toParent(key), options));
+    return this.#fromParent(await onKey(key, () => this.#parent.get(this.#toParent(key), options)));
   }
 
   override async put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutResult> {
-    const result = await this.#parent.put(this.#toParent(key), value, options);
-    return result.previous ? { ...result, previous: this.#fromParent(result.previous) } : result;
+    const result = await onKey(key, () => this.#parent.put(this.#toParent(key), value, options));
+    const { previous, current } = result;
+    return {
+      ...result,
+      ...(previous && { previous: this.#fromParent(previous) }),
+      ...(current && { current: this.#fromParent(current) }),
+    };
   }
 
   override async append(key: Bytes, value: Bytes, options?: CallOptions): Promise<WriteResult> {
-    return await this.#parent.append(this.#toParent(key), value, options);
+    return await onKey(key, () => this.#parent.append(this.#toParent(key), value, options));
   }
 
   override async delete(key: Bytes, options?: CallOptions): Promise<DeleteResult> {
-    return await this.#parent.delete(this.#toParent(key), options);
+    return await onKey(key, () => this.#parent.delete(this.#toParent(key), options));
   }
 
   override async cas(
@@ -186,7 +226,7 @@ class Scope extends Keyspace {
     value: Bytes,
     options?: CallOptions,
   ): Promise<CasResult> {
-    const result = await this.#parent.cas(this.#toParent(key), expected, value, options);
+    const result = await onKey(key, () => this.#parent.cas(this.#toParent(key), expected, value, options));
     return { ...result, current: this.#fromParent(result.current) };
   }
 

@@ -1,58 +1,90 @@
-import type { CallOptions } from '../options.ts';
+import { forCaller } from '../errors.ts';
+import type { CallOptions, GetOptions } from '../options.ts';
 import type { Condition } from '../wire/index.ts';
+import { bodyOf, encodingOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
-import type { Keyspace } from './keyspace.ts';
-import type { CasResult, WriteResult } from './single-results.ts';
-import type { TransactionPart } from './transaction-results.ts';
+import { entryOf, ownKey, readKeys } from './many.ts';
+import { firstItemOf, putKeys, type ExpiryOptions } from './put-keys.ts';
+import type { CasResult, ReadValue, WriteResult } from './single-results.ts';
+import { toTransactionResult } from './transaction-results.ts';
 
-export interface PutOptions extends CallOptions {
-  /**
-   * Attaches the key to this lease, so that it is deleted when the lease ends. Default: no lease.
-   */
-  readonly lease?: number | undefined;
+export interface PutOptions extends ExpiryOptions {
   /** Whether the result includes the key's previous state. */
   readonly previous?: boolean | undefined;
+  /** Writes only if the key does not exist. A refusal is a result, not an error: see `succeeded`. */
+  readonly ifAbsent?: boolean | undefined;
 }
 
 export interface PutResult extends WriteResult {
   /** The key's previous state, if requested; null if the key did not exist. */
   readonly previous?: KeyValue | null;
+  /** With `ifAbsent`: whether the value was written. */
+  readonly succeeded?: boolean;
+  /** With `ifAbsent`: the key that exists already; null if the value was written. */
+  readonly current?: KeyValue | null;
 }
 
 /** The conditions that a key must meet for a compare-and-set. */
 export type Expected = Omit<Condition<Bytes>, 'of' | 'is'>;
 
+const UNSCOPED = encodingOf(new Uint8Array(0));
+
 export function isExpectation(expected: Bytes | Expected | null): expected is Expected {
   return typeof expected === 'object' && expected !== null && !(expected instanceof Uint8Array);
 }
 
-/** A put with a lease or a previous value, which needs a transaction. */
+/** Whether a put has an option that needs {@link putWith}. */
+export function needsTransaction({ lease, ttlMs, previous, ifAbsent }: PutOptions): boolean {
+  return lease !== undefined || ttlMs !== undefined || Boolean(previous) || Boolean(ifAbsent);
+}
+
+/** Reads a key as it was at `options.revision`. */
+export async function getAt(backend: Backend, key: Bytes, options: GetOptions): Promise<ReadValue | null> {
+  return await onKey(
+    key,
+    async () => (await readKeys(backend, [ownKey(key, UNSCOPED)], 0, options))[0] ?? null,
+  );
+}
+
 export async function putWith(
-  keys: Keyspace,
+  backend: Backend,
   key: Bytes,
   value: Bytes,
-  { lease = 0, previous = false, ...options }: PutOptions,
+  options: PutOptions,
 ): Promise<PutResult> {
-  const { revision, results } = await keys.transaction(
-    { then: [{ put: key, value, lease, previous }] },
-    options,
+  const [previous, ifAbsent] = [Boolean(options.previous), Boolean(options.ifAbsent)];
+  const result = await onKey(key, () =>
+    putKeys(backend, { entries: [entryOf(key, value, UNSCOPED)], previous, ifAbsent }, options),
   );
-  if (!previous) return { revision };
-  return { revision, previous: (results[0] as Extract<TransactionPart, { did: 'put' | 'append' }>).previous };
+  const { succeeded, revision, results } = result;
+  const current = firstItemOf(result);
+  return {
+    revision,
+    ...(ifAbsent && { succeeded, current }),
+    ...(previous && { previous: results[0]?.did === 'put' ? results[0].previous : current }),
+  };
 }
 
 /** Sets a key if it meets the conditions, and otherwise returns its current state. */
 export async function casIf(
-  keys: Keyspace,
+  backend: Backend,
   key: Bytes,
   expected: Expected,
   value: Bytes,
   options: CallOptions,
 ): Promise<CasResult> {
   const plan = { if: [{ of: key, ...expected }], then: [{ put: key, value }], else: [{ get: key }] };
-  const { succeeded, revision, results } = await keys.transaction(plan, options);
-  if (succeeded) return { succeeded, revision, current: null };
-  const [found] = results as readonly [Extract<TransactionPart, { did: 'get' }>];
-  return { succeeded, revision, current: found.items[0] ?? null };
+  const answer = await onKey(key, () => backend.transact(bodyOf(plan, UNSCOPED), options));
+  const { succeeded, revision } = answer;
+  return { succeeded, revision, current: firstItemOf(toTransactionResult(answer, 0)) };
+}
+
+/** Runs a call on one key, and names that key in its error. */
+export async function onKey<Result>(key: Bytes, call: () => Promise<Result>): Promise<Result> {
+  try {
+    return await call();
+  } catch (error) {
+    throw forCaller(error, key);
+  }
 }

@@ -1,6 +1,8 @@
 import { invalidArgument, SeaworthyError } from '../errors.ts';
 import { checkTimeout, MAX_TIMER_MS } from '../options.ts';
+import { compareBytes } from '../util/byte-strings.ts';
 import { MAX_DEPTH } from '../wire/index.ts';
+import { valueBytes, type Bytes } from './bytes.ts';
 import {
   checkFields,
   shape,
@@ -128,8 +130,8 @@ function checkRange(value: unknown, what = 'a range', fields = RANGE): boolean {
   const ways = [key, prefix, from ?? to].filter((each) => each !== undefined).length;
   if (ways > 1) throw invalidArgument(`${what} has either a key, or a prefix, or from and to`);
   if (from !== undefined && to !== undefined) {
-    const [first, end] = [Buffer.from(from as Uint8Array), Buffer.from(to as Uint8Array)];
-    if (end.length > 0 && first.compare(end) > 0)
+    const [first, end] = [valueBytes(from as Bytes), valueBytes(to as Bytes)];
+    if (end.length > 0 && compareBytes(first, end) > 0)
       throw invalidArgument('from comes after to; use reverse to get the last key first');
   }
   return ways > 0;
@@ -150,6 +152,26 @@ export function checkWatch(options: unknown): void {
 
 export function checkMirror(options: unknown): void {
   checkRange(options, 'a mirror', MIRROR);
+}
+
+/** Returns the lease, 0 for none, and the TTL in whole milliseconds, Infinity for none. */
+export function checkExpiry(options: { readonly lease?: unknown; readonly ttlMs?: unknown }): {
+  lease: number;
+  ttlMs: number;
+} {
+  const { lease = 0 } = options;
+  const ttlMs = options.ttlMs ?? Infinity;
+  whole(lease, ['lease']);
+  if (typeof ttlMs !== 'number' || !(ttlMs > 0) || (ttlMs > Number.MAX_SAFE_INTEGER && ttlMs !== Infinity))
+    throw invalidArgument('expected ttlMs to be a number of milliseconds above 0');
+  if (lease !== 0 && ttlMs !== Infinity) throw invalidArgument('a key has either a lease or a ttlMs');
+  return { lease: lease as number, ttlMs: Math.ceil(ttlMs) };
+}
+
+/** Returns the revision to read at; 0 for the current one. */
+export function checkRevision(revision: number | undefined): number {
+  whole(revision ?? 0, ['revision']);
+  return revision ?? 0;
 }
 
 export function checkLease(options: unknown): void {

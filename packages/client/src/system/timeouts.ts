@@ -1,4 +1,4 @@
-import { messageOf, SeaworthyError } from '../errors.ts';
+import { forCaller, formatMs, messageOf, SeaworthyError } from '../errors.ts';
 import { linkSignals } from '../util/abort.ts';
 import type { Endpoint } from './endpoint.ts';
 import type { Cancel, ClientClock } from './ports.ts';
@@ -25,7 +25,7 @@ export async function withTimeout<Result>(
   const aborted = signals.find((signal) => signal?.aborted);
   if (aborted !== undefined) throw abortedBy(aborted);
   const controller = new AbortController();
-  const late = new SeaworthyError('unavailable', `${endpoint} did not answer within ${timeoutMs} ms`);
+  const late = new SeaworthyError('unavailable', `${endpoint} did not answer within ${formatMs(timeoutMs)}`);
   const cancel =
     timeoutMs === Infinity
       ? () => undefined
@@ -36,7 +36,7 @@ export async function withTimeout<Result>(
   try {
     return await untilAborted(request(signal), signal);
   } catch (error) {
-    if (error instanceof SeaworthyError) throw error;
+    if (error instanceof SeaworthyError) throw forCaller(error);
     throw new SeaworthyError('unavailable', `${endpoint}: ${messageOf(error)}`, { cause: error });
   } finally {
     cancel();

@@ -4,6 +4,10 @@ import { warn } from './warn.ts';
 /** The options that every call takes. */
 export const CALL_OPTIONS = ['timeoutMs', 'signal'] as const;
 
+/** The options of a call that only reads. */
+export const READ_OPTIONS: readonly string[] = [...CALL_OPTIONS, 'consistency', 'endpoint'];
+export const GET_OPTIONS: readonly string[] = [...READ_OPTIONS, 'revision'];
+
 /** Names that other libraries use and that are spelt nothing like ours, in lower case. */
 const MEANT: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -20,6 +24,7 @@ const MEANT: ReadonlyMap<string, string> = new Map(
   }).flatMap(([ours, theirs]) => theirs.map((name) => [name, ours] as const)),
 );
 
+const CODE = 'SEAWORTHY_UNKNOWN_OPTION';
 /** Bounds memory and output if a program passes data where options belong. */
 const MAX_WARNINGS = 100;
 
@@ -49,10 +54,8 @@ export function warnOfUnknownOptions(
   }
 }
 
-const CODE = 'SEAWORTHY_UNKNOWN_OPTION';
-
 /** Quotes an unknown name, and names the known one that was probably meant. */
-export function describeUnknown(name: string, known: readonly string[]): string {
+function describeUnknown(name: string, known: readonly string[]): string {
   const meant = MEANT.get(name.toLowerCase());
   const best = meant !== undefined && known.includes(meant) ? meant : nearest(name, known);
   return `${JSON.stringify(name)} (the nearest known one is ${JSON.stringify(best)})`;

@@ -1,7 +1,8 @@
-import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import { abortedBy, pause } from '../../system/timeouts.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../../system/unknown-options.ts';
 import { linkSignals } from '../../util/abort.ts';
 import { withConnection, type StickyConnection } from '../http/sticky-connection.ts';
 import { readStatus, type ServerStatus } from '../status.ts';
@@ -75,6 +76,7 @@ export class Membership {
 
   /** All members, as their leader knows them. */
   async list(options: CallOptions = {}): Promise<Members> {
+    this.#warn('list', options);
     return await withConnection((connection) =>
       this.#call(options, connection, async (call) => (await call.find()).members),
     );
@@ -84,10 +86,9 @@ export class Membership {
    * The status of a member of the {@link list}, relayed by the endpoints: for a client that cannot
    * reach the member's own address. Rejects with `unavailable` if no server can get it.
    */
-  async status(
-    member: Member,
-    { signal, timeoutMs = this.#settings.timeoutMs }: CallOptions = {},
-  ): Promise<ServerStatus> {
+  async status(member: Member, options: CallOptions = {}): Promise<ServerStatus> {
+    this.#warn('status', options);
+    const { signal, timeoutMs = this.#settings.timeoutMs } = options;
     const signals = [this.#end, signal];
     const relayed = await fetchRelayedStatus(this.#settings, member, checkTimeout(timeoutMs), signals);
     if ('failure' in relayed) throw new SeaworthyError('unavailable', relayed.failure);
@@ -99,22 +100,26 @@ export class Membership {
    * has accepted it; it still has to catch up, and then votes by itself: see {@link untilVoter}.
    */
   async add(address: string, options: AddOptions = {}): Promise<Member> {
+    this.#warn('add', options, 'role', 'replaces', 'unstarted');
     const { role = 'voter', replaces, unstarted } = options;
     return await this.#change(addition(address, { role, replaces, unstarted }), options);
   }
 
   /** Removes a member, running or not. Resolves to the remaining members. */
   async remove(id: string, options: CallOptions = {}): Promise<Members> {
+    this.#warn('remove', options);
     return await this.#change(removal(id), options);
   }
 
   /** As {@link add}, and the member `old` leaves when the new one votes. */
   async replace(old: string, address: string, options: CallOptions = {}): Promise<Member> {
+    this.#warn('replace', options);
     return await this.#change(addition(address, { role: 'voter', replaces: checkId(old) }), options);
   }
 
   /** Makes a learner a voter. Resolves to all members. */
   async promote(id: string, options: CallOptions = {}): Promise<Members> {
+    this.#warn('promote', options);
     return await this.#change(promotion(id), options);
   }
 
@@ -124,6 +129,7 @@ export class Membership {
    * match a predecessor.
    */
   async untilVoter(id: string, options: WaitOptions = {}): Promise<Member> {
+    this.#warn('untilVoter', options, 'onProgress');
     checkId(id);
     const { onProgress, signal, timeoutMs = Infinity } = options;
     return await this.#withDeadline({ signal, timeoutMs }, `${id} did not become a voter`, async (end) => {
@@ -144,6 +150,10 @@ export class Membership {
   /** @internal Use the client's method of this name. */
   async moveLeader(to: string | undefined, options: CallOptions): Promise<LeaderResult> {
     return await this.#change(leaderMove(to), options);
+  }
+
+  #warn(method: string, options: object, ...known: readonly string[]): void {
+    warnOfUnknownOptions(this, `members.${method}`, options, [...CALL_OPTIONS, ...known]);
   }
 
   /** The members, or the retryable error that prevented listing them. */
@@ -199,11 +209,13 @@ export class Membership {
       timeoutMs === Infinity
         ? undefined
         : clock.schedule(timeoutMs, () => {
-            deadline.abort(new SeaworthyError('timeout', `${late} within ${timeoutMs} ms`));
+            deadline.abort(new SeaworthyError('timeout', `${late} within ${formatMs(timeoutMs)}`));
           });
     try {
       if (end.aborted) throw abortedBy(end);
       return await run(end);
+    } catch (error) {
+      throw forCaller(error);
     } finally {
       unlink();
       cancel?.();

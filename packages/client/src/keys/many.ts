@@ -1,0 +1,143 @@
+import { invalidArgument, isSeaworthyError, SeaworthyError } from '../errors.ts';
+import type { CallOptions, GetOptions } from '../options.ts';
+import { CALL_OPTIONS, GET_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { encodeTransaction, type Action, type Answer, type Encoding } from '../wire/index.ts';
+import type { Backend } from './backend.ts';
+import { keyBytes, type Bytes } from './bytes.ts';
+import type { DeleteRangeResult } from './delete-range.ts';
+import type { KeyValue } from './key-value.ts';
+import { putKeys, readOf, remainderOf, type Entry, type ExpiryOptions } from './put-keys.ts';
+import type { WriteResult } from './single-results.ts';
+import { toTransactionResult } from './transaction-results.ts';
+import { checkRevision } from './validate.ts';
+
+/** Keys with their values: pairs, such as those of a `Map`, or the properties of an object. */
+export type Entries<Value = Bytes> = Iterable<readonly [Bytes, Value]> | Readonly<Record<string, Value>>;
+
+/** The most keys of one `putMany` or `deleteMany`. It leaves room for a lease in the same transaction. */
+const MAX_WRITTEN = 1_000;
+/** The keys of one request of `getMany`: at the default limits, so many of the longest keys fit into a frame. */
+const READ_AT_ONCE = 512;
+const PUT_MANY_OPTIONS = [...CALL_OPTIONS, 'lease', 'ttlMs'];
+
+export async function getMany(
+  backend: Backend,
+  encoding: Encoding<Bytes>,
+  keys: Iterable<Bytes>,
+  options: GetOptions,
+): Promise<(KeyValue | null)[]> {
+  warnOfUnknownOptions(backend, 'getMany', options, GET_OPTIONS);
+  return await readKeys(backend, encodeKeys(keys, encoding), encoding.scope.length, options);
+}
+
+/** Reads keys at one revision, in as many requests as their size needs. */
+export async function readKeys(
+  backend: Backend,
+  keys: readonly Uint8Array[],
+  scopeBytes: number,
+  options: GetOptions,
+): Promise<(KeyValue | null)[]> {
+  let revision = checkRevision(options.revision);
+  const rest = remainderOf(backend, options);
+  const found: (KeyValue | null)[] = [];
+  for (
+    let size = READ_AT_ONCE, next = options;
+    found.length < keys.length;
+    next = { ...options, ...rest() }
+  ) {
+    const reads = keys.slice(found.length, found.length + size).map((key) => readOf(key, 'values', revision));
+    let answer: Answer;
+    try {
+      answer = await backend.query(bodyOf(reads), next);
+    } catch (error) {
+      if (reads.length === 1 || !isTooLarge(error)) throw error;
+      size = Math.ceil(reads.length / 4);
+      continue;
+    }
+    if (revision === 0) revision = answer.revision;
+    // Nothing was ever written, and a further read "at revision 0" would see later writes.
+    if (revision === 0) return keys.map(() => null);
+    for (const part of toTransactionResult({ ...answer, revision }, scopeBytes).results)
+      found.push(part.did === 'get' ? (part.items[0] ?? null) : null);
+  }
+  return found;
+}
+
+export async function putMany(
+  backend: Backend,
+  encoding: Encoding<Bytes>,
+  entries: Entries,
+  options: ExpiryOptions,
+): Promise<WriteResult> {
+  warnOfUnknownOptions(backend, 'putMany', options, PUT_MANY_OPTIONS);
+  const pairs = withinLimit('putMany', pairsOf(entries));
+  const [first, ...others] = pairs.map(([key, value]) => entryOf(key, value, encoding));
+  const { revision } = await (first === undefined
+    ? backend.query(bodyOf([]), options)
+    : putKeys(backend, { entries: [first, ...others] }, options));
+  return { revision };
+}
+
+export async function deleteMany(
+  backend: Backend,
+  encoding: Encoding<Bytes>,
+  keys: Iterable<Bytes>,
+  options: CallOptions,
+): Promise<DeleteRangeResult> {
+  warnOfUnknownOptions(backend, 'deleteMany', options, CALL_OPTIONS);
+  const deletions = withinLimit('deleteMany', encodeKeys(keys, encoding)).map(
+    (key) => ({ do: 'delete', range: { key, end: null }, previous: false }) as const,
+  );
+  const send = deletions.length === 0 ? backend.query : backend.transact;
+  const { results, revision } = toTransactionResult(await send(bodyOf(deletions), options), 0);
+  return { deleted: results.filter((part) => part.did === 'delete' && part.deleted > 0).length, revision };
+}
+
+/** Throws `invalid_argument` unless `entries` has one of the forms of {@link Entries}. */
+export function pairsOf<Value>(entries: Entries<Value>): (readonly [Bytes, Value])[] {
+  const expected = 'expected entries as pairs of key and value, a Map or a plain object';
+  if (!isIterable(entries)) {
+    // An instance of a class, such as a promise that was not awaited, would count as empty.
+    if (Object.prototype.toString.call(entries) !== '[object Object]') throw invalidArgument(expected);
+    return Object.entries(entries);
+  }
+  const pairs = [...(entries as Iterable<readonly [Bytes, Value]>)];
+  if (!pairs.every((pair: unknown) => Array.isArray(pair) && pair.length === 2))
+    throw invalidArgument(expected);
+  return pairs;
+}
+
+/** Encodes a key and its value into buffers that the caller cannot change before a later request. */
+export function entryOf(key: Bytes, value: Bytes, encoding: Encoding<Bytes>): Entry {
+  const bytes = encoding.value(value);
+  return [ownKey(key, encoding), bytes === value ? new Uint8Array(bytes) : bytes];
+}
+
+export function ownKey(key: Bytes, encoding: Encoding<Bytes>): Uint8Array {
+  const bytes = keyBytes(encoding.key(key));
+  return bytes === key ? new Uint8Array(bytes) : bytes;
+}
+
+function encodeKeys(keys: Iterable<Bytes>, encoding: Encoding<Bytes>): Uint8Array[] {
+  // A single key is iterable too.
+  if (!isIterable(keys) || keys instanceof Uint8Array) throw invalidArgument('expected a list of keys');
+  return Array.from(keys, (key) => ownKey(key, encoding));
+}
+
+function isIterable(value: unknown): value is Iterable<unknown> {
+  return typeof value === 'object' && value !== null && Symbol.iterator in value;
+}
+
+function withinLimit<Item>(method: string, items: Item[]): Item[] {
+  if (items.length <= MAX_WRITTEN) return items;
+  const message = `${method} changes at most ${MAX_WRITTEN} keys at once, got ${items.length}`;
+  throw new SeaworthyError('transaction_too_large', message);
+}
+
+function isTooLarge(error: unknown): boolean {
+  return isSeaworthyError(error) && ['transaction_too_large', 'frame_too_large'].includes(error.code);
+}
+
+function bodyOf(actions: readonly Action[]): Uint8Array {
+  return encodeTransaction({ if: [], then: actions, else: [] });
+}

@@ -1,0 +1,122 @@
+/*
+ * Puts that need a transaction. One with `ttlMs` grants a lease that nothing renews and attaches its keys in the same
+ * transaction, so a refused put leaves no lease. A transaction cannot refer to an id that the store chooses, so the
+ * client chooses it.
+ */
+import { isSeaworthyError } from '../errors.ts';
+import type { CallOptions } from '../options.ts';
+import { encodeTransaction, FIRST_LONG_LEASE, type Action, type Answer } from '../wire/index.ts';
+import type { Backend } from './backend.ts';
+import type { KeyValue } from './key-value.ts';
+import { onlyOutcome, toTransactionResult, type TransactionResult } from './transaction-results.ts';
+import { checkExpiry } from './validate.ts';
+
+/** How long the keys of a put live. */
+export interface ExpiryOptions extends CallOptions {
+  /** Attaches the key to this lease, so that it is deleted when the lease ends. Default: no lease. */
+  readonly lease?: number | undefined;
+  /**
+   * Deletes the key after this many milliseconds, unless it is put again before. Not together with `lease`. Default:
+   * the key stays.
+   */
+  readonly ttlMs?: number | undefined;
+}
+
+/** A key and its value, in buffers that the caller does not change. */
+export type Entry = readonly [key: Uint8Array, value: Uint8Array];
+
+export interface Puts {
+  readonly entries: readonly [Entry, ...Entry[]];
+  /** Whether each result has the key as it was. */
+  readonly previous?: boolean;
+  /** Writes only if the first key does not exist, and otherwise reads that key. */
+  readonly ifAbsent?: boolean;
+}
+
+/** An id has a hash of the first key in its upper bits, which marks the lease as that key's, and chance in the rest. */
+const HASHES = 2 ** 26;
+const IDS_PER_HASH = 2 ** 24;
+/** Far above the ids that the store chooses, and below those that stand for the ids of etcd's clients. */
+const FIRST_ID = FIRST_LONG_LEASE - HASHES * IDS_PER_HASH;
+/** Bounds the search for a free id. */
+const MAX_ATTEMPTS = 16;
+
+/** Puts keys at one revision. The results are those of the puts, or that of the read if `ifAbsent` did not hold. */
+export async function putKeys(
+  backend: Backend,
+  puts: Puts,
+  options: ExpiryOptions,
+): Promise<TransactionResult> {
+  const { lease, ttlMs } = checkExpiry(options);
+  if (ttlMs === Infinity) return toTransactionResult(await backend.transact(bodyOf(puts, lease), options), 0);
+
+  const rest = remainderOf(backend, options);
+  const [[key]] = puts.entries;
+  const firstId = FIRST_ID + (hashOf(key) % HASHES) * IDS_PER_HASH;
+  let lookUp: readonly Action[] = puts.ifAbsent === true ? [] : [readOf(key, 'keys')];
+  for (let attempt = 1; ; attempt++) {
+    const id = firstId + (backend.random.uint32() % IDS_PER_HASH);
+    const before = [...lookUp, { do: 'grant', lease: id, ttlMs } as const];
+    let answer: Answer;
+    try {
+      answer = await backend.transact(bodyOf(puts, id, before), attempt === 1 ? options : rest());
+    } catch (error) {
+      if (!isSeaworthyError(error) || attempt === MAX_ATTEMPTS) throw error;
+      // A user who may write the key but not read it does without the old lease's removal.
+      if (error.code === 'permission_denied' && lookUp.length > 0) lookUp = [];
+      else if (error.code !== 'lease_exists') throw error;
+      continue;
+    }
+    const result = toTransactionResult(answer, 0);
+    if (!result.succeeded) return result;
+    const old = firstItemOf(result)?.lease ?? 0;
+    if (old >= firstId && old < firstId + IDS_PER_HASH) await revokeIfEmpty(backend, old, rest);
+    return { ...result, results: result.results.slice(before.length) };
+  }
+}
+
+/** The key that a transaction's first action has read; null if it is missing, or if that action is no read. */
+export function firstItemOf({ results: [first] }: TransactionResult): KeyValue | null {
+  return first?.did === 'get' ? (first.items[0] ?? null) : null;
+}
+
+function bodyOf(puts: Puts, lease: number, before: readonly Action[] = []): Uint8Array {
+  const { entries, previous = false, ifAbsent = false } = puts;
+  const writes = entries.map(([key, value]) => ({ do: 'put', key, value, lease, previous }) as const);
+  const then = [...before, ...writes];
+  if (!ifAbsent) return encodeTransaction({ if: [], then, else: [] });
+  const [[key]] = entries;
+  const isAbsent = { range: { key, end: null }, aspect: 'version', relation: 'equal', operand: 0 } as const;
+  return encodeTransaction({ if: [isAbsent], then, else: [readOf(key, 'values')] });
+}
+
+/** The action that reads one key, now or at `revision`. */
+export function readOf(key: Uint8Array, want: 'keys' | 'values', revision = 0): Action {
+  return { do: 'get', range: { key, end: null }, limit: 0, revision, reverse: false, want };
+}
+
+/**
+ * Ends the lease that a key had before, so that a key that is put often with a long TTL does not use up the store's
+ * leases. The put has succeeded, so a failure is not reported: the lease then ends with its TTL.
+ */
+async function revokeIfEmpty(backend: Backend, lease: number, rest: () => CallOptions): Promise<void> {
+  const only = (action: Action): Uint8Array => encodeTransaction({ if: [], then: [action], else: [] });
+  try {
+    const found = onlyOutcome(await backend.query(only({ do: 'lease', lease, keys: true }), rest()), 'lease');
+    if (found.keys.length === 0) await backend.transact(only({ do: 'revoke', lease }), rest());
+  } catch (error) {
+    if (!isSeaworthyError(error)) throw error;
+  }
+}
+
+/** Returns a function that gives the options for a further request, within the time limit of a call that begins now. */
+export function remainderOf(backend: Backend, { signal, timeoutMs }: CallOptions): () => CallOptions {
+  const { clock } = backend;
+  const deadline = clock.monotonicNow() + (timeoutMs ?? backend.timeoutMs);
+  return () => ({ signal, timeoutMs: Math.max(1, Math.ceil(deadline - clock.monotonicNow())) });
+}
+
+/** FNV-1a. All releases of the client should agree on it, or they leave each other's leases to expire. */
+function hashOf(key: Uint8Array): number {
+  return key.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
+}
