@@ -15,7 +15,10 @@ function partsOf(folder, listed) {
     entriesOf(`${folder}/${prefix}`).flatMap((entry) => {
       const path = `${prefix}${entry.name}`;
       if (!entry.isDirectory()) return isSource(path) ? [path] : [];
-      return listed.some((name) => name.startsWith(`${path}/`)) ? within(`${path}/`) : [path];
+      if (!listed.some((name) => name.startsWith(`${path}/`))) return [path];
+      const parts = within(`${path}/`);
+      // A listed folder stands for those of its parts that have no row of their own.
+      return listed.includes(path) ? [path, ...parts.filter((part) => listed.includes(part))] : parts;
     });
   return within('').sort();
 }

@@ -4,7 +4,8 @@ import { SeaworthyError } from '../errors.ts';
 import type { KeyItem } from '../wire/index.ts';
 import { Draft } from './draft.ts';
 import { Lease } from './lease.ts';
-import { holderOf, Lock } from './lock.ts';
+import { holderOf } from './lock-queue.ts';
+import { Lock } from './lock.ts';
 import { found, item, leaseOf, PLAIN, scripted } from './scripted-backend.test.support.ts';
 
 /** A store in which lease 7 is granted and keys are put at revision 9. */
@@ -19,9 +20,9 @@ describe('a lock', () => {
   it('does not wait for other locks and keys whose names begin like its own', async () => {
     const own = item('jobs/00000000000007', 9, 7);
     const backend = storeWith(item('jobs/00000000000003', 2), item('jobs/1/00000000000005', 3, 5), own);
-    const lock = await backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}));
+    const lock = await backend.clock.until(Lock.acquire({ backend, encoding: PLAIN, name: 'jobs' }, {}));
     expect(lock.token).toBe(9);
-    expect((await holderOf(backend, PLAIN, 'jobs', {}))?.createRevision).toBe(9);
+    expect((await holderOf({ backend, encoding: PLAIN, name: 'jobs' }, {}))?.createRevision).toBe(9);
     await lock.release();
   });
 
@@ -41,7 +42,7 @@ describe('a lock', () => {
         return { promise: Promise.reject(error), stop: () => undefined };
       },
     );
-    const lock = await backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}));
+    const lock = await backend.clock.until(Lock.acquire({ backend, encoding: PLAIN, name: 'jobs' }, {}));
     expect(lock.token).toBe(9);
     await lock.release();
   });
@@ -52,7 +53,7 @@ describe('a lock', () => {
     ['an id of 63 bits', 'jobs/694d7a2b3c4d5e6f', 2 ** 52 + 5],
   ])('is held by a client of etcd: %s', async (_, key, lease) => {
     const backend = storeWith(item('jobs/7', 1, 12), item(key, 2, lease), item('jobs/00000000000007', 9, 7));
-    expect((await holderOf(backend, PLAIN, 'jobs', {}))?.key).toBe(key);
+    expect((await holderOf({ backend, encoding: PLAIN, name: 'jobs' }, {}))?.key).toBe(key);
   });
 
   it('is lost where its key went while history was forgotten', async () => {
@@ -68,14 +69,16 @@ describe('a lock', () => {
         return { promise: Promise.reject(new SeaworthyError('compacted', 'gone')), stop: () => undefined };
       },
     );
-    const lock = await backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}));
+    const lock = await backend.clock.until(Lock.acquire({ backend, encoding: PLAIN, name: 'jobs' }, {}));
     await backend.clock.advance(1);
     expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
   });
 
   it('is not held by one whose lease ended while it waited', async () => {
     const backend = storeWith();
-    await expect(backend.clock.until(Lock.acquire(backend, PLAIN, 'jobs', {}))).rejects.toMatchObject({
+    await expect(
+      backend.clock.until(Lock.acquire({ backend, encoding: PLAIN, name: 'jobs' }, {})),
+    ).rejects.toMatchObject({
       code: 'lease_not_found',
     });
   });

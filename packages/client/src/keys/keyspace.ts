@@ -1,5 +1,9 @@
 import type { CallOptions, GetOptions } from '../options.ts';
+import { Election } from '../recipes/election.ts';
 import { Mirror, type MirrorOptions } from '../recipes/mirror.ts';
+import { Registration } from '../recipes/registration.ts';
+import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.ts';
+import { withLock, type HeldLock } from '../recipes/with-lock.ts';
 import { CALL_OPTIONS, GET_OPTIONS, READ_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Backend, type TransactionPlan } from './backend.ts';
@@ -9,7 +13,8 @@ import type { Draft } from './draft.ts';
 import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions } from './lease.ts';
 import { count, keysIn, list, type ListOptions, type RangeOptions } from './list.ts';
-import { holderOf, Lock, type LockOptions } from './lock.ts';
+import { holderOf, type LockQueue } from './lock-queue.ts';
+import { Lock, type LockOptions } from './lock.ts';
 import { deleteMany, getMany, putMany, type Entries } from './many.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { withoutPrefix } from './plain-item.ts';
@@ -163,14 +168,48 @@ export abstract class Keyspace {
   /** Waits for a lock and holds it until it is released: `await using lock = await kv.lock('name')`. */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
     checkLock(name, options);
-    return await Lock.acquire(this.#backend(), this.#encoding, name, options);
+    return await Lock.acquire(this.#queue(name), options);
+  }
+
+  /** Takes a lock if it is free now; null if it is taken. */
+  async tryLock(name: string, options: LockOptions = {}): Promise<Lock | null> {
+    checkLock(name, options);
+    return await Lock.tryAcquire(this.#queue(name), options);
+  }
+
+  /**
+   * Runs a function under a lock, and releases the lock however the function ends. Rejects with
+   * `lease_not_found` if the lock was lost before the function had ended, or may have been.
+   */
+  async withLock<Result>(
+    name: string,
+    run: (lock: HeldLock) => Promise<Result> | Result,
+    options: LockOptions = {},
+  ): Promise<Result> {
+    if (typeof run === 'function') checkLock(name, options);
+    return await withLock(this.#queue(name), run, options);
+  }
+
+  /** A lock for several holders at a time. Sends nothing until a permit is acquired. */
+  semaphore(name: string, options: SemaphoreOptions): Semaphore {
+    return new Semaphore(this.#queue(name), options);
+  }
+
+  /** A leader election, to campaign in or to observe. Sends nothing by itself. */
+  election(name: string): Election {
+    return new Election(this.#queue(name));
+  }
+
+  /** Puts a key that ends with this process, and puts it again whenever it is lost, until it is closed. */
+  async register(key: Bytes, value: Bytes, options: LeaseOptions = {}): Promise<Registration> {
+    return await Registration.begin(this.#backend(), this.#encoding, { key, value }, options);
   }
 
   /** The key and value of a lock's holder; null if the lock is free. */
   async holderOf(name: string, options: CallOptions = {}): Promise<KeyValue | null> {
     checkLock(name);
     warnOfUnknownOptions(this.#backend(), 'holderOf', options, READ_OPTIONS);
-    return await holderOf(this.#backend(), this.#encoding, name, options);
+    return await holderOf(this.#queue(name), options);
   }
 
   /**
@@ -179,6 +218,10 @@ export abstract class Keyspace {
    */
   scope(prefix: Bytes): Keyspace {
     return new Scope(this, this.#backend, this.#encoding, prefix);
+  }
+
+  #queue(name: string): LockQueue {
+    return { backend: this.#backend(), encoding: this.#encoding, name };
   }
 
   #body(plan: TransactionPlan): Uint8Array {

@@ -5,11 +5,9 @@ import type { Condition, Encoding } from '../wire/index.ts';
 import { pinnedToScope } from '../wire/plain.ts';
 import { bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
-import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
-import { list, type ListOptions } from './list.ts';
-import { isInQueue, untilLost } from './lock-key.ts';
-import { Watch } from './watch.ts';
+import { untilLost } from './lock-key.ts';
+import { becomesHolder, describeQueue, hasRoom, type LockQueue } from './lock-queue.ts';
 
 export interface LockOptions extends LeaseOptions {
   /** The value of the holder's key, visible to other clients. Default: empty. */
@@ -27,28 +25,36 @@ export class Lock implements AsyncDisposable {
   readonly key: string;
   /** The fencing token: higher than that of every earlier holder. */
   readonly token: number;
+  readonly #queue: LockQueue;
   readonly #lease: Lease;
-  readonly #encoding: Encoding<Bytes>;
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
 
-  private constructor(key: string, token: number, lease: Lease, encoding: Encoding<Bytes>) {
-    this.#encoding = encoding;
+  private constructor(queue: LockQueue, key: string, token: number, lease: Lease) {
+    this.#queue = queue;
     this.key = key;
     this.token = token;
     this.#lease = lease;
     onAbort(lease.signal, () => this.#lost.abort(lease.signal.reason));
   }
 
-  /** @internal Joins the lock's FIFO queue and waits until all earlier entries are gone. */
-  static async acquire(
-    backend: Backend,
-    encoding: Encoding<Bytes>,
-    name: string,
-    options: LockOptions,
-  ): Promise<Lock> {
-    const { value = '', timeoutMs = Infinity, signal } = options;
-    const lease = await Lease.begin(backend, encoding, { ...options, timeoutMs: undefined });
+  /** @internal Joins the queue, and waits until it is a holder. */
+  static async acquire(queue: LockQueue, options: LockOptions): Promise<Lock> {
+    return (await Lock.#join(queue, options, true)) as Lock;
+  }
+
+  /** @internal Null if it would have to wait. */
+  static async tryAcquire(queue: LockQueue, options: LockOptions): Promise<Lock | null> {
+    const { timeoutMs = queue.backend.timeoutMs, signal } = options;
+    // Reading first keeps a client that polls from writing, and from standing in the way of others.
+    if (!(await hasRoom(queue, { timeoutMs, signal }))) return null;
+    return await Lock.#join(queue, { ...options, timeoutMs }, false);
+  }
+
+  static async #join(queue: LockQueue, options: LockOptions, waits: boolean): Promise<Lock | null> {
+    const { backend, encoding, name } = queue;
+    const { value = '', timeoutMs = Infinity, ttlMs, signal } = options;
+    const lease = await Lease.begin(backend, encoding, { ttlMs, signal });
     const late = new AbortController();
     const cancel =
       timeoutMs === Infinity ? () => undefined : backend.clock.schedule(timeoutMs, () => late.abort());
@@ -57,15 +63,18 @@ export class Lock implements AsyncDisposable {
       const key = `${name}/${lease.id.toString(16).padStart(14, '0')}`;
       const plan = { then: [{ put: key, value, lease: lease.id }] };
       const answer = await backend.transact(bodyOf(plan, encoding), { signal: end });
-      await waitForPredecessors(backend, encoding, name, answer.revision, end);
+      if (!(await becomesHolder(queue, answer.revision, { waits, signal: end }))) {
+        await lease.release();
+        return null;
+      }
       lease.signal.throwIfAborted();
-      const lock = new Lock(key, answer.revision, lease, encoding);
+      const lock = new Lock(queue, key, answer.revision, lease);
       void lock.#watchKey(backend, encoding);
       return lock;
     } catch (error) {
       await lease.release();
       if (late.signal.aborted)
-        throw new SeaworthyError('timeout', `the lock ${name} was not free within ${timeoutMs} ms`, {
+        throw new SeaworthyError('timeout', `${describeQueue(queue)} was not free within ${timeoutMs} ms`, {
           cause: error,
         });
       if (lease.signal.aborted) throw lease.signal.reason;
@@ -78,7 +87,7 @@ export class Lock implements AsyncDisposable {
 
   /** Holds for as long as the lock does: a condition for transactions of any scope. */
   get held(): Condition<Bytes> {
-    return pinnedToScope({ of: this.key, createRevision: this.token }, this.#encoding);
+    return pinnedToScope({ of: this.key, createRevision: this.token }, this.#queue.encoding);
   }
 
   /** Aborted when the lock was lost, or may have been, without having been released. */
@@ -100,6 +109,34 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
+   * @internal Asks the cluster whether the lock is still held, and if so sets its key to `value`, if
+   * there is one. Throws if the lock was lost or released, or may have been.
+   */
+  static async confirm(lock: Lock, options: CallOptions, value?: Bytes): Promise<void> {
+    const { backend, encoding } = lock.#queue;
+    const { key, token } = lock;
+    const lease = lock.#lease.id;
+    const then = value === undefined ? [] : [{ put: key, value, lease }];
+    const body = bodyOf({ if: [{ of: key, createRevision: token, lease }], then }, encoding);
+    const { signal, unlink } = linkSignals(options.signal, lock.signal, lock.#released.signal);
+    const send = value === undefined ? backend.query : backend.transact;
+    const lost = `${describeQueue(lock.#queue)} is no longer held with the token ${token}`;
+    try {
+      const { succeeded } = await send(body, { timeoutMs: options.timeoutMs, signal });
+      if (succeeded) return;
+    } catch (error) {
+      if (!isSeaworthyError(error) || !(lock.signal.aborted || lock.#released.signal.aborted)) throw error;
+      throw new SeaworthyError('lease_not_found', lost, {
+        cause: lock.signal.reason,
+        outcome: error.outcome,
+      });
+    } finally {
+      unlink();
+    }
+    throw new SeaworthyError('lease_not_found', lost, { cause: lock.signal.reason });
+  }
+
+  /**
    * Detects that another client deleted the key or detached it from the lease: the lease would live
    * on while the next waiter holds the lock.
    */
@@ -113,85 +150,4 @@ export class Lock implements AsyncDisposable {
     // released.
     if (why.code === 'lease_not_found') await this.#lease.release();
   }
-}
-
-/**
- * The keys of a lock's holder and waiters. Skips other keys with the same prefix, such as those of
- * a lock named `name/x`.
- */
-async function* queueOf(
-  backend: Backend,
-  encoding: Encoding<Bytes>,
-  name: string,
-  options: ListOptions,
-): AsyncGenerator<KeyValue, void, undefined> {
-  const prefix = `${name}/`;
-  for await (const each of list(backend, encoding, {
-    prefix,
-    timeoutMs: options.timeoutMs,
-    signal: options.signal,
-  }))
-    if (isInQueue(each.key.slice(prefix.length), each.lease)) yield each;
-}
-
-/**
- * The oldest key holds the lock, as in etcd. Each waiter watches only its predecessor, which avoids
- * a thundering herd.
- */
-async function waitForPredecessors(
-  backend: Backend,
-  encoding: Encoding<Bytes>,
-  name: string,
-  own: number,
-  signal: AbortSignal,
-): Promise<void> {
-  for (;;) {
-    let before: KeyValue | undefined;
-    let [revision, isThere] = [own, false];
-    for await (const each of queueOf(backend, encoding, name, { keysOnly: true, signal })) {
-      revision = each.revision;
-      isThere ||= each.createRevision === own;
-      if (each.createRevision < own && each.createRevision > (before?.createRevision ?? 0)) before = each;
-    }
-    // This waiter's lease may have expired, and other waiters may be ahead of it now.
-    if (!isThere)
-      throw new SeaworthyError(
-        'lease_not_found',
-        `the lease ended, or its key was deleted, before the lock ${name} was free`,
-      );
-    if (before === undefined) return;
-    await untilChanged(backend, encoding, before.keyBytes, revision, signal);
-    if (signal.aborted)
-      throw new SeaworthyError('aborted', 'the wait for the lock was aborted', { cause: signal.reason });
-  }
-}
-
-/** Resolves when a key that was there at `revision` is changed or gone, or may be. */
-async function untilChanged(
-  backend: Backend,
-  encoding: Encoding<Bytes>,
-  key: Uint8Array,
-  revision: number,
-  signal: AbortSignal,
-): Promise<void> {
-  const watch = new Watch(backend, encoding, { key, since: revision + 1, maxSilenceMs: Infinity, signal });
-  try {
-    for await (const _ of watch) return;
-  } catch (error) {
-    // The history was compacted, so the waiter reads the queue again.
-    if (!isSeaworthyError(error) || error.code !== 'compacted') throw error;
-  }
-}
-
-/** The key and value of a lock's holder or an election's winner; null if there is none. */
-export async function holderOf(
-  backend: Backend,
-  encoding: Encoding<Bytes>,
-  name: string,
-  options: CallOptions,
-): Promise<KeyValue | null> {
-  let first: KeyValue | null = null;
-  for await (const each of queueOf(backend, encoding, name, options))
-    if (first === null || each.createRevision < first.createRevision) first = each;
-  return first;
 }

@@ -1,0 +1,120 @@
+import { SeaworthyError } from '../errors.ts';
+import { valueBytes, type Bytes } from '../keys/bytes.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import type { LeaseOptions } from '../keys/lease.ts';
+import { holderOf, untilChanged, type LockQueue } from '../keys/lock-queue.ts';
+import { Lock } from '../keys/lock.ts';
+import { asItem } from '../keys/plain-item.ts';
+import { readRevision } from '../keys/read-range.ts';
+import type { CallOptions } from '../options.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { linkSignals } from '../util/abort.ts';
+import { Leadership } from './leadership.ts';
+import { checkName, leaseOptionsOf } from './options.ts';
+import { backOff, isTransient } from './retry.ts';
+
+/** The key of an election's leader, with the value that it has published. */
+export interface Leader extends KeyValue {
+  /** The leader's fencing token. */
+  readonly token: number;
+}
+
+export interface ObserveOptions {
+  /** Ends the iteration. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const OBSERVE_OPTIONS = ['signal'];
+
+/** A leader election. Its leader is the holder of the lock with the same name, also through etcd's API. */
+export class Election {
+  readonly name: string;
+  readonly #queue: LockQueue;
+
+  /** @internal */
+  constructor(queue: LockQueue) {
+    checkName(queue.name, 'an election');
+    this.name = queue.name;
+    this.#queue = queue;
+  }
+
+  /**
+   * Waits until this candidate leads, by default without a time limit. A candidate that loses its
+   * place to an outage or a restore joins the queue again.
+   */
+  async campaign(value: Bytes = '', options: LeaseOptions = {}): Promise<Leadership> {
+    const { backend } = this.#queue;
+    const { ttlMs, timeoutMs = Infinity, signal: given } = leaseOptionsOf(backend, 'campaign', options);
+    const bytes = valueBytes(value);
+    const late = new AbortController();
+    const cancel =
+      timeoutMs === Infinity ? () => undefined : backend.clock.schedule(timeoutMs, () => late.abort());
+    const { signal, unlink } = linkSignals(late.signal, given);
+    try {
+      for (let retry = 0; ; retry++) {
+        try {
+          return new Leadership(backend, await Lock.acquire(this.#queue, { value: bytes, ttlMs, signal }));
+        } catch (error) {
+          if (late.signal.aborted)
+            throw new SeaworthyError(
+              'timeout',
+              `the election ${this.name} was not won within ${timeoutMs} ms`,
+              {
+                cause: error,
+              },
+            );
+          if (!isTransient(error)) throw error;
+        }
+        await backOff(backend, retry, signal);
+      }
+    } finally {
+      cancel();
+      unlink();
+    }
+  }
+
+  /** The current leader; null if there is none. */
+  async leader(options: CallOptions = {}): Promise<Leader | null> {
+    warnOfUnknownOptions(this.#queue.backend, 'leader', options, CALL_OPTIONS);
+    const holder = await holderOf(this.#queue, options);
+    return holder && asItem({ ...holder, token: holder.createRevision });
+  }
+
+  /**
+   * Yields the current leader, or null, and again whenever the leader or its value has changed. It
+   * never goes back, but skips states that are over before it reads them. It outlasts outages and
+   * restores, and ends with `signal` or the client.
+   */
+  async *observe(options: ObserveOptions = {}): AsyncGenerator<Leader | null, void, undefined> {
+    const { backend, encoding, name } = this.#queue;
+    warnOfUnknownOptions(backend, 'observe', options, OBSERVE_OPTIONS);
+    const isOver = (): boolean => backend.end.aborted || options.signal?.aborted === true;
+    let last: Leader | null | undefined;
+    for (let retry = 0; !isOver();) {
+      // Revisions count in one cluster only, so a round ends with its cluster.
+      const cluster = backend.cluster();
+      const { signal, unlink } = linkSignals(options.signal, cluster);
+      try {
+        // An empty queue has no key that would give the revision of the read.
+        const revision = await readRevision(backend, { signal });
+        const leader = await this.leader({ signal });
+        if (last === undefined || !isSame(leader, last)) yield leader;
+        last = leader;
+        const keys = leader === null ? { prefix: `${name}/` } : { key: leader.keyBytes };
+        const since = (leader?.revision ?? revision) + 1;
+        await untilChanged(backend, encoding, { ...keys, since, signal });
+        retry = 0;
+      } catch (error) {
+        if (!isOver() && !cluster.aborted && !isTransient(error)) throw error;
+        await backOff(backend, retry++, options.signal);
+      } finally {
+        unlink();
+      }
+    }
+  }
+}
+
+/** The text counts too, because a cluster that began empty gives out the same revisions again. */
+function isSame(a: Leader | null, b: Leader | null): boolean {
+  return a?.key === b?.key && a?.modRevision === b?.modRevision && a?.text === b?.text;
+}

@@ -1,0 +1,47 @@
+import { valueBytes, type Bytes } from '../keys/bytes.ts';
+import type { Backend } from '../keys/backend.ts';
+import type { ReleaseOptions } from '../keys/lease.ts';
+import { Lock } from '../keys/lock.ts';
+import type { CallOptions } from '../options.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+
+/** A won election. It lasts until the leader resigns or loses its key, as a lock does. */
+export class Leadership implements AsyncDisposable {
+  /** The leader's key in the store. */
+  readonly key: string;
+  /** The fencing token: higher than that of every earlier leader. */
+  readonly token: number;
+  /** Aborted when the leadership was lost, or may have been, without `resign`. */
+  readonly signal: AbortSignal;
+  readonly #backend: Backend;
+  readonly #lock: Lock;
+
+  /** @internal */
+  constructor(backend: Backend, lock: Lock) {
+    this.#backend = backend;
+    this.#lock = lock;
+    this.key = lock.key;
+    this.token = lock.token;
+    this.signal = lock.signal;
+  }
+
+  /** Holds for as long as the leadership does: a condition for transactions. */
+  get held(): Lock['held'] {
+    return this.#lock.held;
+  }
+
+  /** Changes the leader's value; its token stays. Rejects with `lease_not_found` if it no longer leads. */
+  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    warnOfUnknownOptions(this.#backend, 'proclaim', options, CALL_OPTIONS);
+    await Lock.confirm(this.#lock, options, valueBytes(value));
+  }
+
+  /** Lets the next candidate lead. Safe to call twice, and does not reject if the cluster is unreachable. */
+  async resign(options: ReleaseOptions = {}): Promise<void> {
+    await this.#lock.release(options);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.resign();
+  }
+}

@@ -1,0 +1,25 @@
+import { isSeaworthyError, type SeaworthyErrorCode } from '../errors.ts';
+import { sleepUnlessAborted, type Backend } from '../keys/backend.ts';
+import { backoffDelay } from '../system/backoff.ts';
+
+const BACKOFF = { initialMs: 50, maxMs: 2_000 };
+/** What an outage, a restore or a compaction causes, besides the retryable errors. */
+const TRANSIENT: ReadonlySet<SeaworthyErrorCode> = new Set([
+  'lease_not_found',
+  'cluster_changed',
+  'compacted',
+  'future_revision',
+  'outcome_unknown',
+  'session_expired',
+]);
+
+/** Whether a recipe that starts over, with a new read or a new lease, can get past `error`. */
+export function isTransient(error: unknown): boolean {
+  return isSeaworthyError(error) && (error.retryable || TRANSIENT.has(error.code));
+}
+
+/** Waits before retry number `retry`, from 0; not beyond `signal` or the end of the client. */
+export function backOff(backend: Backend, retry: number, signal: AbortSignal | undefined): Promise<void> {
+  const { clock, random, end } = backend;
+  return sleepUnlessAborted(clock, backoffDelay(BACKOFF, retry, random), signal, end);
+}

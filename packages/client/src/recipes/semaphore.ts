@@ -1,0 +1,85 @@
+import { invalidArgument, type SeaworthyError } from '../errors.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import type { LeaseOptions } from '../keys/lease.ts';
+import type { LockQueue } from '../keys/lock-queue.ts';
+import { Lock, type LockOptions } from '../keys/lock.ts';
+import { checkLease } from '../keys/validate.ts';
+import { warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { checkName, leaseOptionsOf } from './options.ts';
+import { withLock, type HeldLock } from './with-lock.ts';
+
+export interface SemaphoreOptions {
+  /** The most holders at a time. All clients of a semaphore must give the same number. */
+  readonly permits: number;
+  /** How long a permit outlives a dead holder. Default 10 s. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** One of a semaphore's permits. It is held, lost and released as a lock is. */
+export type Permit = Lock;
+
+const OPTIONS = ['permits', 'ttlMs'];
+
+/** A lock for up to `permits` holders, granted in order of arrival. */
+export class Semaphore {
+  readonly name: string;
+  readonly permits: number;
+  readonly #queue: LockQueue;
+  readonly #ttlMs: number | undefined;
+  /** The value of each key in the queue, by which clients see that they agree. */
+  readonly #value: string;
+
+  /** @internal */
+  constructor(queue: LockQueue, options: SemaphoreOptions) {
+    checkName(queue.name, 'a semaphore');
+    const { permits = 0, ttlMs } = (options as Partial<SemaphoreOptions> | null | undefined) ?? {};
+    warnOfUnknownOptions(queue.backend, 'semaphore', options, OPTIONS);
+    if (!Number.isSafeInteger(permits) || permits < 1)
+      throw invalidArgument('expected the options of a semaphore to have permits, a whole number from 1');
+    checkLease({ ttlMs });
+    this.name = queue.name;
+    this.permits = permits;
+    this.#ttlMs = ttlMs;
+    this.#value = `permits=${permits}`;
+    this.#queue = { ...queue, admits: (ahead) => this.#admits(ahead) };
+  }
+
+  /** Waits for a permit, by default without a time limit, and holds it until it is released. */
+  async acquire(options: LeaseOptions = {}): Promise<Permit> {
+    return await Lock.acquire(this.#queue, this.#lockOptions('acquire', options));
+  }
+
+  /** A permit if one is free now, and otherwise null. */
+  async tryAcquire(options: LeaseOptions = {}): Promise<Permit | null> {
+    return await Lock.tryAcquire(this.#queue, this.#lockOptions('tryAcquire', options));
+  }
+
+  /** Runs a function with a permit, as `withLock` does with a lock. */
+  async withPermit<Result>(
+    run: (permit: HeldLock) => Promise<Result> | Result,
+    options: LeaseOptions = {},
+  ): Promise<Result> {
+    return await withLock(this.#queue, run, this.#lockOptions('withPermit', options));
+  }
+
+  #lockOptions(method: string, options: LeaseOptions): LockOptions {
+    const { ttlMs = this.#ttlMs, ...call } = leaseOptionsOf(this.#queue.backend, method, options);
+    return { ...call, ttlMs, value: this.#value };
+  }
+
+  /**
+   * The oldest key decides the number of permits. A later key that disagrees is about to be refused,
+   * but would be admitted if the older ones left first; so it is waited for, and all holders agree.
+   */
+  #admits(ahead: readonly KeyValue[]): boolean | SeaworthyError {
+    const [oldest] = ahead;
+    if (oldest === undefined || oldest.text === this.#value)
+      return ahead.length < this.permits && ahead.every(({ text }) => text === this.#value);
+    const theirs = /^permits=(\d+)$/.exec(oldest.text)?.[1];
+    return invalidArgument(
+      theirs === undefined
+        ? `${this.name} is in use as a lock or an election, not as a semaphore`
+        : `the semaphore ${this.name} is in use with permits: ${theirs}, not ${this.permits}`,
+    );
+  }
+}

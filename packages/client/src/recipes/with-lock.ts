@@ -1,0 +1,44 @@
+import { invalidArgument, isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { describeQueue, type LockQueue } from '../keys/lock-queue.ts';
+import { Lock, type LockOptions } from '../keys/lock.ts';
+import { linkSignals } from '../util/abort.ts';
+
+/** What a function gets that runs under a lock or a permit. Its `signal` is also aborted with the caller's. */
+export type HeldLock = Pick<Lock, 'key' | 'token' | 'held' | 'signal'>;
+
+/** Runs `run` as a holder, and releases however that ends. Succeeds only if the lock was held throughout. */
+export async function withLock<Result>(
+  queue: LockQueue,
+  run: (lock: HeldLock) => Promise<Result> | Result,
+  options: LockOptions,
+): Promise<Result> {
+  if (typeof run !== 'function')
+    throw invalidArgument(`expected a function to run under ${describeQueue(queue)}; options come after it`);
+  const lock = await Lock.acquire(queue, options);
+  const { signal, unlink } = linkSignals(lock.signal, options.signal);
+  try {
+    const result = await run({ key: lock.key, token: lock.token, held: lock.held, signal });
+    await checkHeld(queue, lock);
+    return result;
+  } finally {
+    unlink();
+    await lock.release();
+  }
+}
+
+/**
+ * Asks the cluster, because the signal is late: a function that blocks the event loop ends before any
+ * timer has run. The lease bounds the wait.
+ */
+async function checkHeld(queue: LockQueue, lock: Lock): Promise<void> {
+  try {
+    await Lock.confirm(lock, { timeoutMs: Infinity });
+  } catch (error) {
+    if (!isSeaworthyError(error)) throw error;
+    const message = `the function has ended, but ${describeQueue(queue)} was lost meanwhile, or may have been`;
+    throw new SeaworthyError('lease_not_found', message, {
+      cause: lock.signal.reason ?? error,
+      outcome: 'unknown',
+    });
+  }
+}
