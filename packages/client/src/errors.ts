@@ -25,6 +25,8 @@ export type ClientErrorCode =
    * or created again.
    */
   | 'cluster_changed'
+  /** A condition given to `tx.check` does not hold; nothing was written. */
+  | 'condition_failed'
   /** The server is of a release that cannot do this, or a port that it needs was not given; nothing was done. */
   | 'unsupported';
 

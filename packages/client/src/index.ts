@@ -33,7 +33,7 @@ export {
 } from './errors.ts';
 export type { ClientEvents, ClientListener } from './connection/events.ts';
 export type { TransactionPlan } from './keys/backend.ts';
-export type { Draft } from './keys/draft.ts';
+export type { Draft, DraftItem, DraftListOptions } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';
 export type { WrittenValue } from './keys/plain-item.ts';
 export type { DeleteRangeResult } from './keys/delete-range.ts';

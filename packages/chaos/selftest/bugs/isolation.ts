@@ -2,7 +2,7 @@ import type { Edit } from '../planting/bug.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const DRAFT = 'client/src/keys/draft.ts';
-const GUARDED = 'const conditions = [...this.#read.values()].map(';
+const READ_SET = 'client/src/keys/read-set.ts';
 
 function bug(id: string, what: string, precedent: string, edit: Edit): PlantedBug {
   return { id, what, precedent, edits: [edit], needsTransactions: true };
@@ -16,9 +16,9 @@ export const ISOLATION_BUGS: readonly PlantedBug[] = [
     'write skew under snapshot isolation',
     {
       file: DRAFT,
-      find: GUARDED,
+      find: 'this.#reads.conditions(revision);',
       replace:
-        'const conditions = [...this.#read.values()].filter(({ key }) => this.#written.has(this.#nameOf(key))).map(',
+        'this.#reads.conditions(revision).filter(({ range }) => range.end !== null || this.#writes.has(binaryString(range.key)));',
     },
   ),
   bug(
@@ -27,15 +27,25 @@ export const ISOLATION_BUGS: readonly PlantedBug[] = [
     'PostgreSQL 12.3, G2-item on freshly inserted rows',
     {
       file: DRAFT,
-      find: GUARDED,
-      replace: 'const conditions = [...this.#read.values()].filter(({ found }) => found !== null).map(',
+      find: 'this.#reads.addKey(whole, found?.modRevision ?? 0);',
+      replace: 'if (found !== null) this.#reads.addKey(whole, found.modRevision);',
+    },
+  ),
+  bug(
+    'ranges-unguarded',
+    'a transaction function checks the keys that it has listed, but not that the range has no new ones',
+    'phantoms under repeatable read',
+    {
+      file: READ_SET,
+      find: 'for (const range of this.ranges.values())',
+      replace: 'for (const range of [...this.ranges.values()].slice(0, 0))',
     },
   ),
   bug(
     'reads-without-snapshot',
     'each read of a transaction function sees the latest revision, which no commit checks if it only reads',
     'MongoDB 4.2.6, read skew',
-    { file: DRAFT, find: 'revision: this.#revision ?? 0 }] };', replace: 'revision: 0 }] };' },
+    { file: DRAFT, find: '...read, revision: this.#revision ?? 0 };', replace: '...read, revision: 0 };' },
   ),
   bug(
     'read-only-plans-local',

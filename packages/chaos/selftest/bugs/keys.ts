@@ -142,11 +142,7 @@ const TRANSACTION_BUGS: readonly PlantedBug[] = [
     'blind-transactions',
     'a transaction of the client library does not check whether its reads have changed',
     'lost updates',
-    edit(
-      'draft',
-      '    return { if: conditions, then: actions };',
-      '    return { then: actions, ...(conditions && {}) };',
-    ),
+    edit('draft', '    return { if: conditions, then: [', '    return { if: [], then: ['),
   ),
   bug(
     'ranges-unconfirmed',

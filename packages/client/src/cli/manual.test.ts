@@ -71,6 +71,7 @@ describe('the manual', () => {
       invalid_argument: 0,
       protocol: 0,
       cluster_changed: 0,
+      condition_failed: 0,
       unsupported: 0,
     };
     const listed = ManualPage.read('reference/errors.md')

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { Draft } from './draft.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { found, PLAIN, scripted } from './scripted-backend.test.support.ts';
+import { TransactionDeadline } from './transaction-deadline.ts';
 
 it('reads at one revision, also where reads begin together', async () => {
   const asked: number[] = [];
@@ -20,11 +21,8 @@ it('reads at one revision, also where reads begin together', async () => {
 });
 
 it('writes what a buffer held when it was put, and reads it back as JSON', async () => {
-  const draft = new Draft(
-    scripted(() => expect.unreachable()),
-    PLAIN,
-    {},
-  );
+  const backend = scripted(() => expect.unreachable());
+  const draft = new Draft(backend, PLAIN, new TransactionDeadline(backend, {}));
   const buffer = Buffer.from('[1]');
   draft.put('a', buffer);
   buffer.write('[2]');

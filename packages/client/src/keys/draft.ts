@@ -1,107 +1,255 @@
-import type { CallOptions } from '../options.ts';
-import type { Encoding } from '../wire/index.ts';
-import { bodyOf, type Backend, type TransactionPlan } from './backend.ts';
+import { invalidArgument, SeaworthyError } from '../errors.ts';
+import { warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { binaryString, compareBytes } from '../util/byte-strings.ts';
+import { encodeTransaction, MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
+import type { Action, Comparison, Condition, Encoding, KeyRange, Transaction } from '../wire/index.ts';
+import type { Backend } from './backend.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
+import { keysIn, rangeAfter, type ListOptions } from './list.ts';
 import { writtenItem, type WrittenValue } from './plain-item.ts';
-import { toTransactionResult, type TransactionPart } from './transaction-results.ts';
+import { contains, ReadSet, type Interval } from './read-set.ts';
+import type { TransactionDeadline } from './transaction-deadline.ts';
+import { onlyOutcome } from './transaction-results.ts';
+import { checkDraftList, checkPlan } from './validate.ts';
 
-type Condition = NonNullable<TransactionPlan['if']>[number];
-type Action = NonNullable<TransactionPlan['then']>[number];
+/** A key as a transaction reads it. One that the transaction has written has no revisions yet. */
+export type DraftItem = WrittenValue & Partial<KeyValue>;
+
+export type DraftListOptions = Pick<ListOptions, 'prefix' | 'from' | 'to' | 'limit' | 'reverse' | 'keysOnly'>;
+
+/** A buffered put, or with `value` null a deletion. `key` includes the scope. */
+interface Write {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | null;
+  readonly lease: number;
+}
+
+type Read = Omit<Extract<Action, { do: 'get' }>, 'do' | 'revision'>;
+
+interface Page {
+  readonly items: readonly KeyValue[];
+  readonly next: Uint8Array | null;
+}
+
+const PUT_OPTIONS = ['lease'];
+const NO_VALUE = new Uint8Array(0);
 
 /**
  * An optimistic transaction in progress: reads see the store at one revision, plus the
  * transaction's own writes. Writes are buffered until the transaction's function has returned.
+ * After that, every method throws `invalid_argument`.
  */
 export class Draft {
   readonly #backend: Backend;
   readonly #encoding: Encoding<Bytes>;
-  readonly #options: CallOptions;
-  /** Keyed by the key's bytes as a Latin-1 string. */
-  readonly #read = new Map<string, { readonly key: Bytes; readonly found: KeyValue | null }>();
-  readonly #written = new Map<
-    string,
-    { readonly key: Bytes; readonly value: Bytes | null; readonly lease: number }
-  >();
+  readonly #deadline: TransactionDeadline;
+  readonly #reads = new ReadSet();
+  /** The results of `get`. Both maps are keyed by the `binaryString` of the whole key. */
+  readonly #found = new Map<string, KeyValue | null>();
+  readonly #writes = new Map<string, Write>();
+  readonly #checks: Comparison[] = [];
   /** The revision of the first read; null before it. */
   #revision: number | null = null;
   /** The first read, which fixes the revision, while it is in flight. */
   #choosing: Promise<unknown> | null = null;
+  #hasEnded = false;
 
   /** @internal */
-  constructor(backend: Backend, encoding: Encoding<Bytes>, options: CallOptions) {
+  constructor(backend: Backend, encoding: Encoding<Bytes>, deadline: TransactionDeadline) {
     this.#backend = backend;
     this.#encoding = encoding;
-    this.#options = options;
+    this.#deadline = deadline;
   }
 
   /** The value of a key, as text and as bytes; null where it does not exist. */
-  async get(key: Bytes): Promise<(WrittenValue & Partial<KeyValue>) | null> {
-    const written = this.#written.get(this.#nameOf(key));
-    if (written !== undefined)
-      return written.value === null ? null : writtenItem(valueBytes(key), valueBytes(written.value));
-    const name = this.#nameOf(key);
-    const known = this.#read.get(name);
-    if (known !== undefined) return known.found;
-    const found = await this.#find(key);
-    this.#read.set(name, { key: copyOf(key), found });
+  async get(key: Bytes): Promise<DraftItem | null> {
+    this.#checkOpen('get');
+    const whole = this.#wholeKey(key);
+    const name = binaryString(whole);
+    const write = this.#writes.get(name);
+    if (write !== undefined) return this.#itemOf(write, 'values');
+    const known = this.#found.get(name);
+    if (known !== undefined) return known;
+    const range = { key: whole, end: null };
+    const [found = null] = (await this.#read({ range, limit: 0, reverse: false, want: 'values' })).items;
+    this.#found.set(name, found);
+    this.#reads.addKey(whole, found?.modRevision ?? 0);
     return found;
   }
 
-  /** Concurrent reads wait for the first one; otherwise each would see a different revision. */
-  async #find(key: Bytes): Promise<KeyValue | null> {
-    while (this.#choosing !== null) await this.#choosing;
-    const found = this.#query(key);
-    const chosen = (): null => (this.#choosing = null);
-    if (this.#revision === null) this.#choosing = found.then(chosen, chosen);
-    return await found;
+  /**
+   * The keys of a range in order, with the writes that the transaction made before the iteration
+   * began. The transaction conflicts if a key is inserted, changed or deleted in the part that it
+   * has iterated over.
+   */
+  list(options: DraftListOptions = {}): AsyncGenerator<DraftItem, void, undefined> {
+    this.#checkOpen('list');
+    checkDraftList(options);
+    const { limit = Infinity, reverse = false, keysOnly = false } = options;
+    const { key, end } = toRange(keysIn(options), this.#encoding);
+    const range = { key: new Uint8Array(key), end: new Uint8Array(end ?? NO_VALUE) };
+    return this.#scan(range, { limit, reverse, want: keysOnly ? 'keys' : 'values' });
   }
 
-  async #query(key: Bytes): Promise<KeyValue | null> {
-    // The store was empty, and revision 0 in a request would mean the current state.
-    if (this.#revision === 0) return null;
-    const plan = { then: [{ get: key, revision: this.#revision ?? 0 }] };
-    const answer = await this.#backend.query(bodyOf(plan, this.#encoding), this.#options);
-    const { revision, results } = toTransactionResult(answer, this.#encoding.scope.length);
-    this.#revision ??= revision;
-    const [result] = results as readonly [Extract<TransactionPart, { did: 'get' }>];
-    return result.items[0] ?? null;
-  }
-
-  put(key: Bytes, value: Bytes, { lease = 0 }: { readonly lease?: number } = {}): void {
-    this.#written.set(this.#nameOf(key), { key: copyOf(key), value: copyOf(valueBytes(value)), lease });
+  put(key: Bytes, value: Bytes, options: { readonly lease?: number } = {}): void {
+    this.#checkOpen('put');
+    warnOfUnknownOptions(this.#backend, 'tx.put', options, PUT_OPTIONS);
+    const { lease = 0 } = options;
+    const write = { key: this.#wholeKey(key), value: new Uint8Array(valueBytes(value)), lease };
+    if (lease !== 0) checkPlan({ then: [{ put: key, value, lease }] });
+    this.#writes.set(binaryString(write.key), write);
   }
 
   delete(key: Bytes): void {
-    this.#written.set(this.#nameOf(key), { key: copyOf(key), value: null, lease: 0 });
+    this.#checkOpen('delete');
+    const whole = this.#wholeKey(key);
+    this.#writes.set(binaryString(whole), { key: whole, value: null, lease: 0 });
   }
 
   /**
-   * @internal The commit: the buffered writes, on the condition that no key that was read has
-   *   changed.
+   * Commits only if a condition, such as `lock.held`, holds in the store, before the transaction's
+   * own writes. Otherwise the call fails with `condition_failed`, and the function does not run again.
    */
-  get plan(): TransactionPlan {
-    const conditions = [...this.#read.values()].map(({ key, found }): Condition => ({
-      of: key,
-      modRevision: found?.modRevision ?? 0,
-    }));
-    const actions = [...this.#written.values()].map(({ key, value, lease }): Action =>
-      value === null ? { delete: key } : { put: key, value, lease },
-    );
-    return { if: conditions, then: actions };
+  check(condition: Condition<Bytes>): void {
+    this.#checkOpen('check');
+    const plan = { if: [condition] };
+    checkPlan(plan);
+    const key = (bytes: Bytes): Uint8Array => this.#wholeKey(bytes);
+    const value = (bytes: Bytes): Uint8Array => new Uint8Array(valueBytes(bytes));
+    this.#checks.push(...toTransaction(plan, { scope: this.#encoding.scope, key, value }).if);
   }
 
-  /** @internal The revision of all reads; 0 if there were none. */
-  get revision(): number {
-    return this.#revision ?? 0;
+  /** @internal */
+  end(): void {
+    this.#hasEnded = true;
   }
 
-  #nameOf(key: Bytes): string {
-    return Buffer.from(this.#encoding.key(key)).toString('latin1');
+  /**
+   * @internal The writes, on the condition that nothing that was read has changed; null if there is
+   *   nothing to commit. The conditions of `check` are those of a nested transaction, the first action.
+   */
+  toCommit(): Transaction | null {
+    if (this.#writes.size + this.#checks.length === 0) return null;
+    const revision = this.#revision ?? 0;
+    const conditions = this.#reads.conditions(revision);
+    const writes = [...this.#writes.values()].map(toAction);
+    const nested: Action[] =
+      this.#checks.length === 0 ? [] : [{ do: 'choose', if: this.#checks, then: writes, else: [] }];
+    // A restore may bring back a deleted key with its old revision, which passes a range's condition.
+    // This read then fails with `compacted`.
+    const probes = [...this.#reads.ranges.values()]
+      .slice(0, 1)
+      .map((range): Action => ({ do: 'get', range, limit: 1, revision, reverse: false, want: 'count' }));
+    const size = conditions.length + this.#checks.length + writes.length + nested.length + probes.length;
+    if (size > MAX_ACTIONS)
+      throw new SeaworthyError(
+        'transaction_too_large',
+        `the transaction has read ${conditions.length} keys and ranges and writes ${writes.length} keys, ` +
+          `so its commit has ${size} conditions and actions; the maximum is ${MAX_ACTIONS}`,
+      );
+    return { if: conditions, then: [...(nested.length === 0 ? writes : nested), ...probes], else: [] };
+  }
+
+  /** @internal Whether `check` was called. */
+  get hasChecks(): boolean {
+    return this.#checks.length > 0;
+  }
+
+  /** @internal What it both reads and writes. Two overlapping attempts that share one of these names conflict. */
+  get contested(): readonly string[] {
+    return this.#reads.changedBy(this.#writes);
+  }
+
+  async *#scan(range: Interval, read: Omit<Read, 'range'>): AsyncGenerator<DraftItem, void, undefined> {
+    this.#checkOpen('list');
+    if (read.limit === 0) return;
+    const scan = this.#reads.beginScan();
+    let left = read.limit;
+    for await (const [key, item] of this.#merge(range, read)) {
+      // The last key needs no range: it has a condition of its own, or is the transaction's own write.
+      scan.covered = read.reverse ? { key, end: range.end } : { key: range.key, end: key };
+      if (item.modRevision !== undefined) this.#reads.addKey(key, item.modRevision);
+      yield item;
+      this.#checkOpen('list');
+      if (--left === 0) return;
+    }
+    scan.covered = range;
+  }
+
+  /** Merges the store's keys with the transaction's writes, which hide them. Yields each with its whole key. */
+  async *#merge(
+    range: Interval,
+    { limit, reverse, want }: Omit<Read, 'range'>,
+  ): AsyncGenerator<readonly [Uint8Array, DraftItem], void, undefined> {
+    const order = (a: Uint8Array, b: Uint8Array): number => (reverse ? -1 : 1) * compareBytes(a, b);
+    // The next write is the last.
+    const writes = [...this.#writes.values()]
+      .filter(({ key }) => contains(range, key))
+      .sort((a, b) => order(b.key, a.key));
+    const hidden = new Set(writes.map(({ key }) => binaryString(key)));
+    const writesBefore = (bound: Uint8Array | null): (readonly [Uint8Array, DraftItem])[] => {
+      const kept = bound === null ? 0 : writes.findLastIndex(({ key }) => order(key, bound) > 0) + 1;
+      return writes
+        .splice(kept)
+        .reverse()
+        .flatMap((write) => {
+          const item = this.#itemOf(write, want);
+          return item === null ? [] : [[write.key, item] as const];
+        });
+    };
+    const most = limit === Infinity ? 0 : Math.min(Number.MAX_SAFE_INTEGER, limit + hidden.size);
+    for (let rest: KeyRange | null = range; rest !== null;) {
+      const { items, next }: Page = await this.#read({ range: rest, limit: most, reverse, want });
+      for (const item of items) {
+        const key = this.#wholeKey(item.keyBytes);
+        for (const written of writesBefore(key)) yield written;
+        if (!hidden.has(binaryString(key))) yield [key, item];
+      }
+      rest = rangeAfter(rest, next, reverse);
+    }
+    yield* writesBefore(null);
+  }
+
+  /** Concurrent reads wait for the first one; otherwise each would see a different revision. */
+  async #read(read: Read): Promise<Page> {
+    while (this.#choosing !== null) await this.#choosing;
+    const page = this.#query(read);
+    const chosen = (): null => (this.#choosing = null);
+    if (this.#revision === null) this.#choosing = page.then(chosen, chosen);
+    return await page;
+  }
+
+  async #query(read: Read): Promise<Page> {
+    // The store was empty, and revision 0 in a request would mean the current state.
+    if (this.#revision === 0) return { items: [], next: null };
+    const get: Action = { do: 'get', ...read, revision: this.#revision ?? 0 };
+    const body = encodeTransaction({ if: [], then: [get], else: [] });
+    const answer = await this.#deadline.request((options) => this.#backend.query(body, options));
+    this.#revision ??= answer.revision;
+    return onlyOutcome(answer, 'get', this.#encoding.scope.length, this.#revision);
+  }
+
+  #itemOf({ key, value }: Write, want: Read['want']): DraftItem | null {
+    if (value === null) return null;
+    return writtenItem(key.subarray(this.#encoding.scope.length), want === 'values' ? value : NO_VALUE);
+  }
+
+  /** A copy, because the caller may reuse its buffer before the transaction is sent. */
+  #wholeKey(key: Bytes): Uint8Array {
+    return new Uint8Array(this.#encoding.key(key));
+  }
+
+  #checkOpen(method: string): void {
+    if (this.#hasEnded)
+      throw invalidArgument(
+        `tx.${method} was called after the transaction had ended; await everything inside its function`,
+      );
   }
 }
 
-/** The caller may reuse its buffer before the transaction is sent. */
-function copyOf(bytes: Bytes): Bytes {
-  return typeof bytes === 'string' ? bytes : new Uint8Array(bytes);
+function toAction({ key, value, lease }: Write): Action {
+  return value === null
+    ? { do: 'delete', range: { key, end: null }, previous: false }
+    : { do: 'put', key, value, lease, previous: false };
 }

@@ -7,6 +7,7 @@ import { Lease } from './lease.ts';
 import { holderOf } from './lock-queue.ts';
 import { Lock } from './lock.ts';
 import { found, item, leaseOf, PLAIN, scripted } from './scripted-backend.test.support.ts';
+import { TransactionDeadline } from './transaction-deadline.ts';
 
 /** A store in which lease 7 is granted and keys are put at revision 9. */
 const storeWith = (...items: KeyItem[]) =>
@@ -106,7 +107,7 @@ describe('a transaction that reads an empty store', () => {
   it('does not see what came later', async () => {
     let revision = 0;
     const backend = scripted(() => ({ revision, outcome: revision === 0 ? found() : found(item('b', 1)) }));
-    const draft = new Draft(backend, PLAIN, {});
+    const draft = new Draft(backend, PLAIN, new TransactionDeadline(backend, {}));
     expect(await draft.get('a')).toBeNull();
     revision = 1;
     expect(await draft.get('b')).toBeNull();

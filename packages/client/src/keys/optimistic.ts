@@ -1,16 +1,23 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
-import type { Encoding } from '../wire/index.ts';
-import { bodyOf, sleepUnlessAborted, type Backend } from './backend.ts';
+import { encodeTransaction, isReadOnly, type Encoding, type Transaction } from '../wire/index.ts';
+import { sleepUnlessAborted, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
+import { ConflictQueue, type Ticket } from './conflict-queue.ts';
 import { Draft } from './draft.ts';
+import { TransactionDeadline } from './transaction-deadline.ts';
+import { onlyOutcome } from './transaction-results.ts';
 
-const FIRST_PAUSE_MS = 2;
-const MAX_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 1_000;
+/** A queued transaction waits at least this long for another one's function. */
+const MIN_PATIENCE_MS = 50;
+
+const CONFLICT = Symbol('conflict');
 
 /**
- * Optimistic concurrency control: commits the writes of `run` if no key that it read has changed,
- * and otherwise runs it again. `run` must therefore have no other side effects.
+ * Optimistic concurrency control: commits the writes of `run` if nothing that it read has changed,
+ * and otherwise runs it again. `run` must therefore have no other side effects. After a conflict,
+ * the transactions of one client queue, and those of different clients back off.
  */
 export async function transactOptimistically<Result>(
   backend: Backend,
@@ -18,41 +25,73 @@ export async function transactOptimistically<Result>(
   run: (draft: Draft) => Promise<Result> | Result,
   options: CallOptions,
 ): Promise<Result> {
-  const { timeoutMs = backend.timeoutMs, signal } = options;
   const { clock, random, end } = backend;
-  const deadline = clock.monotonicNow() + timeoutMs;
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(MAX_PAUSE_MS, pauseMs * 2)) {
-    const leftMs = deadline - clock.monotonicNow();
-    if (leftMs <= 0)
-      throw new SeaworthyError(
-        'timeout',
-        `the transaction kept conflicting with other writes for ${timeoutMs} ms`,
-      );
-    const result = await attempt(backend, encoding, run, { signal, timeoutMs: leftMs });
-    if (result !== CONFLICT) return result;
-    // Jitter keeps conflicting transactions from colliding again at once.
-    await sleepUnlessAborted(clock, (pauseMs * random.uint32()) / 2 ** 32, signal, end);
+  const deadline = new TransactionDeadline(backend, options);
+  const queue = ConflictQueue.of(backend);
+  let ticket: Ticket | undefined;
+
+  const attempt = async (draft: Draft): Promise<Result | typeof CONFLICT> => {
+    if (ticket !== undefined) ticket.runningSince = clock.monotonicNow();
+    const result = await deadline.race(() => run(draft)).finally(() => draft.end());
+    if (ticket !== undefined) ticket.runningSince = null;
+    const transaction = draft.toCommit();
+    if (transaction === null) return result;
+    // A newcomer's commit would make the first of the queue conflict, again and again.
+    if (ticket === undefined && queue.hasAny(draft.contested)) return CONFLICT;
+    return (await commit(backend, transaction, draft.hasChecks, deadline)) ? result : CONFLICT;
+  };
+
+  try {
+    for (;;) {
+      const draft = new Draft(backend, encoding, deadline);
+      const beganAt = clock.monotonicNow();
+      const result = await attempt(draft).catch(conflictIfCompacted);
+      if (result !== CONFLICT) return result;
+      deadline.conflicts++;
+      const attemptMs = Math.max(1, clock.monotonicNow() - beganAt);
+      if (ticket === undefined || !queue.has(ticket)) ticket = queue.join(draft.contested);
+      ticket.runningSince = null;
+      if (queue.isFirst(ticket)) {
+        const pauseMs = (longestPauseMs(attemptMs, deadline) * random.uint32()) / 2 ** 32;
+        await sleepUnlessAborted(clock, pauseMs, deadline.signal, end);
+      } else {
+        const patienceMs = MIN_PATIENCE_MS + Math.min(2 * attemptMs, deadline.check() / 3);
+        await queue.untilFirst(ticket, patienceMs, deadline);
+      }
+    }
+  } finally {
+    if (ticket !== undefined) queue.leave(ticket);
   }
 }
 
-const CONFLICT = Symbol('conflict');
+/**
+ * Exponential backoff in units of an attempt, because n contenders need n attempts' time. It shrinks
+ * as the deadline nears, which leaves time for more attempts.
+ */
+function longestPauseMs(attemptMs: number, { conflicts, leftMs }: TransactionDeadline): number {
+  const spareMs = Math.max(0, leftMs / 16, (leftMs - 8 * attemptMs) / 4);
+  return Math.min(attemptMs * 4 ** conflicts, MAX_PAUSE_MS, spareMs);
+}
 
-async function attempt<Result>(
+/** Returns false if something that was read has changed. */
+async function commit(
   backend: Backend,
-  encoding: Encoding<Bytes>,
-  run: (draft: Draft) => Promise<Result> | Result,
-  options: CallOptions,
-): Promise<Result | typeof CONFLICT> {
-  const draft = new Draft(backend, encoding, options);
-  try {
-    const result = await run(draft);
-    const { plan } = draft;
-    if (plan.then?.length === 0) return result;
-    const { succeeded } = await backend.transact(bodyOf(plan, encoding), options);
-    return succeeded ? result : CONFLICT;
-  } catch (error) {
-    // The revision of the first read has been compacted; a new attempt starts at a current one.
-    if (isSeaworthyError(error) && error.code === 'compacted') return CONFLICT;
-    throw error;
-  }
+  transaction: Transaction,
+  hasChecks: boolean,
+  deadline: TransactionDeadline,
+): Promise<boolean> {
+  const send = isReadOnly(transaction) ? backend.query : backend.transact;
+  const answer = await deadline.request((options) => send(encodeTransaction(transaction), options));
+  if (answer.succeeded && hasChecks && !onlyOutcome(answer, 'choose').succeeded)
+    throw new SeaworthyError(
+      'condition_failed',
+      'a condition given to tx.check does not hold, so nothing was written',
+    );
+  return answer.succeeded;
+}
+
+/** The revision of the first read has been compacted; a new attempt starts at a current one. */
+function conflictIfCompacted(error: unknown): typeof CONFLICT {
+  if (isSeaworthyError(error) && error.code === 'compacted') return CONFLICT;
+  throw error;
 }

@@ -44,12 +44,16 @@ const option: Check = () => undefined;
 
 const BOUNDS = { prefix: bytes, from: bytes, to: bytes };
 const RANGE = shape(BOUNDS);
-const LIST = shape({
+const LIST_FIELDS = {
   ...BOUNDS,
-  limit: (value, path) => whole(value === Infinity ? 0 : value, path),
-  revision: whole,
+  limit: (value: unknown, path: Path) => whole(value === Infinity ? 0 : value, path),
   reverse: flag,
   keysOnly: flag,
+};
+const DRAFT_LIST = shape(LIST_FIELDS);
+const LIST = shape({
+  ...LIST_FIELDS,
+  revision: whole,
   raw: flag,
   consistency: option,
   endpoint: option,
@@ -139,6 +143,10 @@ function checkRange(value: unknown, what = 'a range', fields = RANGE): boolean {
 
 export function checkList(options: unknown): void {
   checkRange(options, 'a range', LIST);
+}
+
+export function checkDraftList(options: unknown): void {
+  checkRange(options, 'a range', DRAFT_LIST);
 }
 
 export function checkWatch(options: unknown): void {

@@ -20,5 +20,5 @@ it('a run checks plans and functions across the crash of a leader', async () => 
   const { violation, exercised } = await simulate(plan, { trace: (line) => lines.push(line) });
   expect(violation).toBeNull();
   expect(exercised.transactions).toBeGreaterThan(10);
-  for (const form of ['plan', 'function']) expect(lines.join('\n')).toContain(`"form":"${form}"`);
+  for (const form of ['plan', 'function', 'range']) expect(lines.join('\n')).toContain(`"form":"${form}"`);
 });

@@ -4,6 +4,7 @@ import {
   type CasResult,
   type Client,
   type ClientOptions,
+  type Draft,
 } from '@seaworthy/client';
 import type { Step } from '@seaworthy/porcupine';
 
@@ -35,6 +36,10 @@ type Settings = Pick<
   | 'user'
   | 'password'
 >;
+
+/** A function that reads with `get`, a function that reads with `list`, and a plan. */
+const FORMS = ['function', 'range', 'plan'] as const;
+type Form = (typeof FORMS)[number];
 
 /**
  * Reaches a Seaworthy cluster the way its users do: through the client library, which follows the leader and repeats
@@ -93,16 +98,18 @@ export class LibraryClient implements TestClient {
     }
   }
 
-  /** Every third transaction is a plan, the others are functions. The completion says which, as `form`. */
+  /** Transactions take each of the `FORMS` in turn. The completion says which, as `form`. */
   async transact(
     transaction: StoreTransaction,
     signal: AbortSignal,
-  ): Promise<TransactionCompletion & { readonly form: 'plan' | 'function' }> {
+  ): Promise<TransactionCompletion & { readonly form: Form }> {
     const client = this.#client;
     if (client === undefined) throw new Error('the client was not opened');
-    const form = ++this.#transactions % 3 === 0 ? 'plan' : 'function';
+    const form = FORMS[this.#transactions++ % FORMS.length] as Form;
     try {
-      const value = await (form === 'plan' ? runPlan : runFunction)(client, transaction, signal);
+      const value = await (form === 'plan'
+        ? runPlan(client, transaction, signal)
+        : runFunction(client, transaction, signal, form === 'range' ? readByList : readByGet));
       return { type: 'ok', value, form, ...nodeOf(client) };
     } catch (error) {
       return { ...failureOf(error), form, ...nodeOf(client) };
@@ -170,15 +177,31 @@ async function runPlan(client: Client, transaction: StoreTransaction, signal: Ab
 }
 
 /** The library repeats the function only after an attempt that wrote nothing, and returns the result of the last. */
-function runFunction(client: Client, transaction: StoreTransaction, signal: AbortSignal): Promise<Step[]> {
+function runFunction(
+  client: Client,
+  transaction: StoreTransaction,
+  signal: AbortSignal,
+  read: typeof readByGet,
+): Promise<Step[]> {
   return client.transaction(
     (draft) =>
       performSteps(transaction, {
-        get: async (key) => (await draft.get(key))?.text,
+        get: (key) => read(draft, key),
         put: (key, text) => draft.put(key, text),
       }),
     { signal },
   );
+}
+
+async function readByGet(draft: Draft, key: string): Promise<string | undefined> {
+  return (await draft.get(key))?.text;
+}
+
+/** Only the condition on the range protects the read of a missing key: a later insertion is a phantom. */
+async function readByList(draft: Draft, key: string): Promise<string | undefined> {
+  let text: string | undefined;
+  for await (const item of draft.list({ prefix: key })) if (item.key === key) text = item.text;
+  return text;
 }
 
 function casCompletion({ succeeded, revision, current }: CasResult): StoreCompletion {

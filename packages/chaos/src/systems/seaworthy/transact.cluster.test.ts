@@ -56,5 +56,5 @@ it.each(TRANSACTION_MODELS)('%s is strict serializable with all APIs on the same
   const committed = events.filter(({ type }) => type === 'ok');
   const formOf = (event: (typeof events)[number]): unknown =>
     Reflect.get(event, 'form') ?? (Number(event.process) < 4 ? 'http' : 'etcd');
-  expect(new Set(committed.map(formOf))).toEqual(new Set(['plan', 'function', 'http', 'etcd']));
+  expect(new Set(committed.map(formOf))).toEqual(new Set(['plan', 'function', 'range', 'http', 'etcd']));
 });

@@ -1,0 +1,77 @@
+import { SeaworthyError } from '../errors.ts';
+import { checkTimeout, type CallOptions } from '../options.ts';
+import { onAbort } from '../util/abort.ts';
+import type { Backend } from './backend.ts';
+
+/** The time limit and the signal that all steps of one transaction function share. */
+export class TransactionDeadline {
+  /** How often the function has conflicted; the timeout's message reports it. */
+  conflicts = 0;
+  readonly signal: AbortSignal | undefined;
+  readonly #backend: Backend;
+  readonly #timeoutMs: number;
+  readonly #endsAt: number;
+  readonly #requests = new Set<Promise<unknown>>();
+
+  constructor(backend: Backend, { timeoutMs = backend.timeoutMs, signal }: CallOptions) {
+    this.signal = signal;
+    this.#backend = backend;
+    this.#timeoutMs = checkTimeout(timeoutMs);
+    this.#endsAt = backend.clock.monotonicNow() + timeoutMs;
+  }
+
+  get leftMs(): number {
+    return this.#endsAt - this.#backend.clock.monotonicNow();
+  }
+
+  /** Returns the time that is left. Throws if there is none, or the call was aborted, or the client closed. */
+  check(): number {
+    const { leftMs } = this;
+    if (leftMs <= 0 || this.#backend.end.aborted || this.signal?.aborted === true) throw this.#error();
+    return leftMs;
+  }
+
+  /** Sends a request that ends by the deadline. */
+  async request<Result>(send: (options: CallOptions) => Promise<Result>): Promise<Result> {
+    const request = send({ timeoutMs: this.check(), signal: this.signal });
+    this.#requests.add(request);
+    try {
+      return await request;
+    } finally {
+      this.#requests.delete(request);
+    }
+  }
+
+  /** Waits for the caller's function, but no longer than the call may take. */
+  async race<Result>(run: () => Promise<Result> | Result): Promise<Result> {
+    const { clock, end } = this.#backend;
+    const leftMs = this.check();
+    let stop = (): void => undefined;
+    // Open requests end at the same moment, and their errors say more, such as `unavailable`.
+    const stopped = new Promise<void>((resolve) => (stop = resolve)).then(async () => {
+      await Promise.all(this.#requests);
+      throw this.#error();
+    });
+    const cancels = [onAbort(end, stop)];
+    if (this.signal !== undefined) cancels.push(onAbort(this.signal, stop));
+    if (leftMs !== Infinity) cancels.push(clock.schedule(leftMs, stop));
+    try {
+      return await Promise.race([stopped, (async () => await run())()]);
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  #error(): SeaworthyError {
+    if (this.#backend.end.aborted) return new SeaworthyError('closed', 'the client is closed');
+    if (this.signal?.aborted === true)
+      return new SeaworthyError('aborted', 'the call was aborted', { cause: this.signal.reason });
+    const ms = Math.round(this.#timeoutMs);
+    return new SeaworthyError(
+      'timeout',
+      this.conflicts > 0
+        ? `the transaction kept conflicting with other writes for ${ms} ms`
+        : `the transaction's function did not return within ${ms} ms`,
+    );
+  }
+}
