@@ -21,6 +21,7 @@ const PAGES = [
   'guides/leases-and-locks.md',
   'guides/embed-the-server.md',
   'guides/await-using.md',
+  'guides/test-an-application.md',
   'reference/client.md',
 ];
 

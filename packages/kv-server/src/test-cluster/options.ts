@@ -5,6 +5,25 @@ import type { KvServerOptions } from '../server/server-options.ts';
 /** The options of `connect`, but for the addresses, which the cluster supplies. */
 export type TestClientOptions = Omit<ClientOptions, 'endpoints' | 'discover' | 'tls'>;
 
+/** The options of a server that concern its identity, its disk or its network. */
+const SET_BY_CLUSTER = [
+  'nodeId',
+  'dataDirectory',
+  'members',
+  'discover',
+  'join',
+  'waitToBeAdded',
+  'listenClients',
+  'listenPeers',
+  'advertiseClients',
+  'advertisePeers',
+  'tls',
+  'peerTls',
+  'openStorage',
+  'createTransport',
+  'openApis',
+] as const satisfies readonly (keyof KvServerOptions)[];
+
 export interface TestClusterOptions {
   /** 1 to 7. Default 1. It takes three to survive the loss of one. */
   readonly nodes?: number | undefined;
@@ -13,7 +32,7 @@ export interface TestClusterOptions {
   /** For `cluster.client`, and the defaults of `cluster.connect()`. */
   readonly client?: Omit<TestClientOptions, 'user' | 'password' | 'token'> | undefined;
   /** For every node, such as `limits`, `settings` or `onWarning`. */
-  readonly server?: Partial<KvServerOptions> | undefined;
+  readonly server?: Omit<KvServerOptions, (typeof SET_BY_CLUSTER)[number]> | undefined;
 }
 
 const KNOWN = ['nodes', 'accessControl', 'client', 'server'];
@@ -26,7 +45,10 @@ export function checkOptions(options: TestClusterOptions): void {
   const unknown = Object.keys(options).find((name) => !KNOWN.includes(name));
   if (unknown !== undefined)
     throw invalidArgument(`startTestCluster has no option ${unknown}; it has ${KNOWN.join(', ')}`);
-  const { nodes = 1 } = options;
+  const { nodes = 1, server = {} } = options;
+  const taken = SET_BY_CLUSTER.find((name) => name in server);
+  if (taken !== undefined)
+    throw invalidArgument(`a test cluster takes no server.${taken}; use startServer for that`);
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES)
     throw invalidArgument(`expected nodes to be a whole number from 1 to ${MAX_NODES}, got ${nodes}`);
 }

@@ -1,6 +1,9 @@
 import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
 
-/** The system's clock, whose timers can all be cancelled. A memory network has no end of its own that would do so. */
+/**
+ * The system's clock, whose timers can all be cancelled. Stopped servers and the memory network leave timers of a few
+ * seconds behind, which would delay the end of a test's process.
+ */
 export class StoppableClock implements Clock {
   readonly #timers = new Set<Cancel>();
   #isStopped = false;

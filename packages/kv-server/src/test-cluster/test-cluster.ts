@@ -27,7 +27,7 @@ type Route = ReadonlyMap<MemoryNode, TcpProxy>;
 export class TestCluster {
   readonly #options: TestClusterOptions;
   readonly #nodes: readonly MemoryNode[];
-  readonly #networkClock = new StoppableClock();
+  readonly #clock = new StoppableClock();
   readonly #routes: Route[] = [];
   readonly #clients = new Map<Client, Route>();
   /** Set by {@link run}, like the client. */
@@ -41,7 +41,7 @@ export class TestCluster {
   /** @internal */
   constructor(options: TestClusterOptions) {
     this.#options = options;
-    const network = new MemoryNetwork({ clock: this.#networkClock, random: systemRandom });
+    const network = new MemoryNetwork({ clock: this.#clock, random: systemRandom });
     this.#nodes = Array.from(
       { length: options.nodes ?? 1 },
       (_, at) => new MemoryNode(`n${at + 1}`, network),
@@ -133,14 +133,15 @@ export class TestCluster {
 
   async #startNodes(): Promise<void> {
     const members = new Map(this.#nodes.map(({ name, peerAddress }) => [name, peerAddress]));
-    // The first node founds the cluster. It starts last, so that it finds the others in its first round.
-    for (const [node, proxy] of [...this.#sharedRoute].reverse())
-      if (node.server === null)
-        await node.start({ ...this.#options.server, members, advertiseClients: proxy.url });
+    const starts = [...this.#sharedRoute]
+      .filter(([node]) => node.server === null)
+      .map(([node, { url }]) => node.start({ clock: this.#clock, ...this.#options.server, members, advertiseClients: url }));
+    // If one fails, the others must have started before they can be stopped.
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
     await this.#waitFor('all nodes to take part', () => this.#nodes.every(({ server }) => server?.node));
     // Saves the wait for an election timeout.
-    if (this.#nodes.every(({ server }) => server?.status()?.term === 0))
-      this.#nodes[0]?.server?.node?.campaign();
+    if (!this.#nodes.some(({ server }) => server?.service.leads)) this.#nodes[0]?.server?.node?.campaign();
     await this.#waitFor('all nodes to offer every operation', () => {
       const isCurrent = this.#nodes.every(({ server }) => server?.featureLevel === NEWEST_LEVEL);
       return isCurrent && this.#leader();
@@ -229,7 +230,7 @@ export class TestCluster {
     await Promise.all([...this.#clients.keys()].map((client) => client.close()));
     await Promise.all(this.#routes.flatMap((route) => [...route.values()].map((proxy) => proxy.close())));
     await Promise.all(this.#nodes.map((node) => node.stop()));
-    this.#networkClock.stop();
+    this.#clock.stop();
   }
 }
 
