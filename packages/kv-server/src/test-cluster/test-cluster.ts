@@ -135,7 +135,9 @@ export class TestCluster {
     const members = new Map(this.#nodes.map(({ name, peerAddress }) => [name, peerAddress]));
     const starts = [...this.#sharedRoute]
       .filter(([node]) => node.server === null)
-      .map(([node, { url }]) => node.start({ clock: this.#clock, ...this.#options.server, members, advertiseClients: url }));
+      .map(([node, { url }]) =>
+        node.start({ clock: this.#clock, ...this.#options.server, members, advertiseClients: url }),
+      );
     // If one fails, the others must have started before they can be stopped.
     await Promise.allSettled(starts);
     await Promise.all(starts);

@@ -6,22 +6,22 @@ import { startTestCluster } from './index.ts';
 
 const client = { timeoutMs: 60_000 };
 
-  it('a test cluster survives the stop of its leader, and restarts nodes with their data at their addresses', async () => {
-    await using cluster = await startTestCluster({ nodes: 3, client });
-    await using application = await connect({ endpoints: cluster.endpoints, ...client });
-    await application.put('a', '1');
-    const first = await cluster.stopLeader();
-    const down = (await cluster.client.status()).filter(({ reachable }) => !reachable);
-    expect(down.map(({ endpoint }) => `n${cluster.endpoints.indexOf(endpoint) + 1}`)).toEqual([first]);
-    await application.append('a', '2');
+it('a test cluster survives the stop of its leader, and restarts nodes with their data at their addresses', async () => {
+  await using cluster = await startTestCluster({ nodes: 3, client });
+  await using application = await connect({ endpoints: cluster.endpoints, ...client });
+  await application.put('a', '1');
+  const first = await cluster.stopLeader();
+  const down = (await cluster.client.status()).filter(({ reachable }) => !reachable);
+  expect(down.map(({ endpoint }) => `n${cluster.endpoints.indexOf(endpoint) + 1}`)).toEqual([first]);
+  await application.append('a', '2');
 
-    expect(await cluster.stopLeader()).not.toBe(first);
-    await expect(cluster.client.get('a', { timeoutMs: 30 })).rejects.toThrow();
-    await expect(cluster.stopLeader()).rejects.toThrow('too many nodes are stopped');
-    await cluster.restart();
-    expect((await application.get('a'))?.text).toBe('12');
-    expect((await cluster.client.status()).map(({ reachable }) => reachable)).toEqual([true, true, true]);
-  });
+  expect(await cluster.stopLeader()).not.toBe(first);
+  await expect(cluster.client.get('a', { timeoutMs: 30 })).rejects.toThrow();
+  await expect(cluster.stopLeader()).rejects.toThrow('too many nodes are stopped');
+  await cluster.restart();
+  expect((await application.get('a'))?.text).toBe('12');
+  expect((await cluster.client.status()).map(({ reachable }) => reachable)).toEqual([true, true, true]);
+});
 
 it('a closed test cluster leaves no timer, and its process ends', async () => {
   const program = `
