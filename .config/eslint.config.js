@@ -116,6 +116,31 @@ const onNode = [
   },
 }));
 
+const NODE_ONLY = 'the client library also runs in browsers; what needs Node.js belongs in system/node';
+
+const portableClient = {
+  files: ['packages/client/src/**/*.ts'],
+  ignores: [
+    ...TESTS,
+    'packages/client/src/{cli,bench,backup,system/node}/**',
+    'packages/client/src/{cli,admin/backup/take-backup,admin/backup/backup-calls}.ts',
+  ],
+  rules: {
+    'no-restricted-globals': [
+      'error',
+      ...['Buffer', 'process', 'global', 'require', 'setImmediate'].map((name) => ({
+        name,
+        message: NODE_ONLY,
+      })),
+    ],
+    // The rule of typescript-eslint, so that it adds to the boundaries between packages.
+    '@typescript-eslint/no-restricted-imports': [
+      'error',
+      { patterns: [{ regex: '^[^.#]|/node/', message: NODE_ONLY }] },
+    ],
+  },
+};
+
 const PURE = 'the protocol is pure: same inputs, same outputs';
 
 export default tseslint.config(
@@ -158,6 +183,7 @@ export default tseslint.config(
   ...layered,
   ...folders,
   ...onNode,
+  portableClient,
   {
     files: ['packages/core/src/raft/**/*.ts'],
     ignores: TESTS,

@@ -63,6 +63,14 @@ describe('lint guards the shape', () => {
     expect(await broken('packages/chaos/src/run/lint-probe.ts', code)).toEqual([rule]);
   });
 
+  it('the client library uses nothing of Node.js', async () => {
+    const code = `import { EOL } from 'node:os';\nexport const f = (): Uint8Array => Buffer.from(EOL);\n`;
+    expect(await broken('packages/client/src/keys/lint-probe.ts', code)).toEqual([
+      '@typescript-eslint/no-restricted-imports',
+      'no-restricted-globals',
+    ]);
+  });
+
   it('code on a node reaches time and disk through ports', async () => {
     const code = `import { readFileSync } from 'node:fs';
       export const f = (): string => readFileSync(String(performance.now()), 'utf8');`;

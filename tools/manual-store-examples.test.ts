@@ -18,6 +18,7 @@ const PAGES = [
   'concepts/data-model.md',
   'guides/transactions.md',
   'guides/watches.md',
+  'guides/browsers-and-bundlers.md',
   'guides/leases-and-locks.md',
   'guides/embed-the-server.md',
   'guides/await-using.md',

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { freePort, TestProcess, until } from '@seaworthy/test-support';
+import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { InstalledCommand } from './installed-commands.test.support.ts';
@@ -133,6 +134,12 @@ describe('all packages as one, as npm makes it when the repository is installed 
     const names = ['', ...PACKAGES.map((name) => `/${name}`), '/core/testing', '/client/wire', '/testing'];
     const program = names.map((name) => `await import('seaworthy${name}');`).join('');
     await run(process.execPath, ['--input-type=module', '-e', program], { cwd: whole });
+  });
+
+  it.each(['seaworthy', 'seaworthy/client'])('has %s bundle for browsers', async (name) => {
+    const stdin = { contents: `export { connect } from '${name}';`, resolveDir: whole };
+    const { errors } = await build({ stdin, bundle: true, platform: 'browser', write: false });
+    expect(errors).toEqual([]);
   });
 
   it('runs the main job, and every other subcommand of seaworthy-chaos and porcupine', async () => {

@@ -389,6 +389,15 @@ describe('the allowed hosts', () => {
   );
 });
 
+describe('the allowed origins', () => {
+  it.each(['app.example.com', 'https://app.example.com/shop', 'https://*.example.com', 'null'])(
+    'cannot be %s, which no page would match',
+    (origin) => {
+      expect(mistakes({ argv: ['--allowed-origins', origin] }).join()).toContain(`wrong: "${origin}"`);
+    },
+  );
+});
+
 describe('the memory of a server', () => {
   const small = ['--memory-bytes', String(512 * 2 ** 20)];
 

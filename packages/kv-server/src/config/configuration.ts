@@ -57,6 +57,7 @@ export interface Configuration extends EngineOptions {
   readonly listenHealth?: Address | undefined;
   readonly advertiseClients: string;
   readonly allowedHosts?: readonly string[] | undefined;
+  readonly allowedOrigins?: readonly string[] | undefined;
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
   readonly secret: string | null;
@@ -392,6 +393,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
     listenHealth: options['listen-health'],
     advertiseClients: options['advertise-clients'],
     allowedHosts: options['allowed-hosts'],
+    allowedOrigins: options['allowed-origins'],
     advertisePeers: options['advertise-peers'],
     dataDirectory: options['data-dir'],
     secret,

@@ -3,6 +3,7 @@ import { z } from 'zod';
 
 import { CIPHER_SUITES } from '../tls/cipher-suites.ts';
 import { formatAddress, parseAddress, type Address } from '../util/address.ts';
+import { parseOrigin } from '../util/origin.ts';
 
 /*
  * Option types. Each accepts a string (from a flag or the environment) or a JSON number or boolean (from a
@@ -126,6 +127,19 @@ export function hostNames(): OptionType<readonly string[]> {
       const names = partsOf(input);
       const wrong = names.find((name) => !/^(?:\*|(?:\*\.)?[\w-]+(?:\.[\w-]+)*\.?)$/.test(name));
       return wrong === undefined ? names : blame(JSON.stringify(wrong));
+    },
+  );
+}
+
+/** Web origins separated by commas; `*` stands for all. */
+export function origins(): OptionType<readonly string[]> {
+  return readAs(
+    'a list of origins without paths, such as https://app.example.com,http://localhost:5173',
+    (input, blame) => {
+      if (typeof input !== 'string') return undefined;
+      const texts = partsOf(input);
+      const wrong = texts.find((text) => parseOrigin(text) === undefined);
+      return wrong === undefined ? texts : blame(JSON.stringify(wrong));
     },
   );
 }

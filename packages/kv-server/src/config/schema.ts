@@ -15,6 +15,7 @@ import {
   members,
   nodeIdentifier,
   oneOf,
+  origins,
   path,
   share,
   textLike,
@@ -138,6 +139,12 @@ export const configurationSchema = z.strictObject({
     description:
       'Further public host names under which browsers may use this server without TLS, separated by commas',
     placeholder: 'names',
+    defaultText: 'none',
+  }),
+  'allowed-origins': described(origins(), {
+    description:
+      'Origins whose web pages may use this server, such as https://app.example.com, separated by commas',
+    placeholder: 'origins',
     defaultText: 'none',
   }),
   insecure: described(truth(), {

@@ -6,6 +6,7 @@ import { WatchLimiter } from '../admission/watch-limiter.ts';
 import { etcdMethods } from '../api/etcd/etcd-api.ts';
 import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
+import { AllowedOrigins } from '../api/http/allowed-origins.ts';
 import { whyBrowserRefused } from '../api/http/browsers.ts';
 import type { HttpError } from '../api/http/http-error.ts';
 import type { ChangeMembers } from '../api/http/member-routes.ts';
@@ -103,6 +104,9 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const refusePage = (request: IncomingMessage): HttpError | null => whyBrowserRefused(request, hosts);
   const refuse = (request: IncomingMessage): HttpError | null =>
     refusePage(request) ?? whyUnread(request, service);
+  const origins = new AllowedOrigins(options.allowedOrigins ?? [], clock, (text) =>
+    onWarning({ component: 'clients', code: 'origin_refused', message: text }),
+  );
   const api = await listenForClients({
     ...listenClients,
     health,
@@ -113,6 +117,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     clock,
     scheduler: service.bulkThrottle,
     maxConnections,
+    origins,
     refuse,
     refuseUpgrade: refusePage,
     tls,

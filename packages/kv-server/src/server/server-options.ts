@@ -103,6 +103,8 @@ export interface KvServerOptions extends EngineOptions {
    * TLS. Default: that of `advertiseClients`.
    */
   readonly allowedHosts?: readonly string[] | undefined;
+  /** Origins whose web pages may use this server, such as `https://app.example.com`, or `*` for all. Default: none. */
+  readonly allowedOrigins?: readonly string[] | undefined;
   readonly dataDirectory: string;
   /** The shared secret with which the nodes authenticate each other. Default: none. */
   readonly secret?: string | null;
@@ -209,6 +211,7 @@ type OptionalParts =
   | 'onRemoved'
   | 'advertiseClients'
   | 'allowedHosts'
+  | 'allowedOrigins'
   | 'authorise'
   | 'audit'
   | 'tracing'

@@ -6,6 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 
+import { isOfAllowedOrigin } from '../../service/auth/caller.ts';
 import { isLoopback } from '../../util/address.ts';
 import { HttpError } from './http-error.ts';
 
@@ -40,6 +41,8 @@ function isCsrf(request: IncomingMessage): boolean {
   const { method, headers, url = '' } = request;
   if (method !== 'POST' || headers['sec-fetch-site'] === 'same-origin' || !isCrossOrigin(request))
     return false;
+  // A browser adds a remembered password to a form, but a token only comes from a script, after a preflight.
+  if (isOfAllowedOrigin(request) && /^bearer /i.test(headers.authorization ?? '')) return false;
   if (!FORM_CONTENT_TYPES.test(headers['content-type'] ?? '')) return false;
   return !OPEN_PATHS.test(url) || BROWSER_ENGINE.test(headers['user-agent'] ?? '');
 }
@@ -47,6 +50,8 @@ function isCsrf(request: IncomingMessage): boolean {
 function mayBeRebound(request: IncomingMessage, hosts: readonly string[]): boolean {
   const { headers, socket } = request;
   if (!isOfBrowser(request) || 'encrypted' in socket) return false;
+  // A page whose name was rebound has the server's own origin.
+  if (isOfAllowedOrigin(request)) return false;
   // Only pages loaded over TLS (here through a proxy) or from localhost send these; a certificate proves the
   // host name.
   if (headers['sec-fetch-site'] !== undefined || headers.origin?.startsWith('https:') === true) return false;

@@ -12,7 +12,7 @@ import {
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
-import { callerOf, type Caller } from '../../service/auth/caller.ts';
+import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
 import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
@@ -99,7 +99,7 @@ export function callerIn({ env, req }: Context): Caller {
  * Whether a follower forwards a write to the leader instead of redirecting: as the client's header says, or
  * by default if the client may be unable to follow the redirect safely.
  */
-function shouldForward(service: KvService, { req }: Context): boolean {
+function shouldForward(service: KvService, { env, req }: Context): boolean {
   const header = req.header('seaworthy-pass-on');
   if (header !== undefined && header !== 'true' && header !== 'false')
     throw new HttpError(
@@ -108,6 +108,9 @@ function shouldForward(service: KvService, { req }: Context): boolean {
     );
   if (service.leads) return false;
   if (header !== undefined) return header === 'true';
+  // After a redirect to another node, a browser drops the page's origin and its token.
+  const { incoming } = (env ?? {}) as Partial<HttpBindings>;
+  if (incoming !== undefined && isOfAllowedOrigin(incoming)) return true;
   return !service.isAdvertised(req.header('host')) || isDowngrade(req.url, service.leaderUrl);
 }
 

@@ -30,6 +30,7 @@ import {
 import type { Address } from '../../util/address.ts';
 import { listenAt } from '../../util/listen.ts';
 import type { GrpcApi } from '../grpc/grpc-api.ts';
+import type { AllowedOrigins } from '../http/allowed-origins.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
 import type { LiveSockets } from '../live/live-sockets.ts';
@@ -50,6 +51,8 @@ export interface ClientListenerOptions {
   readonly live?: LiveSockets | undefined;
   /** Serves HTTP/2 connections. Default: HTTP/2 is not served. */
   readonly grpc?: GrpcApi | undefined;
+  /** The other origins whose web pages are served. Default: none. */
+  readonly origins?: AllowedOrigins | undefined;
   /** Rejects a request before any work is done for it. Default: none is rejected. */
   readonly refuse?: (request: IncomingMessage) => HttpError | null;
   /** Like `refuse`, for WebSocket upgrades. */
@@ -183,6 +186,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     acceptor.onRequest(request.socket, response);
     readThrottle.begins(request, response);
     unreadBodies.expect(request, response);
+    if (options.origins?.answerPreflight(request, response) === true) return;
     const refused = options.refuse?.(request) ?? null;
     if (refused !== null) answerAtOnce(response, refused);
     else if (isHealthCheck(request)) void listen(request, response);
@@ -211,6 +215,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   server.on('upgrade', (request, socket, head) => {
     const tracked = acceptor.connectionAt(socket);
     readThrottle.leave(request.socket);
+    options.origins?.admit(request);
     const refused = options.refuseUpgrade?.(request) ?? null;
     if (refused !== null) return void socket.end(rawResponse(refused), () => socket.destroy());
     const api = options.live?.isFor(request) === true ? options.live : native;

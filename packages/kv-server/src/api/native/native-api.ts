@@ -2,12 +2,12 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 
 import type { Cancel, Clock } from '@seaworthy/core';
-import { NATIVE_PATH, NATIVE_PROTOCOL, type Welcome } from '@seaworthy/client/wire';
+import { authorizationIn, NATIVE_PATH, NATIVE_PROTOCOL, type Welcome } from '@seaworthy/client/wire';
 import { WebSocketServer } from 'ws';
 
 import { creditOf } from '../../admission/client-credit.ts';
 import { TickBudget } from '../../admission/tick-budget.ts';
-import { callerOf, type Caller } from '../../service/auth/caller.ts';
+import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
@@ -93,7 +93,7 @@ export class NativeApi {
         scheduler: this.#options.service.bulkThrottle,
         maxFrameBytes: this.#options.service.limits.frameBytes,
       });
-      onOpen(this.#serve(client, isOutside ? remoteAddress : null, callerOf(request, 'websocket')));
+      onOpen(this.#serve(client, isOutside ? remoteAddress : null, webSocketCallerOf(request)));
     });
   }
 
@@ -147,10 +147,11 @@ export class NativeApi {
 
   #whyRefused(request: IncomingMessage): [status: number, message: string] | null {
     const path = (request.url ?? '').split('?')[0];
-    const protocols = (request.headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
     if (path !== NATIVE_PATH) return [404, `expected a WebSocket at ${NATIVE_PATH}, not at ${path}`];
-    if (!protocols.includes(NATIVE_PROTOCOL)) return [400, `expected the sub-protocol ${NATIVE_PROTOCOL}`];
-    if (isCrossOrigin(request)) return [403, 'connections from web pages of other origins are refused'];
+    if (!protocolsOf(request).includes(NATIVE_PROTOCOL))
+      return [400, `expected the sub-protocol ${NATIVE_PROTOCOL}`];
+    if (isCrossOrigin(request) && !isOfAllowedOrigin(request))
+      return [403, 'connections from web pages of other origins are refused; see --allowed-origins'];
     if (this.#closing) return [503, 'this server is stopping'];
     return null;
   }
@@ -162,6 +163,17 @@ export class NativeApi {
       this.#scheduleCheck();
     });
   }
+}
+
+function protocolsOf({ headers }: IncomingMessage): string[] {
+  return (headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
+}
+
+function webSocketCallerOf(request: IncomingMessage): Caller {
+  const caller = callerOf(request, 'websocket');
+  // A page cannot set the header, so one in its request is a password that the browser remembers.
+  const header = isOfAllowedOrigin(request) ? undefined : caller.authorization;
+  return { ...caller, authorization: authorizationIn(protocolsOf(request)) ?? header };
 }
 
 function refuseUpgrade(socket: Duplex, status: number, message: string): void {

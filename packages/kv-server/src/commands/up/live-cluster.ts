@@ -24,6 +24,7 @@ export interface LiveClusterOptions {
   readonly missing: number;
   readonly directory: string;
   readonly program: readonly string[];
+  readonly nodeFlags: readonly string[];
   readonly clock: Clock;
 }
 

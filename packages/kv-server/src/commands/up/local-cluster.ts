@@ -28,6 +28,8 @@ export interface LocalClusterOptions {
   readonly directory: string;
   /** The Node.js arguments that start a server. */
   readonly program: readonly string[];
+  /** Further flags for every node. */
+  readonly nodeFlags?: readonly string[];
   readonly clock: Clock;
   /** Called for every process that is started. */
   readonly onStart: (child: ChildNode) => void;
@@ -79,13 +81,13 @@ export class LocalCluster {
 
   start(name: string): void {
     if (this.#isEnding) throw new Error('stopping all nodes');
-    const { clock, program } = this.#options;
+    const { clock, program, nodeFlags = [] } = this.#options;
     const child = new ChildNode({
       id: name,
       url: `http://${clientAddress(this.#topology, name)}`,
       logFile: this.logFile(name),
       program,
-      flags: [...flagsFor(this.#topology, name), '--data-dir', this.#directoryOf(name)],
+      flags: [...flagsFor(this.#topology, name), '--data-dir', this.#directoryOf(name), ...nodeFlags],
       clock,
     });
     this.#children.set(name, child);

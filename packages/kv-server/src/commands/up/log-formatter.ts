@@ -17,6 +17,7 @@ interface LogLine {
   readonly level: string;
   readonly msg: string;
   readonly component?: string;
+  readonly code?: string;
   readonly reason?: string;
   readonly err?: { readonly message?: string };
   readonly event?: NodeEvent;
@@ -51,9 +52,10 @@ function parse(line: string): LogLine | null {
   }
 }
 
-function formatLogLine({ level, msg, component, reason, err }: LogLine): string | null {
+function formatLogLine({ level, msg, component, code, reason, err }: LogLine): string | null {
   if (msg === 'starting') return 'starts';
   if (msg === 'stopping') return reason?.startsWith('SIG') === false ? `stops: ${reason}` : 'stops';
+  if (code === 'origin_refused') return msg;
   if (SILENT.has(msg) || (NOISY_COMPONENTS.has(component) && level !== 'fatal')) return null;
   // The rest of the message only lists the nodes that are not reachable yet.
   if (msg.startsWith('waits for all initial members')) return msg.split(': ')[0] ?? msg;

@@ -8,7 +8,7 @@ import {
   readFlags,
   type Mistake,
 } from '../../config/option-reader.ts';
-import { path, truth, wholeNumber } from '../../config/option-types.ts';
+import { origins, path, truth, wholeNumber } from '../../config/option-types.ts';
 import { MAX_NODES, PEER_PORT_OFFSET } from './topology.ts';
 
 const upSchema = z.strictObject({
@@ -29,6 +29,12 @@ const upSchema = z.strictObject({
     default: 7400,
     defaultText: '7400, or as before',
   }),
+  'allowed-origins': described(origins(), {
+    description: 'Origins whose web pages may use the cluster, such as http://localhost:5173',
+    placeholder: 'origins',
+    default: '',
+    defaultText: 'none',
+  }),
   ephemeral: described(truth(), {
     description: 'Use a temporary data directory and delete it at the end',
     default: false,
@@ -44,6 +50,8 @@ export interface UpOptions {
   readonly given: { readonly nodes: boolean; readonly basePort: boolean };
   readonly dataDirectory: string;
   readonly ephemeral: boolean;
+  /** Passed on to every node. */
+  readonly nodeFlags: readonly string[];
 }
 
 const NAME = 'seaworthy-server up';
@@ -74,5 +82,7 @@ export function readUpOptions(
   if (mistakes.length > 0) return { ok: false, mistakes };
   const { nodes, ephemeral, 'data-dir': dataDirectory, 'base-port': basePort } = values as UpValues;
   const given = { nodes: flags.has('nodes'), basePort: flags.has('base-port') };
-  return { ok: true, options: { nodes, basePort, given, dataDirectory, ephemeral } };
+  const allowed = (values as UpValues)['allowed-origins'];
+  const nodeFlags = allowed.length === 0 ? [] : ['--allowed-origins', allowed.join()];
+  return { ok: true, options: { nodes, basePort, given, dataDirectory, ephemeral, nodeFlags } };
 }

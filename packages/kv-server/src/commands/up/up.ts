@@ -29,7 +29,8 @@ export async function up(argv: readonly string[]): Promise<number> {
   if (!plan.ok) return refuse([plan.why], EXIT.configuration);
   try {
     const program = [...process.execArgv, process.argv[1] ?? ''];
-    return await new LiveCluster({ ...plan, directory, program, clock: systemClock }).run();
+    const { nodeFlags } = options;
+    return await new LiveCluster({ ...plan, directory, program, nodeFlags, clock: systemClock }).run();
   } finally {
     if (options.ephemeral) rmSync(directory, { recursive: true, force: true });
   }

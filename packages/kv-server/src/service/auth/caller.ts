@@ -32,10 +32,24 @@ export interface Caller {
   readonly credit?: ClientCredit;
 }
 
+const ofOtherOrigins = new WeakSet<IncomingMessage>();
+
+/** Records that a request comes from a web page of another origin, which the operator has allowed. */
+export function markOtherOrigin(request: IncomingMessage): void {
+  ofOtherOrigins.add(request);
+}
+
+export function isOfAllowedOrigin(request: IncomingMessage): boolean {
+  return ofOtherOrigins.has(request);
+}
+
 /** The caller of an HTTP request. */
-export function callerOf({ headers, socket }: IncomingMessage, door: Caller['door'] = 'http'): Caller {
+export function callerOf(request: IncomingMessage, door: Caller['door'] = 'http'): Caller {
+  const { headers, socket } = request;
   const trace = traceIn(headers['traceparent'] as string | undefined);
-  return { ...callerAt(socket, door), authorization: headers.authorization, trace };
+  const caller = { ...callerAt(socket, door), authorization: headers.authorization, trace };
+  // A browser presents its user's certificate on behalf of any page.
+  return isOfAllowedOrigin(request) ? { ...caller, certificate: undefined } : caller;
 }
 
 /** The caller at the other end of a connection. */

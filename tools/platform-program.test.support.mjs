@@ -1,0 +1,38 @@
+// What the tests of bundlers, browsers and runtimes run there. It is a global, because every format of bundle has those.
+import { connect } from '@seaworthy/client';
+
+const codeOf = (promise) =>
+  promise.then(
+    () => 'ok',
+    (error) => error.code ?? String(error),
+  );
+
+globalThis.useStore = async (options, name) => {
+  const kv = await connect(options);
+  const own = kv.scope(`app/${name}/`);
+  const watch = own.watch({ prefix: 'key' });
+  await watch.ready();
+  await own.put('key', 'välue');
+  const { value: event } = await watch[Symbol.asyncIterator]().next();
+  // More than the client lets a socket hold.
+  const large = new Uint8Array(1_000_000).fill(7);
+  await Promise.all(Array.from({ length: 10 }, () => own.put('large', large)));
+  const lock = await own.lock('job');
+  const isHeld = (await own.holderOf('job')) !== null;
+  await lock[Symbol.asyncDispose]();
+  const stranger = await connect({ ...options, token: 'wrong.token' });
+  const result = {
+    text: (await own.get('key')).text,
+    watched: event.text,
+    isLargeIntact: (await own.get('large')).value.filter((byte) => byte === 7).length === large.length,
+    held: [isHeld, (await own.holderOf('job')) !== null],
+    members: (await kv.members.list()).members.length,
+    otherPrefix: await codeOf(kv.get('secret')),
+    users: await codeOf(kv.access.users()),
+    wrongToken: await codeOf(stranger.get('app/key')),
+  };
+  await Promise.all([kv.close(), stranger.close()]);
+  return result;
+};
+
+globalThis.connect = connect;
