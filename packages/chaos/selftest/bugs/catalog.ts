@@ -5,6 +5,7 @@ import { KEYS_BUGS } from './keys.ts';
 import { LOG_BUGS } from './log.ts';
 import { MEMBER_IDENTITY_BUGS } from './member-identity.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
+import { MIRROR_BUGS } from './mirror.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { READ_BUGS } from './reads.ts';
 import { SERVICE_BUGS } from './service.ts';
@@ -24,4 +25,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...KEYS_BUGS,
   ...ISOLATION_BUGS,
   ...FEATURE_BUGS,
+  ...MIRROR_BUGS,
 ];

@@ -1,7 +1,7 @@
 import { isSeaworthyError, type Client, type Permission } from '@seaworthy/client';
 
 import { attempt, type Host } from './host.ts';
-import { DATA_PREFIX, HELD_PREFIX, NOTICE_KEY } from './store-client.ts';
+import { DATA_PREFIX, HELD_PREFIX, MIRRORED_PREFIX, NOTICE_KEY } from './store-client.ts';
 
 /** The token of each user; null without access control. */
 export type Tokens = Readonly<Record<'root' | 'app' | 'guest', string | null>>;
@@ -14,6 +14,7 @@ export const GUEST_RIGHTS: readonly Permission[] = [
 const APP_RIGHTS: readonly Permission[] = [
   { prefix: DATA_PREFIX, access: 'readwrite' },
   { prefix: HELD_PREFIX, access: 'readwrite' },
+  { prefix: MIRRORED_PREFIX, access: 'read' },
 ];
 const RETRY_MS = 200;
 

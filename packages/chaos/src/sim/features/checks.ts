@@ -1,5 +1,6 @@
 import { HolderCheck } from './holder-check.ts';
 import { LivenessCheck } from './liveness-check.ts';
+import type { MirrorCheck } from './mirror-check.ts';
 import { MonotonicIdCheck } from './monotonic-id-check.ts';
 import type { Violate } from './properties.ts';
 import { WatchCheck } from './watch-check.ts';
@@ -15,6 +16,8 @@ export class Checks {
   readonly writes: WriteCheck;
   readonly holders: HolderCheck;
   readonly watches: WatchCheck;
+  /** One for each mirror, once it has read its keys. */
+  readonly mirrors: MirrorCheck[] = [];
   /** For each writer, how many of its writes were acknowledged or failed for good. */
   readonly #answers = new Map<string, number>();
   #cluster = 0;
@@ -49,6 +52,7 @@ export class Checks {
     this.writes.onNewCluster();
     this.holders.onNewCluster();
     this.watches.onNewCluster(nowMs);
+    for (const mirror of this.mirrors) mirror.onNewCluster();
     for (const [client, answers] of this.#answers)
       this.deadlines.expect({
         property: 'new-cluster-noticed',

@@ -5,6 +5,7 @@ import { createUsers, NO_TOKENS, retryUntilSuccess, type Tokens } from './accoun
 import { Checks } from './checks.ts';
 import { etcdClient } from './etcd-client.ts';
 import type { Host } from './host.ts';
+import { MirrorWorkload } from './mirror-workload.ts';
 import { connectLibrary, nativeClient, type Access } from './native-client.ts';
 import { Operator, type Rebuilds } from './operator.ts';
 import type { RunContext } from './run-context.ts';
@@ -132,6 +133,15 @@ export class Scenario {
       );
     }
     const app = this.#accessOf('app');
+    const [writer, reader] = [this.connectRoot(), connectLibrary(host, app)];
+    new MirrorWorkload({
+      run: this.#options.run,
+      host,
+      checks: this.#checks,
+      workload,
+      writer,
+      reader,
+    }).start();
     workload.addSessionOpener('session-opener', () => sampleSessionId(host, app));
     workload.addRoamingWatcher('roaming-watcher', (turn) => {
       const first = turn % app.endpoints.length;

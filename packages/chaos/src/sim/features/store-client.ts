@@ -2,6 +2,8 @@
 export const DATA_PREFIX = 'data/';
 /** Keys of locks and leases are below this one. */
 export const HELD_PREFIX = 'held/';
+/** The keys that a mirror follows. */
+export const MIRRORED_PREFIX = 'mirrored/';
 /** A key that only the operator writes, after revoking the guests' permissions. */
 export const NOTICE_KEY = 'notice';
 

@@ -36,6 +36,8 @@ export class WatchCheck {
   /** The acknowledged changes of the current cluster. */
   #acknowledged: Change[] = [];
   #clusterBeganMs = 0;
+  /** The highest revision that a client has tried to compact to. */
+  #compactedTo = 0;
   /** Since when guests certainly lack the right to read; null while they may have it. */
   revokedAtMs: number | null = null;
 
@@ -70,6 +72,11 @@ export class WatchCheck {
   acknowledged(change: Change): void {
     this.#acknowledged.push(change);
     for (const watch of this.#open) this.#expectDelivery(watch, change);
+  }
+
+  /** A client is about to compact the history before `revision`. */
+  compacting(revision: number): void {
+    this.#compactedTo = Math.max(this.#compactedTo, revision);
   }
 
   /** `writtenAtMs`: when the write of the change began. */
@@ -117,13 +124,15 @@ export class WatchCheck {
   }
 
   #hasReason(
-    { isGuest, isOfOldCluster, readAtMs }: OpenWatch,
+    { isGuest, isOfOldCluster, readAtMs, last }: OpenWatch,
     code: SeaworthyErrorCode,
     nowMs: number,
   ): boolean {
     if (code === 'permission_denied') return isGuest;
     if (code === 'unavailable') return nowMs - readAtMs >= MAX_SILENCE_MS;
-    return code === 'compacted' && (isOfOldCluster || nowMs - readAtMs > RECENT_MS);
+    return (
+      code === 'compacted' && (isOfOldCluster || last + 1 < this.#compactedTo || nowMs - readAtMs > RECENT_MS)
+    );
   }
 
   #expectDelivery(watch: OpenWatch, change: Change): void {

@@ -82,6 +82,14 @@ export class Workload {
     });
   }
 
+  /** Repeats `act` with pauses of up to `pauseMs`, except in quiet times. */
+  addLoop(name: string, pauseMs: number, act: () => Promise<void>): void {
+    this.#repeat({ name }, async () => {
+      await act();
+      await this.#think(pauseMs);
+    });
+  }
+
   addHolder(client: StoreClient): void {
     this.#repeat(client, async () => {
       await (this.#host.random.chance(0.75) ? this.#lock(client) : this.#lease(client));

@@ -39,7 +39,7 @@ export class OpenWatch {
 
   async #read(): Promise<void> {
     try {
-      await this.#watch.ready();
+      await this.#watch.ready({ timeoutMs: Infinity });
       this.#hasBegun = true;
       for await (const { revision, events } of this.#watch.revisions()) {
         const changes = events.map((event) => {
