@@ -17,7 +17,7 @@ import type {
 import { systemRandom } from './system/random.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
-import { warnOfUnknownOptions } from './system/unknown-options.ts';
+import { warnOfIgnored, warnOfUnknownOptions } from './system/unknown-options.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
@@ -143,7 +143,8 @@ export function clientOptionsOf(
   warnOf(`${method}'s backoff`, backoff, ['initialMs', 'maxMs']);
   if (username === undefined || username === user) return options;
   if (user === undefined && password !== undefined) return { ...options, user: username };
-  warnOf(`${method} ${user === undefined ? 'without a password' : 'with a user'}`, { username }, ['user']);
+  const why = user === undefined ? 'without a password' : 'beside user';
+  warnOfIgnored(CLIENT_OPTIONS, `${method} ignores username ${why}`);
   return options;
 }
 

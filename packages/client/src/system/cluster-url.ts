@@ -18,8 +18,8 @@ export function isClusterUrl(value: unknown): value is ClusterUrl {
 /** Separates the endpoints from the credentials, which hold for all of them. */
 export function parseClusterUrl(url: ClusterUrl): ClusterAddress {
   const texts = [url].flat().map((each) => (each instanceof URL ? textOf(each) : each));
-  if (!texts.some((text) => typeof text === 'string' && text.includes('@')))
-    return { endpoints: texts, credentials: null };
+  if (texts.some((text) => typeof text !== 'string')) throw invalidArgument('expected URLs to be strings');
+  if (!texts.some((text) => text.includes('@'))) return { endpoints: texts, credentials: null };
   const parts = texts.flatMap((text) => text.split(',')).filter((part) => part.trim() !== '');
   const found = parts.map(splitCredentials);
   const [credentials = null, ...others] = found.flatMap((each) => each.credentials ?? []);

@@ -45,6 +45,8 @@ export function parseEndpoints(endpoints: readonly string[] | string, scheme?: S
   const texts = typeof endpoints === 'string' ? [endpoints] : endpoints;
   const parts = texts.flatMap((text) => {
     if (typeof text !== 'string') throw invalidArgument('expected endpoints to be strings');
+    // The usual message would quote the password.
+    if (text.includes('@')) throw invalidArgument('expected endpoints without a user and a password');
     return text.split(',').filter((part) => part.trim() !== '');
   });
   if (parts.length === 0) throw invalidArgument('expected at least one endpoint, such as 127.0.0.1:7400');

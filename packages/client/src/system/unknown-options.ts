@@ -42,8 +42,10 @@ export function warnOfUnknownOptions(
 ): void {
   if (options === undefined || options === null) return;
   if (typeof options !== 'object') {
-    if (isFirst(owner, method))
-      warn(CODE, `${method} ignores a ${typeof options} in place of its options: { ${known.join(', ')} }`);
+    warnOfIgnored(
+      owner,
+      `${method} ignores a ${typeof options} in place of its options: { ${known.join(', ')} }`,
+    );
     return;
   }
   for (const name in options) {
@@ -52,6 +54,11 @@ export function warnOfUnknownOptions(
     if (isFirst(owner, `${method} ${name}`))
       warn(CODE, `${method} ignores the unknown option ${describeUnknown(name, known)}`);
   }
+}
+
+/** Warns, once for each `owner`, of an option that is known but has no effect as it was given. */
+export function warnOfIgnored(owner: object, text: string): void {
+  if (isFirst(owner, text)) warn(CODE, text);
 }
 
 /** Quotes an unknown name, and names the known one that was probably meant. */
