@@ -61,7 +61,7 @@ describe("an error has the caller's stack, the key and round numbers", () => {
       end: () => undefined,
     };
     const error = await failureOf((kv) => kv.get('k'), { tracer: { startSpan: () => span } });
-    expect(error.stack).toContain('at async application');
+    expect(error.stack).toMatch(/at (async )?application/);
   });
 });
 

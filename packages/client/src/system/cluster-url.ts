@@ -9,7 +9,7 @@ export interface ClusterAddress {
   readonly credentials: { readonly user: string; readonly password: string } | null;
 }
 
-const WITH_CREDENTIALS = /^(\w+:\/\/)?([^:/]+):(.*)@([^@]*)$/s;
+const WITH_CREDENTIALS = /^(\w+:\/\/)?([^:/]+):([^/]*)@([^@]*)$/;
 
 export function isClusterUrl(value: unknown): value is ClusterUrl {
   return typeof value === 'string' || value instanceof URL || Array.isArray(value);

@@ -1,4 +1,4 @@
-import { SeaworthyError } from '../../errors.ts';
+import { forCaller, SeaworthyError } from '../../errors.ts';
 import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import { pause } from '../../system/timeouts.ts';
@@ -63,9 +63,14 @@ export class JsonApi {
     endpoints: readonly Endpoint[] = this.#settings.endpoints,
   ): Promise<JsonResponse> {
     const { connection } = options;
-    return await (connection === undefined
-      ? withConnection((own) => this.#failover(call, options, endpoints, own))
-      : this.#failover(call, options, endpoints, connection));
+    try {
+      return await (connection === undefined
+        ? withConnection((own) => this.#failover(call, options, endpoints, own))
+        : this.#failover(call, options, endpoints, connection));
+    } catch (error) {
+      // The original's stack is too deep to reach the caller.
+      throw forCaller(error);
+    }
   }
 
   /** Waits for the maximum backoff. */
