@@ -50,6 +50,7 @@ export const LAYERS = {
     'client.ts',
     'admin',
     'keys/keyspace.ts',
+    'typed',
     'recipes',
     ['keys', 'connection', 'backup'],
     'options.ts',

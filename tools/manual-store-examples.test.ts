@@ -16,6 +16,8 @@ const PAGES = [
   '../packages/kv-server/README.md',
   'start.md',
   'concepts/data-model.md',
+  'guides/typed-scopes.md',
+  'reference/client-results.md',
   'guides/transactions.md',
   'guides/watches.md',
   'guides/browsers-and-bundlers.md',

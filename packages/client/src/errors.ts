@@ -18,6 +18,8 @@ export type ClientErrorCode =
   | 'closed'
   /** An argument or option is invalid; nothing was sent. */
   | 'invalid_argument'
+  /** A stored value does not fit the schema of its scope. */
+  | 'invalid_value'
   /** The server does not speak the protocol, or belongs to another cluster. */
   | 'protocol'
   /**
@@ -47,11 +49,20 @@ const RETRYABLE_CODES: ReadonlySet<string> = new Set<ClientErrorCode | MemberErr
   'change_in_progress',
 ]);
 
+/** A reason why a value does not fit a schema. */
+export interface ValueIssue {
+  readonly message: string;
+  /** The properties and indexes that lead to the wrong part; empty for the value itself. */
+  readonly path: readonly PropertyKey[];
+}
+
 export interface SeaworthyErrorOptions {
   readonly cause?: unknown;
   /** Default `none`. */
   readonly outcome?: Outcome;
   readonly since?: number;
+  readonly key?: string | Uint8Array | undefined;
+  readonly issues?: readonly ValueIssue[] | undefined;
 }
 
 /** Everything a client throws or rejects with. Switch on `code`; the message is for people. */
@@ -66,11 +77,15 @@ export class SeaworthyError extends Error {
   readonly since: number | undefined;
   /** Of a call on one key: that key as the caller passed it, so without the prefix of a scope. */
   declare readonly key?: string | Uint8Array;
+  /** Of a value in a typed scope: what is wrong with it. */
+  declare readonly issues?: readonly ValueIssue[];
 
   constructor(code: SeaworthyErrorCode, message: string, options: SeaworthyErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.since = options.since;
+    if (options.key !== undefined) this.key = options.key;
+    if (options.issues !== undefined) this.issues = options.issues;
     this.outcome = options.outcome ?? 'none';
     const kind = RETRYABLE_CODES.has(code) || isRetryable(code as ErrorCode);
     this.retryable = this.outcome === 'none' && kind;

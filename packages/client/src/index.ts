@@ -30,6 +30,7 @@ export {
   type Outcome,
   type SeaworthyErrorCode,
   type SeaworthyErrorOptions,
+  type ValueIssue,
 } from './errors.ts';
 export type { ClientEvents, ClientListener } from './connection/events.ts';
 export type { TransactionPlan } from './keys/backend.ts';
@@ -76,4 +77,10 @@ export type {
 export type { ClientTlsOptions, Credentials } from './system/security.ts';
 export type { EndpointStatus, ServerStatus, UnreachableServer } from './admin/status.ts';
 export type { ClientSpan, ClientTracer } from './system/tracing.ts';
+export type { ScopeOptions, TypedItem } from './typed/json-codec.ts';
+export type { StandardSchema, Validation } from './typed/standard-schema.ts';
+export type { TypedDraft } from './typed/typed-draft.ts';
+export type { TypedMirror } from './typed/typed-mirror.ts';
+export type { TypedCasResult, TypedPutResult, TypedScope } from './typed/typed-scope.ts';
+export type { TypedEvent, TypedWatch } from './typed/typed-watch.ts';
 export type { ErrorCode, MemberErrorCode } from './wire/index.ts';

@@ -69,6 +69,7 @@ describe('the manual', () => {
       aborted: 0,
       closed: 0,
       invalid_argument: 0,
+      invalid_value: 0,
       protocol: 0,
       cluster_changed: 0,
       condition_failed: 0,

@@ -5,6 +5,8 @@ import { Registration } from '../recipes/registration.ts';
 import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.ts';
 import { withLock, type HeldLock } from '../recipes/with-lock.ts';
 import { CALL_OPTIONS, GET_OPTIONS, READ_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { JsonCodec, type ScopeOptions } from '../typed/json-codec.ts';
+import { TypedScope } from '../typed/typed-scope.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Backend, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
@@ -31,6 +33,7 @@ export interface IncrementResult extends WriteResult {
 }
 
 const COUNT_OPTIONS = [...GET_OPTIONS, 'prefix', 'from', 'to'];
+const SCOPE_OPTIONS = ['schema', 'onInvalid'];
 
 /** The operations on keys, for a whole cluster or for a prefix within it. */
 export abstract class Keyspace {
@@ -212,12 +215,29 @@ export abstract class Keyspace {
     return await holderOf(this.#queue(name), options);
   }
 
+  /** A scope whose values are stored as JSON, and are validated and typed by a Standard Schema. */
+  scope<Input, Output>(prefix: Bytes, options: ScopeOptions<Input, Output>): TypedScope<Input, Output>;
   /**
    * A view of the keys that begin with `prefix`; keys passed to it and returned by it omit the
    * prefix.
    */
-  scope(prefix: Bytes): Keyspace {
-    return new Scope(this, this.#backend, this.#encoding, prefix);
+  scope(prefix: Bytes): Keyspace;
+  scope<Input, Output>(
+    prefix: Bytes,
+    options?: ScopeOptions<Input, Output>,
+  ): Keyspace | TypedScope<Input, Output> {
+    const scope: Keyspace = new Scope(this, this.#backend, this.#encoding, prefix);
+    if (options === undefined) return scope;
+    const codec = new JsonCodec(options);
+    warnOfUnknownOptions(this.#backend(), 'scope', options, SCOPE_OPTIONS);
+    return scope.#typed(codec);
+  }
+
+  #typed<Input, Output>(codec: JsonCodec<Input, Output>): TypedScope<Input, Output> {
+    return new TypedScope(this, codec, {
+      mirror: (options, prepare) => Mirror.open(this.#backend(), this.#encoding, options, prepare),
+      scope: (prefix) => this.scope(prefix).#typed(codec),
+    });
   }
 
   #queue(name: string): LockQueue {

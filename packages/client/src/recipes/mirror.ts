@@ -43,6 +43,9 @@ export interface MirrorEvents<Event = KeyEvent> {
   readonly error: SeaworthyError;
 }
 
+/** @internal Is awaited for new keys and changes before the copy takes them; its error ends the mirror. */
+export type Prepare = (items: readonly KeyValue[]) => Promise<void>;
+
 interface Waiter {
   readonly revision: number;
   readonly resolve: () => void;
@@ -64,6 +67,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
   readonly #backend: Backend;
   readonly #encoding: Encoding<Bytes>;
   readonly #options: MirrorOptions;
+  readonly #prepare: Prepare | undefined;
   readonly #maxLagMs: number;
   readonly #copy: MirrorCopy;
   readonly #freshness: MirrorFreshness;
@@ -79,12 +83,24 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
   #reloads = 0;
 
   /** @internal */
-  static async open(backend: Backend, encoding: Encoding<Bytes>, options: MirrorOptions): Promise<Mirror> {
+  static async open(
+    backend: Backend,
+    encoding: Encoding<Bytes>,
+    options: MirrorOptions,
+    prepare?: Prepare,
+  ): Promise<Mirror> {
     checkMirror(options);
-    return new Mirror(backend, encoding, options, await load(backend, encoding, options));
+    return new Mirror(backend, encoding, options, await load(backend, encoding, options, prepare), prepare);
   }
 
-  private constructor(backend: Backend, encoding: Encoding<Bytes>, options: MirrorOptions, first: Loaded) {
+  private constructor(
+    backend: Backend,
+    encoding: Encoding<Bytes>,
+    options: MirrorOptions,
+    first: Loaded,
+    prepare: Prepare | undefined,
+  ) {
+    this.#prepare = prepare;
     this.#backend = backend;
     this.#encoding = encoding;
     this.#options = { ...options, signal: this.signal };
@@ -188,7 +204,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     const { clock, random } = this.#backend;
     for (let isLoaded = true; !this.signal.aborted; isLoaded = false) {
       try {
-        if (!isLoaded) this.#reload(await load(this.#backend, this.#encoding, this.#options));
+        if (!isLoaded) this.#reload(await load(this.#backend, this.#encoding, this.#options, this.#prepare));
         await this.#follow();
       } catch (error) {
         if (!isCurable(error)) throw error;
@@ -225,6 +241,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
       const watch = new Watch(this.#backend, this.#encoding, options, intervalMs);
       void this.#sampleRevisions(intervalMs, signal);
       for await (const { revision, events } of watch.revisions()) {
+        if (this.#prepare !== undefined) await this.#prepare(events);
         if (signal.aborted) return;
         this.#reloads = 0;
         this.#advance({ revision, events: this.#copy.apply(events), reloaded: false });
@@ -304,11 +321,18 @@ interface Loaded extends RangeSnapshot {
   readonly sentAt: number;
 }
 
-async function load(backend: Backend, encoding: Encoding<Bytes>, options: MirrorOptions): Promise<Loaded> {
+async function load(
+  backend: Backend,
+  encoding: Encoding<Bytes>,
+  options: MirrorOptions,
+  prepare: Prepare | undefined,
+): Promise<Loaded> {
   const { timeoutMs, signal } = options;
   const sentAt = backend.clock.monotonicNow();
   const range = toRange(keysIn(options), encoding);
-  return { ...(await readRange(backend, range, encoding.scope.length, { timeoutMs, signal })), sentAt };
+  const snapshot = await readRange(backend, range, encoding.scope.length, { timeoutMs, signal });
+  await prepare?.(snapshot.items);
+  return { ...snapshot, sentAt };
 }
 
 /** Whether reading the keys again may help, now or later. */

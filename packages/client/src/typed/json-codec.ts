@@ -1,0 +1,166 @@
+import { invalidArgument, messageOf, SeaworthyError, type ValueIssue } from '../errors.ts';
+import type { Bytes } from '../keys/bytes.ts';
+import { asItem, isExact, parseJson, textOf, type WrittenValue } from '../keys/plain-item.ts';
+import type { ReadValue } from '../keys/single-results.ts';
+import { differenceOf } from './difference.ts';
+import { andThen, type MaybePromise } from './maybe-promise.ts';
+import type { StandardSchema, Validation } from './standard-schema.ts';
+
+/** How a scope validates and types its values. */
+export interface ScopeOptions<Input = unknown, Output = Input> {
+  readonly schema: StandardSchema<Input, Output>;
+  /**
+   * Receives the `invalid_value` error of a stored value that does not fit. `list`, `watch` and
+   * `mirror` then skip the value; without this option they fail.
+   */
+  readonly onInvalid?: ((error: SeaworthyError) => void) | undefined;
+}
+
+/** A key of a typed scope: `value` is what the schema made of the JSON in `text`. */
+export type TypedItem<Value, Item = ReadValue> = Omit<Item, 'value' | 'json'> & { readonly value: Value };
+
+type Checked<Value> =
+  { readonly value: Value; readonly issues?: undefined } | { readonly issues: readonly ValueIssue[] };
+
+/** What a watch and a mirror need of a codec. */
+export type JsonDecoder<Value> = Pick<JsonCodec<unknown, Value>, 'decodeOrSkip'>;
+
+/** Converts between a schema's values and stored JSON. */
+export class JsonCodec<Input, Output> {
+  readonly #options: ScopeOptions<Input, Output>;
+
+  constructor(options: ScopeOptions<Input, Output>) {
+    const given = options as Partial<ScopeOptions> | null;
+    if (typeof given?.schema?.['~standard']?.validate !== 'function')
+      throw invalidArgument('expected { schema } with a Standard Schema, such as one of zod or valibot');
+    if (given.onInvalid !== undefined && typeof given.onInvalid !== 'function')
+      throw invalidArgument('expected onInvalid to be a function');
+    this.#options = { ...options };
+  }
+
+  /**
+   * JSON that is read back as exactly what the schema makes of `input`. That is the output's, which
+   * has the defaults and lacks stripped fields; or the input's, if the schema does not accept its
+   * own output. Throws `invalid_argument` if there is none.
+   */
+  encode(key: Bytes, input: Input): MaybePromise<string> {
+    const refusal = (why: string, issues: readonly ValueIssue[]): SeaworthyError =>
+      errorOf('invalid_argument', key, why, issues);
+    return andThen(this.#validate(input), (checked) => {
+      if (checked.issues !== undefined) throw refusal('does not fit the schema', checked.issues);
+      const output = checked.value;
+      return andThen(this.#roundTrip(output, output), (first) => {
+        if (first.issues === undefined) return first.value;
+        // Reading such a value and writing it back would change it each time.
+        if (first.drifts) throw refusal('is changed by the schema again when it is read', first.issues);
+        return andThen(this.#roundTrip(input, output), (second) => {
+          if (second.issues === undefined) return second.value;
+          throw refusal('cannot be stored as JSON', second.issues);
+        });
+      });
+    });
+  }
+
+  /** Throws `invalid_value` if the stored value does not fit. */
+  async decode<Item extends WrittenValue>(item: Item): Promise<TypedItem<Output, Item>> {
+    const checked = await this.#read(item);
+    if (checked.issues === undefined) return withValue(item, checked.value);
+    throw unfit(item, checked.issues);
+  }
+
+  async decodeOrNull<Item extends WrittenValue>(item: Item | null): Promise<TypedItem<Output, Item> | null> {
+    return item === null ? null : await this.decode(item);
+  }
+
+  /** Like `decode`, but null for a value that was reported to `onInvalid`. */
+  async decodeOrSkip<Item extends WrittenValue>(item: Item): Promise<TypedItem<Output, Item> | null> {
+    const checked = await this.#read(item);
+    if (checked.issues === undefined) return withValue(item, checked.value);
+    const { onInvalid } = this.#options;
+    if (onInvalid === undefined) throw unfit(item, checked.issues);
+    onInvalid(unfit(item, checked.issues));
+    return null;
+  }
+
+  #read({ text, value }: WrittenValue): MaybePromise<Checked<Output>> {
+    if (!isExact(text, value)) return failure('it is not UTF-8');
+    try {
+      return this.#validate(parseJson(text, undefined));
+    } catch (error) {
+      return failure(`it is not JSON: ${messageOf(error)}`);
+    }
+  }
+
+  /** The JSON of `stored`, if reading it gives `output`. */
+  #roundTrip(stored: unknown, output: Output): MaybePromise<Checked<string> & { readonly drifts?: boolean }> {
+    let text: string | undefined;
+    try {
+      text = JSON.stringify(stored) as string | undefined;
+    } catch (error) {
+      return failure(messageOf(error));
+    }
+    if (text === undefined) return failure(`JSON has no ${typeof stored}`);
+    const parsed: unknown = JSON.parse(text);
+    const loss = differenceOf(stored, parsed);
+    return andThen(this.#validate(parsed), (read) => {
+      if (read.issues !== undefined) return loss === null ? read : { issues: [loss] };
+      const change = differenceOf(output, read.value, loss === null);
+      return change === null ? { value: text } : { issues: [change], drifts: loss === null };
+    });
+  }
+
+  /** An error that the schema throws, as a transform may, counts as an issue. */
+  #validate(value: unknown): MaybePromise<Checked<Output>> {
+    const threw = (error: unknown): Checked<Output> => failure(`the schema threw: ${messageOf(error)}`);
+    try {
+      const result = this.#options.schema['~standard'].validate(value);
+      return 'then' in result ? Promise.resolve(result).then(toChecked, threw) : toChecked(result);
+    } catch (error) {
+      return threw(error);
+    }
+  }
+}
+
+function withValue<Item extends WrittenValue, Value>(item: Item, value: Value): TypedItem<Value, Item> {
+  return asItem({ ...item, value });
+}
+
+/** Keeps only message and path: the issues of some libraries hold the whole input. */
+function toChecked<Value>(result: Validation<Value>): Checked<Value> {
+  if (result.issues === undefined) return { value: result.value };
+  const issues = result.issues.map(({ message, path = [] }) => ({
+    message,
+    path: path.map((step) => (typeof step === 'object' ? step.key : step)),
+  }));
+  return { issues };
+}
+
+function failure(message: string): Checked<never> {
+  return { issues: [{ message, path: [] }] };
+}
+
+function unfit({ key, keyBytes }: WrittenValue, issues: readonly ValueIssue[]): SeaworthyError {
+  return errorOf(
+    'invalid_value',
+    isExact(key, keyBytes) ? key : keyBytes,
+    'in the store does not fit the schema',
+    issues,
+  );
+}
+
+/** The issues that a message names; the error has all of them. */
+const SHOWN_ISSUES = 3;
+
+function errorOf(
+  code: 'invalid_argument' | 'invalid_value',
+  key: Bytes,
+  why: string,
+  issues: readonly ValueIssue[],
+): SeaworthyError {
+  const shown = issues
+    .slice(0, SHOWN_ISSUES)
+    .map(({ message, path }) => (path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`));
+  if (issues.length > SHOWN_ISSUES) shown.push(`and ${issues.length - SHOWN_ISSUES} more`);
+  const name = JSON.stringify(key instanceof Uint8Array ? textOf(key) : key);
+  return new SeaworthyError(code, `the value of ${name} ${why}: ${shown.join('; ')}`, { key, issues });
+}

@@ -1,0 +1,12 @@
+export type MaybePromise<Value> = Value | Promise<Value>;
+
+/**
+ * Continues at once unless `value` is a promise. A synchronous schema thus sees a value before its
+ * caller can change it, and `put` in a transaction can throw.
+ */
+export function andThen<Value, Result>(
+  value: MaybePromise<Value>,
+  next: (value: Value) => MaybePromise<Result>,
+): MaybePromise<Result> {
+  return value instanceof Promise ? value.then(next) : next(value);
+}

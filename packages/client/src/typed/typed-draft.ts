@@ -1,0 +1,87 @@
+import { invalidArgument } from '../errors.ts';
+import type { Bytes } from '../keys/bytes.ts';
+import type { Draft, DraftItem, DraftListOptions } from '../keys/draft.ts';
+import type { Condition } from '../wire/index.ts';
+import type { JsonCodec, TypedItem } from './json-codec.ts';
+import { andThen, type MaybePromise } from './maybe-promise.ts';
+import { checkHasValues, snapshotOf } from './typed-arguments.ts';
+
+/** A {@link Draft} whose values are validated and typed. */
+export class TypedDraft<Input, Output = Input> {
+  readonly #draft: Draft;
+  readonly #codec: JsonCodec<Input, Output>;
+  /** The writes that wait for an asynchronous schema. Later calls wait for them, which keeps the order. */
+  #writing: MaybePromise<void> = undefined;
+  #hasEnded = false;
+
+  /** @internal Runs a transaction's function, and waits until its writes are validated. */
+  static async run<Input, Output, Result>(
+    draft: Draft,
+    codec: JsonCodec<Input, Output>,
+    run: (transaction: TypedDraft<Input, Output>) => Promise<Result> | Result,
+  ): Promise<Result> {
+    const typed = new TypedDraft(draft, codec);
+    let result: Result;
+    try {
+      result = await run(typed);
+    } finally {
+      typed.#hasEnded = true;
+    }
+    await typed.#writing;
+    return result;
+  }
+
+  private constructor(draft: Draft, codec: JsonCodec<Input, Output>) {
+    this.#draft = draft;
+    this.#codec = codec;
+  }
+
+  /** Null where the key does not exist. Rejects with `invalid_value` if its value does not fit. */
+  async get(key: Bytes): Promise<TypedItem<Output, DraftItem> | null> {
+    const own = snapshotOf(key);
+    return await this.#codec.decodeOrNull(await andThen(this.#writing, () => this.#draft.get(own)));
+  }
+
+  /** See {@link Draft.list}. It never skips an invalid value, because the writes may depend on every key. */
+  async *list(
+    options: Omit<DraftListOptions, 'keysOnly'> = {},
+  ): AsyncGenerator<TypedItem<Output, DraftItem>, void, undefined> {
+    checkHasValues(options);
+    for await (const item of await andThen(this.#writing, () => this.#draft.list(options)))
+      yield await this.#codec.decode(item);
+  }
+
+  /** Throws `invalid_argument` if the value does not fit; with an asynchronous schema, the transaction fails so. */
+  put(key: Bytes, value: Input, options?: { readonly lease?: number }): void {
+    this.#checkIsOpen('put');
+    const own = snapshotOf(key);
+    const text = this.#codec.encode(own, value);
+    if (text instanceof Promise) text.catch(() => undefined);
+    this.#write(() => andThen(text, (json) => this.#draft.put(own, json, options)));
+  }
+
+  delete(key: Bytes): void {
+    this.#checkIsOpen('delete');
+    const own = snapshotOf(key);
+    this.#write(() => this.#draft.delete(own));
+  }
+
+  /** See {@link Draft.check}. */
+  check(condition: Condition<Bytes>): void {
+    this.#checkIsOpen('check');
+    this.#draft.check(condition);
+  }
+
+  #write(write: () => MaybePromise<void>): void {
+    this.#writing = andThen(this.#writing, write);
+    // The next read or the commit reports the error; it must not count as unhandled before then.
+    if (this.#writing instanceof Promise) this.#writing.catch(() => undefined);
+  }
+
+  #checkIsOpen(method: string): void {
+    if (this.#hasEnded)
+      throw invalidArgument(
+        `tx.${method} was called after the transaction had ended; await everything inside its function`,
+      );
+  }
+}

@@ -1,0 +1,226 @@
+import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
+
+import type { Client, Keyspace, SeaworthyError, StandardSchema } from '@seaworthy/client';
+import { until } from '@seaworthy/test-support';
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it } from 'vitest';
+import { z } from 'zod';
+
+import { startTestCluster, type TestCluster } from '../../test-cluster/index.ts';
+
+let cluster: TestCluster;
+/** The client of a user with rights on `app/` only. */
+let client: Client;
+let scopes = 0;
+beforeAll(async () => {
+  cluster = await startTestCluster({ accessControl: true, client: { timeoutMs: 60_000 } });
+  client = await cluster.connect(await cluster.createUser('app', [{ prefix: 'app/', access: 'readwrite' }]));
+});
+afterAll(() => cluster.close());
+
+const newScope = (): Keyspace => client.scope(`app/${scopes++}/`);
+const user = z.object({ name: z.string(), age: z.number().default(0) });
+type User = z.output<typeof user>;
+const slowUser = user.refine(async ({ name }) => await Promise.resolve(name !== 'nobody'));
+const [ADA, BOB] = [
+  { name: 'Ada', age: 36 },
+  { name: 'Bob', age: 0 },
+];
+
+async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const found: Item[] = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+describe.each([
+  ['a synchronous', user],
+  ['an asynchronous', slowUser],
+])('a scope with %s schema', (_, schema) => {
+  it('stores JSON, and returns typed plain data', async () => {
+    const plain = newScope();
+    const users = plain.scope('users/', { schema });
+    await users.put('ada', { ...ADA, password: 'stripped' } as User);
+    await users.putMany({ bob: { name: 'Bob' } });
+    expect((await all(plain.list())).map((item) => item.json())).toEqual([ADA, BOB]);
+    const ada = await users.get('ada');
+    assert.deepEqual(structuredClone(ada), (await all(users.list()))[0]);
+    expect(JSON.parse(JSON.stringify(ada))).toMatchObject({ key: 'ada', value: ADA });
+    expect(inspect(ada)).toContain("name: 'Ada'");
+    expect(await users.getMany(['bob', 'eve'])).toMatchObject([{ value: BOB }, null]);
+    expect(await users.scope('a').get('da')).toMatchObject({ key: 'da', value: ADA });
+    expect(await users.put('ada', BOB, { ifAbsent: true })).toMatchObject({ current: { value: ADA } });
+    expect(await users.cas('ada', null, BOB)).toMatchObject({ succeeded: false, current: { value: ADA } });
+    expect(await users.cas('ada', ada, BOB)).toMatchObject({ succeeded: true });
+    expect(await users.cas('ada', ada, ADA)).toMatchObject({ succeeded: false, current: { value: BOB } });
+    expect(await users.put('ada', ADA, { previous: true })).toMatchObject({ previous: { value: BOB } });
+  });
+
+  it('writes nothing if an input does not fit', async () => {
+    const users = newScope().scope('', { schema });
+    const bad = { name: 1 } as never;
+    for (const write of [
+      () => users.put('x', bad),
+      () => users.cas('x', null, bad),
+      () => users.putMany({ ada: ADA, x: bad }),
+      () =>
+        users.transaction((tx) => {
+          tx.put('ada', ADA);
+          tx.put('x', bad);
+        }),
+    ])
+      await expect(write()).rejects.toMatchObject({
+        code: 'invalid_argument',
+        key: 'x',
+        issues: [{ path: ['name'] }],
+      });
+    expect(await users.count()).toBe(0);
+  });
+
+  it('keeps the order of the calls of a transaction', async () => {
+    const users = newScope().scope('', { schema });
+    const [seen, ended] = await users.transaction(async (tx) => {
+      tx.put('gone', ADA);
+      tx.delete('gone');
+      tx.put('ada', ADA);
+      const read = [await tx.get('ada'), ...(await all(tx.list()))];
+      tx.put('bob', BOB);
+      return [read, tx] as const;
+    });
+    expect(seen).toMatchObject([{ value: ADA }, { value: ADA }]);
+    expect(await all(users.list())).toMatchObject([{ key: 'ada' }, { key: 'bob' }]);
+    expect(() => ended.put('late', ADA)).toThrow(/had ended/);
+  });
+
+  it('fails at a stored value that does not fit', async () => {
+    const plain = newScope();
+    const users = plain.scope('', { schema });
+    await using mirror = await users.mirror();
+    mirror.on('error', () => undefined);
+    const { revision } = await plain.putMany({ ada: JSON.stringify(ADA), bad: '{"name":1}' });
+    const error = { code: 'invalid_value', outcome: 'none', key: 'bad', issues: [{ path: ['name'] }] };
+    for (const read of [
+      () => users.get('bad'),
+      () => users.getMany(['bad']),
+      () => users.cas('bad', null, ADA),
+      () => all(users.list()),
+      () => all(users.watch({ since: revision })),
+      () => users.mirror(),
+      () => mirror.waitFor(revision),
+      () => users.transaction((tx) => tx.get('bad')),
+    ])
+      await expect(read()).rejects.toMatchObject(error);
+    expect([mirror.size, mirror.current]).toEqual([0, false]);
+    await expect(users.put('bad', ADA, { previous: true })).rejects.toMatchObject({ outcome: 'unknown' });
+    await plain.putMany({ text: 'Ada', bytes: Uint8Array.of(0x22, 0xff, 0x22) });
+    await expect(users.get('text')).rejects.toThrow(/"text".*not JSON/);
+    await expect(users.get('bytes')).rejects.toThrow(/not UTF-8/);
+  });
+
+  it('skips such a value with onInvalid', async () => {
+    const plain = newScope();
+    const errors: SeaworthyError[] = [];
+    const users = plain.scope('', { schema, onInvalid: (error) => errors.push(error) });
+    const { revision: since } = await users.putMany({ ada: ADA, bob: BOB });
+    await using mirror = await users.mirror();
+    const changes: unknown[] = [];
+    mirror.on('change', ({ events }) => changes.push(...events));
+    await mirror.waitFor((await plain.put('bob', '{}')).revision);
+    expect([[...mirror], mirror.size, mirror.get('bob')]).toMatchObject([[{ value: ADA }], 1, null]);
+    expect(await all(users.list())).toMatchObject([{ value: ADA }]);
+    expect(errors.map(({ key }) => key)).toEqual(['bob', 'bob']);
+    await users.put('bob', ADA);
+    await users.delete('ada');
+    const last = [
+      { type: 'put', key: 'bob', value: ADA, previous: null },
+      { type: 'delete', key: 'ada', value: null, previous: { value: ADA } },
+    ];
+    await until('three changes', () => changes.length === 3);
+    expect(changes).toMatchObject([{ type: 'delete', key: 'bob', previous: { value: BOB } }, ...last]);
+    const events: unknown[] = [];
+    for await (const event of users.watch({ since: since + 1, previous: true }))
+      if (events.push(event) === 2) break;
+    expect(events).toMatchObject(last);
+  });
+});
+
+describe('a value that JSON or the schema would change', () => {
+  const date = new Date(5);
+  const cyclic: { self?: unknown } = {};
+  cyclic.self = cyclic;
+
+  it.each<[StandardSchema, unknown, RegExp]>([
+    [z.object({ at: z.date() }), { at: date }, /at: Date would be read back as string/],
+    [z.any(), { at: date }, /at: Date would be read back as string/],
+    [z.any(), [1, NaN], /1: NaN would be read back as null/],
+    [z.any(), [undefined], /0: undefined would be read back as null/],
+    [z.any(), undefined, /JSON has no undefined/],
+    [z.bigint(), 1n, /BigInt/],
+    [z.any(), new Map([[1, 2]]), /Map would be read back as object/],
+    [z.any(), { run: Math.abs }, /run: function would be read back as undefined/],
+    [z.any(), cyclic, /circular/],
+    [z.number().transform((dollars) => dollars * 100), 1, /changed by the schema again/],
+    [z.string().transform((text) => new URL(text)), '', /the schema threw/],
+  ])('is refused: %#', async (schema, value, message) => {
+    const put = newScope().scope('', { schema }).put('k', value);
+    await expect(put).rejects.toMatchObject({ code: 'invalid_argument', key: 'k' });
+    await expect(put).rejects.toThrow(message);
+  });
+
+  it.each<[StandardSchema, unknown, unknown]>([
+    [z.coerce.date(), date, date],
+    [z.string().transform(BigInt), '12', 12n],
+    [z.array(z.number()).transform((list) => new Set(list)), [1], new Set([1])],
+    [z.string().transform((text) => text.length), 'abc', 3],
+    [z.object({ mail: z.string().optional() }), { mail: undefined }, {}],
+    [z.null(), null, null],
+  ])('is stored if the schema restores it: %#', async (schema, value, read) => {
+    const scope = newScope().scope('', { schema });
+    await scope.put('k', value);
+    expect((await scope.get('k'))?.value).toStrictEqual(read);
+  });
+
+  it('gets its defaults once', async () => {
+    let next = 0;
+    const scope = newScope().scope('', { schema: z.object({ id: z.number().default(() => next++) }) });
+    await scope.put('k', {});
+    expect((await scope.get('k'))?.value).toEqual({ id: 0 });
+  });
+});
+
+describe('a typed scope', () => {
+  it('refuses what it cannot do', async () => {
+    expect(() => client.scope('app/', user as never)).toThrow(/expected \{ schema \}/);
+    const users = newScope().scope('', { schema: user });
+    await expect(users.transaction({ then: [] } as never)).rejects.toThrow(/is a function/);
+    await expect(all(users.list({ keysOnly: true } as never))).rejects.toThrow(/no keysOnly/);
+    await expect(users.cas('k', { value: ADA } as never, ADA)).rejects.toThrow(/the item that was read/);
+  });
+
+  it('has the input type of its schema in writes, and the output type in reads', () => {
+    const neverRun = async (): Promise<void> => {
+      const users = client.scope('users/', { schema: user });
+      expectTypeOf(client.scope('users/')).toEqualTypeOf<Keyspace>();
+      expectTypeOf((await users.get('k'))?.value).toEqualTypeOf<User | undefined>();
+      expectTypeOf((await users.getMany([]))[0]?.value).toEqualTypeOf<User | undefined>();
+      expectTypeOf((await users.cas('k', null, { name: '' })).current?.value).toEqualTypeOf<
+        User | undefined
+      >();
+      expectTypeOf((await users.mirror()).get('k')?.value).toEqualTypeOf<User | undefined>();
+      for await (const { value } of users.list()) expectTypeOf(value).toEqualTypeOf<User>();
+      for await (const event of users.watch())
+        if (event.type === 'put') expectTypeOf(event.value).toEqualTypeOf<User>();
+        else expectTypeOf(event.value).toBeNull();
+      // @ts-expect-error The name is missing.
+      await users.put('k', { age: 1 });
+      // @ts-expect-error Text is no user.
+      await users.putMany({ k: 'Ada' });
+      await users.transaction(async (tx) => {
+        expectTypeOf((await tx.get('k'))?.value).toEqualTypeOf<User | undefined>();
+        // @ts-expect-error The name is no number.
+        tx.put('k', { name: 1 });
+      });
+    };
+    expectTypeOf(neverRun).toBeFunction();
+  });
+});
