@@ -20,6 +20,7 @@ const PAGES = [
   'reference/client-results.md',
   'guides/transactions.md',
   'guides/watches.md',
+  'guides/local-copy.md',
   'guides/browsers-and-bundlers.md',
   'guides/leases-and-locks.md',
   'guides/embed-the-server.md',

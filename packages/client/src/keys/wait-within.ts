@@ -1,4 +1,4 @@
-import { SeaworthyError } from '../errors.ts';
+import { forCaller, SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
 import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
@@ -25,6 +25,8 @@ export async function waitWithin<Result>(
       if (timeoutMs !== Infinity)
         cancels.push(backend.clock.schedule(timeoutMs, () => reject(tooLate(timeoutMs))));
     });
+  } catch (error) {
+    throw forCaller(error);
   } finally {
     for (const cancel of cancels) cancel();
   }

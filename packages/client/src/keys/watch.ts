@@ -1,4 +1,4 @@
-import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
@@ -147,7 +147,10 @@ export class Watch implements AsyncIterable<KeyEvent> {
    */
   async synced(options: CallOptions = {}): Promise<this> {
     const tooLate = (timeoutMs: number): SeaworthyError =>
-      new SeaworthyError('timeout', `the initial keys of the watch were not read within ${timeoutMs} ms`);
+      new SeaworthyError(
+        'timeout',
+        `the initial keys of the watch were not read within ${formatMs(timeoutMs)}`,
+      );
     const { signal, unlink } = linkSignals(options.signal, this.#options.signal, this.#backend.end);
     try {
       if (!this.#isSynced) await this.#wait('synced', this.#synced, { ...options, signal }, tooLate);
@@ -204,8 +207,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
       try {
         for (let page = await pages.next(); page !== null; page = await pages.next()) yield* this.#read(page);
       } catch (error) {
-        if (!this.#isOver && !this.#replaced.aborted) throw error;
-        if (this.#backend.end.aborted) throw error;
+        if (!this.#isOver && !this.#replaced.aborted) throw forCaller(error);
+        if (this.#backend.end.aborted) throw forCaller(error);
       } finally {
         handle.stop();
       }
@@ -323,7 +326,9 @@ export class Watch implements AsyncIterable<KeyEvent> {
 }
 
 function notServed(limitMs: number, cause?: SeaworthyError): SeaworthyError {
-  return new SeaworthyError('unavailable', `no server has served the watch for ${limitMs} ms`, { cause });
+  return new SeaworthyError('unavailable', `no server has served the watch for ${formatMs(limitMs)}`, {
+    cause,
+  });
 }
 
 /**

@@ -1,4 +1,11 @@
-import { invalidArgument, isSeaworthyError, messageOf, SeaworthyError } from '../errors.ts';
+import {
+  forCaller,
+  formatMs,
+  invalidArgument,
+  isSeaworthyError,
+  messageOf,
+  SeaworthyError,
+} from '../errors.ts';
 import { sleepUnlessAborted, type Backend } from '../keys/backend.ts';
 import type { Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -176,13 +183,13 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     if (!Number.isSafeInteger(revision) || revision < 0)
       throw invalidArgument('expected revision to be a whole number from 0');
     if (this.#hasReached(revision)) return;
-    this.signal.throwIfAborted();
+    if (this.signal.aborted) throw forCaller(this.signal.reason);
     let waiter!: Waiter;
     const reached = new Promise<void>((resolve, reject) => (waiter = { revision, resolve, reject }));
     this.#waiters.add(waiter);
     try {
       await waitWithin(this.#backend, reached, options, (timeoutMs) => {
-        const text = `the mirror did not reach revision ${revision} within ${timeoutMs} ms`;
+        const text = `the mirror did not reach revision ${revision} within ${formatMs(timeoutMs)}`;
         return new SeaworthyError('timeout', `${text}; it is at ${this.#revision}`);
       });
     } finally {
