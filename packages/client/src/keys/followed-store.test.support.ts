@@ -1,6 +1,6 @@
 import { SeaworthyError } from '../errors.ts';
 import { decodeWatch, encodeChange, encodeCommand, type Answer } from '../wire/index.ts';
-import { bodyOf, type Backend, type TransactionPlan } from './backend.ts';
+import { bodyOf, type TransactionPlan } from './backend.ts';
 import { KeysModel } from './keys-model.test.support.ts';
 import { PLAIN, scripted } from './scripted-backend.test.support.ts';
 
@@ -19,7 +19,7 @@ export class FollowedStore {
   readonly watches = new Set<OpenWatch>();
   readonly end = new AbortController();
   #cluster = new AbortController();
-  readonly backend = {
+  readonly backend: ReturnType<typeof scripted> = {
     ...scripted(() => {
       throw new Error('expected no write through the backend');
     }),
@@ -40,7 +40,7 @@ export class FollowedStore {
     },
     end: this.end.signal,
     cluster: () => this.#cluster.signal,
-  } satisfies Backend;
+  };
   readonly clock = this.backend.clock;
 
   /** Does the actions at one revision, and returns it. */

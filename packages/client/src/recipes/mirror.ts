@@ -64,6 +64,8 @@ type Listeners = { readonly [Name in keyof MirrorEvents]: Set<(event: MirrorEven
 const MAX_LAG_MS = 5_000;
 /** The checks of freshness within `maxLagMs`. A healthy copy is confirmed up to two intervals late. */
 const CHECKS_PER_LAG = 5;
+/** Bounds the wait for a revision that changed nothing in the range, which only a progress notification reports. */
+const MAX_PROGRESS_MS = 1_000;
 const RELOAD_BACKOFF = { initialMs: 100, maxMs: 2_000 };
 
 /**
@@ -245,7 +247,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     const intervalMs = Math.ceil(this.#maxLagMs / CHECKS_PER_LAG);
     try {
       const options = { prefix, from, to, since: this.#revision + 1, signal };
-      const watch = new Watch(this.#backend, this.#encoding, options, intervalMs);
+      const watch = new Watch(this.#backend, this.#encoding, options, Math.min(intervalMs, MAX_PROGRESS_MS));
       void this.#sampleRevisions(intervalMs, signal);
       for await (const { revision, events } of watch.revisions()) {
         if (this.#prepare !== undefined) await this.#prepare(events);
