@@ -1,5 +1,6 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
 import { bodyOf, sleepUnlessAborted, type Backend, type TransactionPlan } from './backend.ts';
@@ -19,6 +20,7 @@ export interface ReleaseOptions extends CallOptions {
 /** Renewals per TTL. */
 const RENEWALS = 3;
 const DEFAULT_TTL_MS = 10_000;
+const RELEASE_OPTIONS = [...CALL_OPTIONS, 'onError'];
 
 /**
  * A lease with automatic keep-alive. Keys that are put with it are deleted when it ends. It is
@@ -71,12 +73,14 @@ export class Lease implements AsyncDisposable {
    * is unreachable, because in a `finally` that would hide the original error: renewals stop, the
    * lease expires, and `onError` is called.
    */
-  async release({ onError, ...options }: ReleaseOptions = {}): Promise<void> {
+  async release(options: ReleaseOptions = {}): Promise<void> {
+    warnOfUnknownOptions(this.#backend, 'release', options, RELEASE_OPTIONS);
+    const { onError, timeoutMs, signal } = options;
     if (this.#released.signal.aborted) return;
     this.#released.abort();
     if (this.#lost.signal.aborted) return;
     try {
-      await this.#transact({ revoke: this.id }, options);
+      await this.#transact({ revoke: this.id }, { timeoutMs, signal });
     } catch (error) {
       if (!isSeaworthyError(error)) throw error;
       if (error.code !== 'lease_not_found') onError?.(error);

@@ -1,4 +1,4 @@
-import { isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
@@ -74,10 +74,14 @@ export class Lock implements AsyncDisposable {
     } catch (error) {
       await lease.release();
       if (late.signal.aborted)
-        throw new SeaworthyError('timeout', `${describeQueue(queue)} was not free within ${timeoutMs} ms`, {
-          cause: error,
-        });
-      if (lease.signal.aborted) throw lease.signal.reason;
+        throw new SeaworthyError(
+          'timeout',
+          `${describeQueue(queue)} was not free within ${formatMs(timeoutMs)}`,
+          {
+            cause: error,
+          },
+        );
+      if (lease.signal.aborted) throw forCaller(lease.signal.reason);
       throw error;
     } finally {
       cancel();

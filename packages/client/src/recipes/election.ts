@@ -1,4 +1,4 @@
-import { SeaworthyError } from '../errors.ts';
+import { formatMs, SeaworthyError } from '../errors.ts';
 import { valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { LeaseOptions } from '../keys/lease.ts';
@@ -58,7 +58,7 @@ export class Election {
           if (late.signal.aborted)
             throw new SeaworthyError(
               'timeout',
-              `the election ${this.name} was not won within ${timeoutMs} ms`,
+              `the election ${this.name} was not won within ${formatMs(timeoutMs)}`,
               {
                 cause: error,
               },

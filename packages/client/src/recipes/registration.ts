@@ -1,4 +1,4 @@
-import { isSeaworthyError, messageOf, SeaworthyError } from '../errors.ts';
+import { forCaller, formatMs, isSeaworthyError, messageOf, SeaworthyError } from '../errors.ts';
 import { bodyOf, type Backend } from '../keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -79,11 +79,11 @@ export class Registration implements AsyncDisposable {
     const { ttlMs, timeoutMs = backend.timeoutMs, signal } = leaseOptionsOf(backend, 'register', options);
     const aborted = (): SeaworthyError =>
       new SeaworthyError('aborted', 'the registration was aborted', { cause: signal?.reason });
-    backend.end.throwIfAborted();
+    if (backend.end.aborted) throw forCaller(backend.end.reason, entry.key);
     if (signal?.aborted === true) throw aborted();
     const registration = new Registration(backend, encoding, entry.key, entry.value, ttlMs);
     const onLate = (): void => {
-      const message = `${registration.key} was not registered within ${timeoutMs} ms`;
+      const message = `${registration.key} was not registered within ${formatMs(timeoutMs)}`;
       registration.#end(new SeaworthyError('timeout', message, { cause: registration.#lastError }));
     };
     const cancel = timeoutMs === Infinity ? undefined : backend.clock.schedule(timeoutMs, onLate);
@@ -93,7 +93,7 @@ export class Registration implements AsyncDisposable {
       throw registration.signal.reason;
     } catch (error) {
       await registration.close();
-      throw error;
+      throw forCaller(error, entry.key);
     } finally {
       cancel?.();
       unlink?.();
@@ -124,11 +124,15 @@ export class Registration implements AsyncDisposable {
    * rejects, and the previous value stays.
    */
   async update(value: Bytes): Promise<boolean> {
-    this.signal.throwIfAborted();
+    if (this.signal.aborted) throw forCaller(this.signal.reason, this.key);
     this.#value = new Uint8Array(valueBytes(value));
     if (!this.registered) return false;
     this.#wake.abort();
-    return await this.#untilWritten();
+    try {
+      return await this.#untilWritten();
+    } catch (error) {
+      throw forCaller(error, this.key);
+    }
   }
 
   /**
