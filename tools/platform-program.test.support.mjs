@@ -19,7 +19,8 @@ globalThis.useStore = async (options, name) => {
   await Promise.all(Array.from({ length: 10 }, () => own.put('large', large)));
   const lock = await own.lock('job');
   const isHeld = (await own.holderOf('job')) !== null;
-  await lock[Symbol.asyncDispose]();
+  // As a compiler writes `await using`.
+  await lock[Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]();
   const stranger = await connect({ ...options, token: 'wrong.token' });
   const result = {
     text: (await own.get('key')).text,

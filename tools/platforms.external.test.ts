@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 
 import type { ClientOptions } from '@seaworthy/client';
 import { startTestCluster, type TestCluster } from '@seaworthy/kv-server/testing';
@@ -47,6 +47,22 @@ async function expectToWork(
   expect(JSON.parse(program.stdout)).toEqual(EXPECTED);
 }
 
+/** Makes a project with the client in its `node_modules`. */
+async function installClient(name: string): Promise<string> {
+  const project = join(directory, name);
+  for (const [from, to] of [
+    ['packages/client/package.json', '@seaworthy/client/package.json'],
+    ['packages/client/dist', '@seaworthy/client/dist'],
+    ['node_modules/ws', 'ws'],
+  ] as const)
+    await cp(new URL(`../${from}`, import.meta.url), join(project, 'node_modules', to), {
+      recursive: true,
+      filter: (path) => !/\.(?:map|ts)$/.test(path),
+    });
+  await writeFile(join(project, 'package.json'), JSON.stringify({ dependencies: { '@seaworthy/client': '*' } }));
+  return project;
+}
+
 describe.each(BUNDLERS)('a bundle of %s for Node.js', (bundler) => {
   it('runs as an ES module, and leaves no global require behind', async () => {
     const check = "if ('require' in globalThis) process.exit(3);";
@@ -66,7 +82,8 @@ describe.each(BUNDLERS)('a bundle of %s for Node.js', (bundler) => {
 for (const [command, args] of Object.entries(RUNTIMES))
   describe.skipIf(spawnSync(command, ['--version']).status !== 0)(command, () => {
     it('runs the package', async () => {
-      await expectToWork(command, args, `import '${pathToFileURL(PROGRAM).href}';`);
+      const project = await installClient(command);
+      await expectToWork(command, args, await readFile(PROGRAM, 'utf8'), join(project, 'main.mjs'));
     });
 
     it('runs the bundle for browsers and edge runtimes', async () => {
