@@ -59,7 +59,10 @@ async function installClient(name: string): Promise<string> {
       recursive: true,
       filter: (path) => !/\.(?:map|ts)$/.test(path),
     });
-  await writeFile(join(project, 'package.json'), JSON.stringify({ dependencies: { '@seaworthy/client': '*' } }));
+  await writeFile(
+    join(project, 'package.json'),
+    JSON.stringify({ dependencies: { '@seaworthy/client': '*' } }),
+  );
   return project;
 }
 

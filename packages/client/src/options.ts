@@ -18,6 +18,7 @@ import { systemRandom } from './system/random.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
 import { warnOfIgnored, warnOfUnknownOptions } from './system/unknown-options.ts';
+import { warn } from './system/warn.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
@@ -169,9 +170,7 @@ export function resolveOptions(options: ClientOptions): Settings {
   const endpoints = parseEndpoints(options.endpoints, scheme);
   const plain = scheme === 'https' ? endpoints.filter((it) => it.startsWith('http:')) : [];
   if (plain.length > 0)
-    process.emitWarning(`TLS is not used for ${plain.join(', ')}; leave out http:// to use it`, {
-      code: 'SEAWORTHY_NO_TLS',
-    });
+    warn('SEAWORTHY_NO_TLS', `TLS is not used for ${plain.join(', ')}; leave out http:// to use it`);
   return {
     endpoints,
     scheme,
