@@ -30,6 +30,7 @@ const PAGES = [
   'guides/await-using.md',
   'guides/test-an-application.md',
   'reference/client.md',
+  'reference/client-keys.md',
 ];
 
 const CLIENT = programArgs(new URL('../packages/client/src/cli.ts', import.meta.url));
