@@ -30,6 +30,13 @@ describe('seaworthy, as a process', () => {
     expect(server.store.sessions.size).toBe(0);
   });
 
+  it.runIf(process.platform === 'linux')('refuses an argument that is not UTF-8', async () => {
+    const script = `exec "$@" --endpoints 127.0.0.1:1 put "$(printf 'caf\\351')" v`;
+    const command = new TestProcess('sh', ['-c', script, 'sh', process.execPath, ...CLI], { stdio: 'pipe' });
+    expect(await command.exited()).toBe(2);
+    expect(command.stderr).toContain('argument 4 has the byte 0xE9');
+  });
+
   it('fails with code 1 when there is no server', async () => {
     const { code, stdout, stderr } = await start('127.0.0.1:1', ['--timeout', '100ms', 'get', 'k']).ended;
     expect([code, stdout]).toEqual([1, '']);

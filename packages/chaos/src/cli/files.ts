@@ -1,9 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError, messageOf } from '../errors.ts';
+import { readTextFile } from '../util/read-text-file.ts';
 
 /** The directory in which the user typed the command; task runners change the working directory. */
 export function startFolder(): string {
@@ -31,7 +31,7 @@ export async function readJsonFile(
 ): Promise<unknown> {
   let text: string;
   try {
-    text = await readFile(path, 'utf8');
+    text = await readTextFile(path);
   } catch (cause) {
     throw new ChaosError('bad_arguments', `${unreadable} ${shown}: ${messageOf(cause)}`, { cause });
   }

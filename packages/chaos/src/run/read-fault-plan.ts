@@ -1,7 +1,8 @@
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 
 import { ChaosError, messageOf } from '../errors.ts';
 import { parseFaultPlan, type FaultPlan } from '../nemesis/fault-plan.ts';
+import { readTextFile } from '../util/read-text-file.ts';
 import { RunFolder } from './run-folder.ts';
 
 /** Reads a plan from its file, or from the folder of a run. Throws `unreadable_file` or `bad_arguments`. */
@@ -10,7 +11,7 @@ export async function readFaultPlan(path: string): Promise<FaultPlan> {
   let text: string;
   try {
     if ((await stat(path)).isDirectory()) file = new RunFolder(path).file('plan');
-    text = await readFile(file, 'utf8');
+    text = await readTextFile(file);
   } catch (cause) {
     throw new ChaosError('unreadable_file', `cannot read the plan ${file}: ${messageOf(cause)}`, { cause });
   }

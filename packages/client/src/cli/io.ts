@@ -29,9 +29,17 @@ export class UsageError extends Error {
   readonly code = 'usage';
 }
 
+/** Input is held in memory, so an endless pipe must end in an error. */
+const MAX_INPUT_BYTES = 2 ** 31;
+
 export async function readAll(input: Readable): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of input)
-    chunks.push(typeof chunk === 'string' ? Buffer.from(chunk) : (chunk as Uint8Array));
+  let size = 0;
+  for await (const chunk of input as AsyncIterable<Uint8Array | string>) {
+    const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+    size += bytes.length;
+    if (size >= MAX_INPUT_BYTES) throw new UsageError('the input has 2 GiB or more; split it');
+    chunks.push(bytes);
+  }
   return Buffer.concat(chunks);
 }

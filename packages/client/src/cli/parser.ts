@@ -1,11 +1,24 @@
 import { Command, CommanderError } from 'commander';
-import { EXIT, type CliIo, type ExitCode } from './io.ts';
+import { EXIT, UsageError, type CliIo, type ExitCode } from './io.ts';
 import type { Printer } from './output/printer.ts';
+import { suggestionFor } from './suggestion.ts';
 
 /** Reports an error and returns its exit code; commander has already printed its own errors. */
 export function codeOf(error: unknown, printer: Printer): ExitCode {
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   return printer.error(error);
+}
+
+/** The error for a command or flag that `program` does not have, worded as commander words its own. */
+export function unknownWord(program: Command, word: string): UsageError {
+  const help = program.createHelp();
+  const isFlag = word.startsWith('-');
+  const known = isFlag
+    ? help.visibleOptions(program).flatMap(({ long }) => long ?? [])
+    : help.visibleCommands(program).flatMap((command) => [command.name(), ...command.aliases()]);
+  const meant = suggestionFor(word.replace(/=.*/s, ''), known);
+  const advice = meant === undefined ? '; see seaworthy --help' : ` (Did you mean ${meant}?)`;
+  return new UsageError(`unknown ${isFlag ? 'option' : 'command'} '${word}'${advice}`);
 }
 
 /** A program that prints by way of `printer` and never ends the process. */

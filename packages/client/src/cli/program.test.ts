@@ -201,7 +201,13 @@ describe('wrong usage', () => {
     [['put', 'k'], /missing required argument 'value'/],
     [['cas', 'k', 'a'], /missing required argument 'value'/],
     [['cas', '--absent', 'k', 'a', 'b'], /--absent takes no expected value/],
-    [['fetch', 'k'], /unknown command 'fetch'/],
+    [['fetch', 'k'], /unknown command 'fetch'; see/],
+    [['gte', 'k'], /Did you mean get\?/],
+    [['lst', '--limit', '3'], /unknown command 'lst'.*Did you mean list\?/],
+    [['--endpoint', 'a:1', 'get', 'k'], /Did you mean --endpoints\?/],
+    [['lease', 'grnat', '5s'], /Did you mean grant\?/],
+    [['backup', 'verfy', 'file'], /Did you mean verify\?/],
+    [['backup', 'file', 'other'], /too many arguments/],
     [['--timeout', 'soon', 'get', 'k'], /such as 500ms/],
     [['--timeout', '0', 'get', 'k'], /a time above 0/],
     [['--endpoints', 'nowhere', 'get', 'k'], /host:port/],
@@ -212,6 +218,17 @@ describe('wrong usage', () => {
     expect(stderr).toMatch(message);
     expect(stderr).toMatch(/^error: .* \((usage|invalid_argument)\)\n$/s);
     expect(server.received).toEqual([]);
+  });
+
+  it('includes a new password that is not UTF-8', async () => {
+    const stdin = Buffer.from('geheimes W\xf6rtchen', 'latin1');
+    const { code, stderr } = await run({ args: ['user', 'set', 'ada', '--password'], stdin });
+    expect([code, stderr]).toEqual([2, 'error: the password is not UTF-8 (usage)\n']);
+  });
+
+  it('may be a replacement character in an argument', async () => {
+    const { code, stderr } = await cli('del', 'caf\uFFFD');
+    expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: argument 2 has .*U\+FFFD/)]);
   });
 
   it('is reported as JSON with --json', async () => {
@@ -271,6 +288,13 @@ describe('the prompt, fed from a pipe', () => {
       '',
     ]);
     expect(code).toBe(2);
+  });
+
+  it('refuses a line that is not UTF-8, and suggests a command', async () => {
+    const stdin = Buffer.from('\xef\xbb\xbfput j {"a":1}\r\n# it\'s\r\nput k caf\xe9\r\ngte j\r\n', 'latin1');
+    const { code, stderr } = await run({ args: [], stdin });
+    expect([code, server.store.text('j'), server.calls.length]).toEqual([2, '{"a":1}', 1]);
+    expect(stderr).toMatch(/^error: line 3: the byte 0xE9 .*\n.*Did you mean get\?/);
   });
 
   it('stops at exit', async () => {

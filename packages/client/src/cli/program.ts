@@ -5,10 +5,11 @@ import { accessOf, textIn, type AccessOptions } from './access-options.ts';
 import { addBench } from './commands/bench.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addCommands } from './commands/index.ts';
-import { EXIT, readAll, UsageError, type CliIo } from './io.ts';
+import { checkArguments } from './input/check-arguments.ts';
+import { EXIT, readAll, type CliIo } from './io.ts';
 import { Printer } from './output/printer.ts';
-import { codeOf, newProgram } from './parser.ts';
-import { promptPassword } from './password.ts';
+import { codeOf, newProgram, unknownWord } from './parser.ts';
+import { newPassword } from './password.ts';
 import { runRepl } from './repl/repl.ts';
 import { listenToSignals } from './signals.ts';
 import { timeParser } from './times.ts';
@@ -35,6 +36,8 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   let access: AccessOptions = {};
   // Runs before every command, because it may have to prompt for a password.
   program.hook('preAction', async (_, command) => {
+    const [unknown] = command === program ? program.args : [];
+    if (unknown !== undefined) throw unknownWord(program, unknown);
     if (command.name() !== 'completion') access = await accessOf(options(), io);
   });
   const newClient = (): Client =>
@@ -64,14 +67,16 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     exit: (code) => (exitCode = code),
   });
   addCompletion(program, (text) => printer.text(text));
-  // Lets an unknown command reach this action instead of commander's "too many arguments" error.
-  program.allowExcessArguments().action(async () => {
-    const [command] = program.args;
-    if (command !== undefined) throw new UsageError(`unknown command '${command}'; see seaworthy --help`);
-    client = newClient();
-    exitCode = await runRepl(client, io, printer, givenTimeout());
-  });
+  // Lets an unknown command reach the hook, instead of commander's errors about its arguments and flags.
+  program
+    .allowExcessArguments()
+    .allowUnknownOption()
+    .action(async () => {
+      client = newClient();
+      exitCode = await runRepl(client, io, printer, givenTimeout());
+    });
   try {
+    checkArguments(args, io);
     await program.parseAsync(args, { from: 'user' });
     return exitCode;
   } catch (error) {
@@ -85,16 +90,6 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
 function optionsIn(args: readonly string[]): readonly string[] {
   const end = args.indexOf('--');
   return end < 0 ? args : args.slice(0, end);
-}
-
-async function newPassword(io: CliIo, user: string): Promise<string> {
-  if (io.stdin.isTTY !== true)
-    return Buffer.from(await readAll(io.stdin))
-      .toString('utf8')
-      .replace(/\r?\n$/, '');
-  const first = await promptPassword(io, `new password of ${user}: `);
-  if ((await promptPassword(io, 'again: ')) === first) return first;
-  throw new UsageError('the two passwords differ');
 }
 
 async function readStdin({ stdin, stderr }: CliIo): Promise<Uint8Array> {

@@ -11,6 +11,8 @@ import { untilInterrupted } from '../interruption.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { parsePositive } from '../numbers.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
+import { unknownWord } from '../parser.ts';
+import { suggestionFor } from '../suggestion.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 
@@ -52,9 +54,13 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       '\nThe backup holds all keys, leases and users at one revision. Writes continue meanwhile. If it is\n' +
         'interrupted, the same command resumes it. To restore it: seaworthy-server restore.',
     )
-    .action((file: string, flags: BackupFlags) =>
-      flags.every === undefined ? takeOne(context, file, flags) : takeMany(context, file, flags),
-    );
+    .action((file: string, flags: BackupFlags) => {
+      if (backup.args.length > 1)
+        throw suggestionFor(file, ['verify']) === undefined
+          ? new UsageError('too many arguments: backup takes one file')
+          : unknownWord(backup, file);
+      return flags.every === undefined ? takeOne(context, file, flags) : takeMany(context, file, flags);
+    });
   backup
     .command('verify')
     .description('read a backup and check that it can be restored')
@@ -63,6 +69,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .action((file: string, flags: BackupFlags) =>
       verify(context, file, { ...backup.opts<BackupFlags>(), ...flags }),
     );
+  // Set last, because a subcommand would inherit it.
+  backup.allowExcessArguments();
 }
 
 async function takeOne(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {

@@ -1,29 +1,122 @@
-import { until } from '@seaworthy/test-support';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
+import { refusal } from '../../testing/model-store.test.support.ts';
+import { toUtf8 } from '../input/text-encoding.ts';
 import { startKeysCli } from '../keys-cli.test.support.ts';
+import { readItems } from './import-reader.ts';
+
+const GOOD = '{"key":"a","value":"1"}\n';
 
 it('imports the last line of a key, and exports it', async () => {
   await using kv = await startKeysCli();
   const last = '{"key":"a","valueBase64":"/w=="}\n';
-  expect((await kv.run({ args: ['import', '-'], stdin: `{"key":"a","value":"1"}\r\n\n${last}` })).code).toBe(
-    0,
-  );
+  expect(
+    await kv.run({ args: ['import', '-'], stdin: `{"key":"a","value":"1"}\r\n\n${last}` }),
+  ).toMatchObject({
+    code: 0,
+    stderr: 'warning: line 3 repeats the key a of line 1; the last one counts\n',
+  });
   expect(await kv.out('export')).toBe(last);
 });
 
-it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}'])(
-  'names the line %s, though the input goes on',
+it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}', '{"key":"caf\xe9","value":"1"}'])(
+  'names the line %s, and writes nothing',
   async (line) => {
     await using kv = await startKeysCli();
-    const { code, stderr } = await kv.run({
-      args: ['import'],
-      type: async (input) => {
-        input.write(`{"key":"a","value":"1"}\n${line}\n`);
-        await until('the key a', () => kv.cli('get', 'a'), { accept: ({ code }) => code === 0 });
-        input.end('{"key":"c","value":"1"}\n');
-      },
-    });
-    expect([code, stderr.split('.')[0]]).toEqual([2, 'stopped near line 2; 1 keys are written']);
+    const stdin = Buffer.from(`${GOOD.repeat(5_000)}${line}\n${GOOD}`, 'latin1');
+    const { code, stderr } = await kv.run({ args: ['import'], stdin });
+    expect([code, stderr.slice(0, 17), kv.server.received]).toEqual([2, 'error: line 5001:', []]);
   },
 );
+
+it.each([
+  ['txn', /^error: line 2: .*\(value_too_large\)/],
+  ['put', /^stopped near line 1; 0 keys are written/],
+])('names the line if the cluster refuses a %s', async (op, message) => {
+  await using kv = await startKeysCli();
+  const { onRequest } = kv.server;
+  kv.server.onRequest = (received) => {
+    if (received.command.request.op === op) received.reply(refusal('value_too_large'));
+    else onRequest(received);
+  };
+  const { code, stderr } = await kv.run({ args: ['import'], stdin: `${GOOD}{"key":"long","value":"long"}` });
+  expect([code, await kv.out('export')]).toEqual([1, '']);
+  expect(stderr).toMatch(message);
+});
+
+it('imports the bytes that it exported', async () => {
+  await using kv = await startKeysCli();
+  const texts = ['\uFEFFa', '\uFFFD', 'a\r\nb\u2028', '\0', '\u{e0001}😀', '"\\', '9007199254740993'];
+  const samples = [...texts.map((text) => Buffer.from(text)), Buffer.from('eda080', 'hex'), Buffer.of(255)];
+  const all = samples.sort((a, b) => a.compare(b)).map((bytes) => bytes.toString('base64'));
+  const stdin = JSON.stringify(all.map((each) => ({ keyBase64: each, valueBase64: each })));
+  await kv.run({ args: ['import'], stdin });
+  const items = [...readItems(toUtf8((await kv.cli('export')).bytes))];
+  expect(items.map(({ key, value }) => [key, value])).toEqual(samples.map((each) => [each, each]));
+});
+
+it('imports another encoding if it is named', async () => {
+  await using kv = await startKeysCli();
+  const stdin = Buffer.from('{"key":"caf\xe9","value":"5 \x80"}', 'latin1');
+  expect((await kv.run({ args: ['import'], stdin })).stderr).toContain('line 1: the byte 0xE9 at offset 11');
+  await kv.run({ args: ['import', '--encoding', 'cp1252'], stdin });
+  expect(await kv.out('get', 'café')).toBe('5 €\n');
+});
+
+describe('the input of import', () => {
+  const read = (input: string | Buffer, warnings: string[] = []): string[][] =>
+    [...readItems(toUtf8(Buffer.from(input)), (_, message) => warnings.push(message))].map(
+      ({ key, value }) => [key.toString(), value.toString()],
+    );
+  const items = [
+    { key: 'é', value: '😀' },
+    { key: 'b', value: '' },
+  ];
+  const lines = items.map((item) => `${JSON.stringify(item)}\r\n`);
+  const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
+
+  it.each<[string, string | Buffer]>([
+    ['byte order marks', lines.map((line) => `\uFEFF${line}`).join('')],
+    ['UTF-16', utf16(`\uFEFF${lines.join('')}`)],
+    ['UTF-16 without a mark', utf16(lines.join('')).swap16()],
+    ['an array', JSON.stringify(items, null, 2)],
+    ['indented objects', items.map((item) => JSON.stringify(item, null, '\t')).join('\n')],
+    [
+      'pages',
+      items.map((item, at) => JSON.stringify({ items: [item], next: at === 0 ? '/' : null })).join(''),
+    ],
+    ['base64', `{"key":"w6k=","keyEncoding":"base64","value":"8J-Y\\ngA","encoding":"base64"}${lines[1]}`],
+  ])('may have %s', (_, input) => {
+    const warnings: string[] = [];
+    expect([read(input, warnings), warnings]).toEqual([items.map(Object.values), []]);
+  });
+
+  it.each([
+    ['{"key":"b","value":9007199254740993}', 'value must be a string'],
+    ['{"key":"b","value":"1","value":"2"}', 'repeats the field "value"'],
+    ['{"key":"b","value":"1","valueBase64":"Mg=="}', 'has both value and valueBase64'],
+    ['{"key":"\\ud800","value":"1"}', 'lone surrogate'],
+    ['{"key":"b","valueBase64":"YQ==YQ=="}', 'not base64'],
+    ['{"key":"b","value":"hello","encoding":"base64"}', 'not base64'],
+    ['{"key":"b","value":"ff","encoding":"hex"}', 'expected "utf8" or "base64"'],
+    ['{"key":"b","value":"YQ==","encodng":"base64"}', 'did you mean "encoding"'],
+    ['{"key":"b","value":"1","ttl":5}', 'would change the meaning'],
+    ['{"type":"delete","key":"b","value":""}', 'would change the meaning'],
+    ['{"key":"Yg==","value":"YQ==","mod_revision":2}', 'etcd'],
+    ['{"key":"b","value":"C:\\users"}', 'unknown escape'],
+    ['[{"key":"b","value":"1"}', 'Unexpected end'],
+    ['{"key":"b","value":"1', 'not closed'],
+    ['['.repeat(100_000), 'nested deeper'],
+  ])('is refused, case %#', (line, message) => {
+    expect(() => read(GOOD + line)).toThrow(new RegExp(`^line 2\\b.*${message}`));
+  });
+
+  it.each([
+    ['{"key":"a","value":"1","lease":7}', 'will not expire'],
+    ['{"key":"a","value":"1","note":1.10}', '"note" is ignored'],
+    [`{"items":[${GOOD}],"next":"/v1/kv?from=b"}`, 'not complete'],
+  ])('%s gets a warning', (input, message) => {
+    const warnings: string[] = [];
+    expect([read(input, warnings), warnings]).toEqual([[['a', '1']], [expect.stringContaining(message)]]);
+  });
+});

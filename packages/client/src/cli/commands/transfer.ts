@@ -1,17 +1,27 @@
 import { createReadStream } from 'node:fs';
-import { createInterface } from 'node:readline';
 
 import type { Command } from 'commander';
 import type { Client } from '../../client.ts';
+import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import type { CallOptions } from '../../options.ts';
-import { UsageError } from '../io.ts';
+import { encodingOption, toUtf8 } from '../input/text-encoding.ts';
+import { readAll, UsageError } from '../io.ts';
 import { describeBytes } from '../output/printer.ts';
-import { toJson } from '../output/safe-text.ts';
-import type { CommandContext } from '../context.ts';
+import { inLine, toJson } from '../output/safe-text.ts';
+import { callOptions, type CommandContext } from '../context.ts';
+import { readItems, type ImportItem, type Warn } from './import-reader.ts';
 
 /** The maximum number of concurrent writes. */
 const MAX_IN_FLIGHT = 512;
 const MAX_BYTES_IN_FLIGHT = 8 * 1_048_576;
+/** The keys that are remembered to find repeated ones; a `Map` holds at most 2^24. */
+const MAX_REMEMBERED_KEYS = 10_000_000;
+const MAX_WARNINGS = 20;
+
+interface ImportFlags {
+  readonly skipExisting?: true;
+  readonly encoding?: string;
+}
 
 /** Adds `export` and `import`. */
 export function addTransferCommands(program: Command, context: CommandContext): void {
@@ -29,9 +39,13 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .description('write the keys of JSON Lines, as `export` prints them')
     .argument('[file]', 'default: standard input')
     .option('--skip-existing', 'do not overwrite existing keys')
-    .action((file: string | undefined, { skipExisting = false }: { skipExisting?: boolean }) =>
-      importKeys(context, file, skipExisting),
-    );
+    .addOption(encodingOption())
+    .addHelpText(
+      'after',
+      '\nAlso reads a JSON array, and the listings of the HTTP API. The whole input is checked before the\n' +
+        'first key is written.',
+    )
+    .action((file: string | undefined, flags: ImportFlags) => importKeys(context, file, flags));
 }
 
 async function exportKeys(context: CommandContext, prefix: string | undefined): Promise<void> {
@@ -43,96 +57,113 @@ async function exportKeys(context: CommandContext, prefix: string | undefined): 
   }
 }
 
-async function importKeys(context: CommandContext, file: string | undefined, skips: boolean): Promise<void> {
-  const client = context.client();
-  const options = { signal: context.signal() };
-  const counts = { written: 0, skipped: 0 };
-  const pending = new Map<string, Promise<void>>();
-  let pendingBytes = 0;
-  let number = 0;
-  let failure = null as { readonly number: number; readonly error: unknown } | null;
-  const finish = async (): Promise<void> => {
-    await Promise.all(pending.values());
-    pending.clear();
-    pendingBytes = 0;
-    if (failure !== null) throw failure.error;
-  };
-  try {
-    for await (const line of await linesOf(context, file)) {
-      const own = ++number;
-      if (line.trim() === '') continue;
-      const item = itemIn(line, own);
-      const name = Buffer.from(item.key).toString('latin1');
-      // Concurrent writes may be reordered, so a repeated key waits for the earlier write.
-      if (
-        failure !== null ||
-        pending.has(name) ||
-        pending.size >= MAX_IN_FLIGHT ||
-        pendingBytes >= MAX_BYTES_IN_FLIGHT
-      )
-        await finish();
-      pendingBytes += line.length;
-      const writing = write(client, item, skips, options).then(
-        (wasWritten) => void counts[wasWritten ? 'written' : 'skipped']++,
-        (error: unknown) => void (failure ??= { number: own, error }),
-      );
-      pending.set(name, writing);
-    }
-    await finish();
-  } catch (error) {
-    const at = failure?.number ?? number;
-    await Promise.all(pending.values());
-    context.stderr.write(
-      `stopped near line ${at}; ${counts.written} keys are written. It is safe to import all again\n`,
-    );
-    throw error;
-  }
+async function importKeys(
+  context: CommandContext,
+  file: string | undefined,
+  flags: ImportFlags,
+): Promise<void> {
+  const skips = flags.skipExisting === true;
+  // The input is parsed twice, because its bytes take much less memory than its items.
+  const json = toUtf8(await readInput(context, file), flags.encoding);
+  for (const item of checkItems(context, json, skips)) await checkSize(context, item);
+  const counts = await writeItems(context, readItems(json), skips);
   const left = counts.skipped === 0 ? '' : `, ${counts.skipped} existed`;
   context.printer().result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, counts);
 }
 
-async function linesOf(context: CommandContext, file: string | undefined): Promise<AsyncIterable<string>> {
-  if (file === undefined || file === '-')
-    return createInterface({ input: context.stdin(), crlfDelay: Infinity });
-  const input = createReadStream(file);
-  await new Promise<void>((resolve, reject) => {
-    input.once('open', () => resolve());
-    input.once('error', (error) => reject(new UsageError(error.message)));
-  });
-  return createInterface({ input, crlfDelay: Infinity });
+async function readInput(context: CommandContext, file: string | undefined): Promise<Uint8Array> {
+  if (file === undefined || file === '-') return await readAll(context.stdin());
+  try {
+    return await readAll(createReadStream(file));
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
 }
 
-interface Item {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
+/** Validates all items and prints the warnings; returns those with the longest key and the longest value. */
+function checkItems(context: CommandContext, json: Buffer, skips: boolean): Set<ImportItem> {
+  const warnings = new Map<string, { readonly message: string; more: number }>();
+  const warn: Warn = (topic, message) => {
+    const first = warnings.get(topic);
+    if (first !== undefined) first.more++;
+    else if (warnings.size < MAX_WARNINGS) warnings.set(topic, { message, more: 0 });
+  };
+  const lines = new Map<string, number>();
+  const longest: { key?: ImportItem; value?: ImportItem } = {};
+  for (const item of readItems(json, warn)) {
+    const name = item.key.toString('latin1');
+    const earlier = lines.get(name);
+    if (earlier !== undefined) {
+      const winner = skips ? 'first' : 'last';
+      warn(
+        'repeated',
+        `line ${item.line} repeats the key ${inLine(item.key)} of line ${earlier}; the ${winner} one counts`,
+      );
+    } else if (lines.size < MAX_REMEMBERED_KEYS) lines.set(name, item.line);
+    for (const part of ['key', 'value'] as const)
+      if (item[part].length > (longest[part]?.[part].length ?? 0)) longest[part] = item;
+  }
+  for (const { message, more } of warnings.values())
+    context.stderr.write(`warning: ${message}${more === 0 ? '' : ` (and ${more} more)`}\n`);
+  return new Set(Object.values(longest));
+}
+
+/** Has the cluster check an item against its limits: it validates the `else` of a transaction that never runs it. */
+async function checkSize(context: CommandContext, { key, value, line }: ImportItem): Promise<void> {
+  try {
+    await context.client().transaction({ else: [{ put: key, value }] }, callOptions(context));
+  } catch (error) {
+    if (!isSeaworthyError(error)) throw error;
+    // A transaction has limits that a single write does not have.
+    if (error.code === 'transaction_too_large') return;
+    if (!['key_too_long', 'value_too_large', 'frame_too_large'].includes(error.code)) throw error;
+    throw new SeaworthyError(error.code, `line ${line}: ${error.message}`);
+  }
+}
+
+async function writeItems(
+  context: CommandContext,
+  items: Iterable<ImportItem>,
+  skips: boolean,
+): Promise<{ written: number; skipped: number }> {
+  const counts = { written: 0, skipped: 0 };
+  const pending = new Map<string, Promise<void>>();
+  let pendingBytes = 0;
+  let failure = null as { readonly line: number; readonly error: unknown } | null;
+  const finish = async (): Promise<void> => {
+    await Promise.all(pending.values());
+    pending.clear();
+    pendingBytes = 0;
+    if (failure === null) return;
+    context.stderr.write(
+      `stopped near line ${failure.line}; ${counts.written} keys are written. It is safe to import all again\n`,
+    );
+    throw failure.error;
+  };
+  for (const item of items) {
+    const name = item.key.toString('latin1');
+    // Concurrent writes may be reordered, so a repeated key waits for the earlier write.
+    if (pending.has(name) || pending.size >= MAX_IN_FLIGHT || pendingBytes >= MAX_BYTES_IN_FLIGHT)
+      await finish();
+    pendingBytes += item.key.length + item.value.length;
+    const writing = write(context.client(), item, skips, callOptions(context)).then(
+      (wasWritten) => void counts[wasWritten ? 'written' : 'skipped']++,
+      (error: unknown) => void (failure ??= { line: item.line, error }),
+    );
+    pending.set(name, writing);
+  }
+  await finish();
+  return counts;
 }
 
 /** Says whether the key was written. */
 async function write(
   client: Client,
-  { key, value }: Item,
+  { key, value }: ImportItem,
   skips: boolean,
   options: CallOptions,
 ): Promise<boolean> {
   if (skips) return (await client.cas(key, null, value, options)).succeeded;
   await client.put(key, value, options);
   return true;
-}
-
-function itemIn(line: string, number: number): Item {
-  let fields: Record<string, unknown>;
-  try {
-    fields = JSON.parse(line.replace(/^\uFEFF/, '')) as Record<string, unknown>;
-  } catch {
-    throw new UsageError(`line ${number} is not JSON`);
-  }
-  const bytes = (name: string): Uint8Array => {
-    const [text, encoded] = [fields?.[name], fields?.[`${name}Base64`]];
-    if (typeof text === 'string') return Buffer.from(text);
-    if (typeof encoded === 'string' && /[^\w+/=\s-]/.test(encoded))
-      throw new UsageError(`line ${number}: ${name}Base64 is not base64`);
-    if (typeof encoded === 'string') return Buffer.from(encoded, 'base64');
-    throw new UsageError(`line ${number} has no ${name}: expected {"key": "a", "value": "1"}`);
-  };
-  return { key: bytes('key'), value: bytes('value') };
 }

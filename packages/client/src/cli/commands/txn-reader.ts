@@ -1,3 +1,4 @@
+import type { Bytes } from '../../keys/bytes.ts';
 import {
   checkFields,
   shape,
@@ -7,6 +8,8 @@ import {
   type Violation,
 } from '../../keys/transaction-validator.ts';
 import { MAX_DEPTH, type PlainTransaction } from '../../wire/index.ts';
+import { bytesOf, jsonEncodingOf, type JsonEncoding } from '../input/json-bytes.ts';
+import { isJsonObject, JsonReader, type JsonObject } from '../input/json-reader.ts';
 import { UsageError } from '../io.ts';
 
 /** Characters of an invalid value that an error message quotes. */
@@ -18,6 +21,19 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   'an action': 'an action such as {"put": "key", "value": "1"}',
   'a range': 'a key, {"prefix": …} or {"from": …, "to": …}',
 };
+
+/** The fields whose strings are keys. */
+const KEY_FIELDS = ['of', 'get', 'put', 'append', 'increment', 'delete', 'prefix', 'from', 'to'];
+
+/** A mistake at a path of the transaction. */
+class PathError extends UsageError {
+  readonly path: Path;
+
+  constructor(path: Path, message: string) {
+    super(`${formatPath(path)}: ${message}`);
+    this.path = [...path];
+  }
+}
 
 const text = expecting('a string', (value) => typeof value === 'string');
 const key = expecting(
@@ -47,27 +63,62 @@ const validator = new TransactionValidator({
   isStrict: true,
 });
 
-/** Parses a transaction in JSON. Throws a {@link UsageError} with the path of the first mistake, such as `then[0].value`. */
-export function readTransaction(json: string): PlainTransaction<string> {
-  let parsed: unknown;
+/**
+ * Parses a transaction in JSON, as text or UTF-8. Throws a {@link UsageError} with the line and the
+ * path of the first mistake, such as `then[0].value`.
+ */
+export function readTransaction(json: string | Buffer): PlainTransaction<Bytes> {
+  const reader = new JsonReader(Buffer.from(json), { exactNumbers: true });
+  if (!reader.hasMore()) throw new UsageError('expected a transaction in JSON, got nothing');
+  const root = reader.read();
+  if (reader.hasMore()) throw new UsageError(`line ${reader.line}: expected the end of the transaction`);
   try {
-    parsed = JSON.parse(json);
+    return planOf(root);
   } catch (error) {
-    if (json.trim() === '') throw new UsageError('expected a transaction in JSON, got nothing');
-    throw new UsageError(`the transaction is not valid JSON: ${(error as Error).message}`);
+    if (!(error instanceof PathError)) throw error;
+    let [value, line] = [root, reader.lineOf(root) ?? reader.line];
+    for (const step of error.path) {
+      value = (value as JsonObject | undefined)?.[step];
+      line = reader.lineOf(value) ?? line;
+    }
+    throw new UsageError(`${error.message}; see line ${line}`);
   }
-  validator.check(parsed);
-  return parsed as PlainTransaction<string>;
+}
+
+function planOf(root: unknown): PlainTransaction<Bytes> {
+  if (!isJsonObject(root)) throw errorFor({ kind: 'not-an-object', what: 'a transaction', value: root }, []);
+  const { encoding, keyEncoding, ...plan } = root;
+  const values = jsonEncodingOf(encoding, 'encoding');
+  const keys = jsonEncodingOf(keyEncoding, 'keyEncoding');
+  validator.check(plan);
+  return decoded(plan, [], { keys, values }) as PlainTransaction<Bytes>;
+}
+
+/** A part of a valid transaction, with bytes in the place of base64. */
+function decoded(part: unknown, path: Path, form: Record<'keys' | 'values', JsonEncoding>): unknown {
+  if (Array.isArray(part)) return part.map((each, index) => decoded(each, [...path, index], form));
+  if (isJsonObject(part))
+    return Object.fromEntries(
+      Object.entries(part).map(([name, each]) => [name, decoded(each, [...path, name], form)]),
+    );
+  const name = String(path.at(-1));
+  const encoding = name === 'value' ? form.values : KEY_FIELDS.includes(name) ? form.keys : 'utf8';
+  if (typeof part !== 'string' || encoding === 'utf8') return part;
+  try {
+    return bytesOf(part, encoding, name);
+  } catch {
+    throw new PathError(path, mismatch('base64', part));
+  }
 }
 
 function expecting(expected: string, holds: (value: unknown) => boolean): Check {
   return (value, path) => {
-    if (!holds(value)) throw errorAt(path, mismatch(expected, value));
+    if (!holds(value)) throw new PathError(path, mismatch(expected, value));
   };
 }
 
 function errorFor(violation: Violation, path: Path): UsageError {
-  return errorAt(path, messageFor(violation));
+  return new PathError(path, messageFor(violation));
 }
 
 function messageFor(violation: Violation): string {
@@ -92,9 +143,9 @@ function mismatch(expected: string, got: unknown): string {
   return `expected ${expected}, got ${json.length > MAX_QUOTED ? `${json.slice(0, MAX_QUOTED)}…` : json}`;
 }
 
-function errorAt(path: Path, message: string): UsageError {
+function formatPath(path: Path): string {
   const steps = path.map((step, index) =>
     typeof step === 'number' ? `[${step}]` : index === 0 ? step : `.${step}`,
   );
-  return new UsageError(`${path.length === 0 ? 'the transaction' : steps.join('')}: ${message}`);
+  return path.length === 0 ? 'the transaction' : steps.join('');
 }

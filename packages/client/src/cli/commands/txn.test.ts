@@ -37,6 +37,19 @@ it('txn in the prompt needs an argument', async () => {
   expect(stderr).toMatch(/not available here/);
 });
 
+it('txn reads other encodings and base64, and refuses to guess', async () => {
+  await using kv = await startKeysCli();
+  const stdin = Buffer.from('{"then":\n[{"put": "a", "value": "M\xfcller"}]}', 'latin1');
+  expect((await kv.run({ args: ['txn'], stdin })).stderr).toContain('line 2: the byte 0xFC');
+  expect(kv.server.received).toEqual([]);
+  await kv.run({ args: ['txn', '--encoding', 'windows-1252'], stdin });
+  await kv.out('txn', '{"encoding": "base64", "then": [{"put": "b", "value": "/w=="}]}');
+  await kv.out('txn', '{"keyEncoding": "base64", "then": [{"put": "Yw==", "value": "/w=="}]}');
+  expect(await kv.out('export')).toBe(
+    '{"key":"a","value":"Müller"}\n{"key":"b","valueBase64":"/w=="}\n{"key":"c","value":"/w=="}\n',
+  );
+});
+
 const nested = (depth: number): string =>
   depth === 0 ? '{}' : `{"then": [${depth === 1 ? '{"get": "a"}' : nested(depth - 1)}]}`;
 
@@ -61,6 +74,13 @@ it.each<[string, RegExp]>([
   ['{"if": [{"of": "a"}]}', /^if\[0\]: expected one of value/],
   ['{"if": [{"of": "a", "version": 1, "is": "more"}]}', /^if\[0\]\.is: expected equal, notEqual/],
   ['{"then": [{"__proto__": 1, "get": "a"}]}', /__proto__: unknown field/],
+  ['{"if": [{"of": "a", "value": "1"}],\n"if": []}', /^line 2 repeats the field "if"/],
+  ['{"then": [{"increment": "a", "by": 1.0000000000000000001}]}', /would lose digits/],
+  ['{"then": []}\n{"then": []}', /^line 2: expected the end/],
+  [
+    '{"encoding": "base64", "then": [\n{"put": "a", "value": "?"}]}',
+    /expected base64, got "\?"; see line 2$/,
+  ],
   [nested(9), /nested deeper than 8/],
 ])('the transaction %s is refused', (json, message) => {
   expect(() => readTransaction(json)).toThrow(message);

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 import type { KeyValue } from '../../keys/key-value.ts';
 import type { TransactionPart, TransactionResult } from '../../keys/transaction-results.ts';
-import { EXIT } from '../io.ts';
+import { encodingOption, toUtf8 } from '../input/text-encoding.ts';
+import { EXIT, UsageError } from '../io.ts';
 import { describeKey, keyLine } from '../output/key-lines.ts';
 import { describeBytes } from '../output/printer.ts';
 import { inLine } from '../output/safe-text.ts';
@@ -17,6 +18,7 @@ Conditions: {"of": KEYS} with exists, value, version, createRevision, modRevisio
 Actions: {"get": KEYS} {"put": KEY, "value": TEXT} {"append": KEY, "value": TEXT} {"increment": KEY, "by": N}
 {"delete": KEYS}, or a transaction.
 KEYS: a key, {"prefix": TEXT} or {"from": KEY, "to": KEY}
+With "encoding": "base64" beside "then", all values are base64; with "keyEncoding": "base64", all keys.
 
 Exit codes: 0 done; 1 failed, nothing was done; 2 invalid transaction; 3 the conditions did not hold.`;
 
@@ -26,12 +28,21 @@ export function addTransactionCommand(program: Command, context: CommandContext)
     .command('txn')
     .description('read and write several keys at once, if conditions hold')
     .argument('[transaction]', 'the transaction in JSON; default or `-`: read it from standard input')
+    .addOption(encodingOption())
     .addHelpText('after', HELP)
-    .action((transaction: string | undefined) => run(context, transaction));
+    .action((transaction: string | undefined, { encoding }: { encoding?: string }) =>
+      run(context, transaction ?? '-', encoding),
+    );
 }
 
-async function run(context: CommandContext, transaction = '-'): Promise<void> {
-  const json = transaction === '-' ? new TextDecoder().decode(await context.readStdin()) : transaction;
+async function run(
+  context: CommandContext,
+  transaction: string,
+  encoding: string | undefined,
+): Promise<void> {
+  if (transaction !== '-' && encoding !== undefined)
+    throw new UsageError('--encoding is that of standard input; an argument is always UTF-8');
+  const json = transaction === '-' ? toUtf8(await context.readStdin(), encoding) : transaction;
   const plan = readTransaction(json);
   const result = await context.client().transaction(plan, { signal: context.signal() });
   context.printer().result(format(result), {

@@ -1,15 +1,21 @@
+import { isUtf8 } from 'node:buffer';
 import { createInterface, type Interface } from 'node:readline';
 import type { Command } from 'commander';
 import type { Client } from '../../client.ts';
 import { completeLine } from '../commands/completion.ts';
 import { addCommands } from '../commands/index.ts';
 import type { CommandContext } from '../context.ts';
+import { REPLACEMENT } from '../input/check-arguments.ts';
+import { pipedLines } from '../input/piped-lines.ts';
+import { findInvalid, formatByte } from '../input/text-encoding.ts';
 import { EXIT, UsageError, type CliIo } from '../io.ts';
 import type { Printer } from '../output/printer.ts';
 import { codeOf, newProgram } from '../parser.ts';
 import { listenToSignals } from '../signals.ts';
 import { History } from './history.ts';
 import { splitWords } from './words.ts';
+
+const NOT_UTF8 = 'the line has U+FFFD, which stands for bytes that are not UTF-8; set the terminal to UTF-8';
 
 /**
  * Reads commands line by line: from a terminal with a prompt, history and completion, else until the input ends.
@@ -22,24 +28,40 @@ export async function runRepl(
   printer: Printer,
   timeoutMs: number | undefined,
 ): Promise<number> {
-  const terminal = io.stdin.isTTY === true;
   const repl = new Repl(client, io, printer, timeoutMs);
-  const history = terminal ? new History(io.env) : undefined;
+  if (io.stdin.isTTY !== true) {
+    let number = 0;
+    for await (const bytes of pipedLines(io.stdin)) {
+      number++;
+      await repl.run(bytes.toString().replace(/^\uFEFF/, ''), invalidByteIn(bytes, number));
+      if (repl.ended) break;
+    }
+    return repl.exitCode;
+  }
+  const history = new History(io.env);
   const lines = createInterface({
     input: io.stdin,
-    terminal,
-    ...(terminal ? { output: io.stdout, prompt: 'seaworthy> ', completer: repl.complete } : {}),
-    ...(history === undefined ? {} : { history: history.read() }),
+    terminal: true,
+    output: io.stdout,
+    prompt: 'seaworthy> ',
+    completer: repl.complete,
+    history: history.read(),
   });
-  if (terminal) greet(lines, io, repl, client);
+  greet(lines, io, repl, client);
   for await (const line of lines) {
-    history?.add(line);
-    await repl.run(line);
+    history.add(line);
+    await repl.run(line, line.includes(REPLACEMENT) ? NOT_UTF8 : undefined);
     if (repl.ended) break;
-    if (terminal) lines.prompt();
+    lines.prompt();
   }
   lines.close();
-  return terminal ? EXIT.ok : repl.exitCode;
+  return EXIT.ok;
+}
+
+function invalidByteIn(line: Buffer, number: number): string | undefined {
+  if (isUtf8(line)) return undefined;
+  const byte = formatByte(line[findInvalid(line, 'utf-8').offset]);
+  return `line ${number}: the byte ${byte} is not UTF-8; save the commands as UTF-8`;
 }
 
 function greet(lines: Interface, io: CliIo, repl: Repl, client: Client): void {
@@ -82,10 +104,12 @@ class Repl {
   readonly complete = (line: string): [string[], string] =>
     completeLine(this.#program(new AbortController().signal), line);
 
-  async run(line: string): Promise<void> {
+  /** Runs a line, or reports `decodingError` if its bytes were not text. */
+  async run(line: string, decodingError: string | undefined): Promise<void> {
+    if (/^\s*(#|$)/.test(line)) return;
     try {
-      const words = splitWords(line);
-      if (words.length === 0 || words[0]?.startsWith('#') === true) return;
+      if (decodingError !== undefined) throw new UsageError(decodingError);
+      const words = splitWords(line, (message) => this.#io.stderr.write(`warning: ${message}\n`));
       this.#running = new AbortController();
       await this.#program(this.#running.signal).parseAsync(words, { from: 'user' });
     } catch (error) {
@@ -101,7 +125,10 @@ class Repl {
     const program = newProgram('seaworthy', this.#io, this.#printer)
       .usage('<command>')
       .helpOption(false)
-      .addHelpText('after', '\nQuote values that contain spaces: put greeting "hello, world"');
+      .addHelpText(
+        'after',
+        '\nQuote values that contain spaces: put greeting "hello, world"\nJSON, and text in \'…\', is taken as it is.',
+      );
     addCommands(program, {
       client: () => this.#client,
       printer: () => this.#printer,

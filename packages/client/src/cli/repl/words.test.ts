@@ -12,6 +12,16 @@ describe('splitWords', () => {
     ['put k ""', ['put', 'k', '']],
     [`a"b c"'d e'f`, ['ab cd ef']],
     ['a\\ b', ['a b']],
+    ['put j {"a":1}', ['put', 'j', '{"a":1}']],
+    [
+      `put j [{"a": "it's \\"}\\n"}, 1.10] --previous`,
+      ['put', 'j', `[{"a": "it's \\"}\\n"}, 1.10]`, '--previous'],
+    ],
+    ['put j {\\"a\\":1}', ['put', 'j', '{"a":1}']],
+    ['put {a b}', ['put', '{a', 'b}']],
+    ['put p C:\\temp\\new', ['put', 'p', 'C:\\temp\\new']],
+    ['put p "C:\\\\temp"', ['put', 'p', 'C:\\temp']],
+    ['put k 5\u00a0km', ['put', 'k', '5\u00a0km']],
   ])('%j is %j', (line, words) => {
     expect(splitWords(line)).toEqual(words);
   });
@@ -22,8 +32,22 @@ describe('splitWords', () => {
     ['put "k\\', 'unclosed'],
     ['put k\\', 'backslash at the end'],
     ['put "\\q"', '\\q is not supported'],
+    ['put j {a:"b"}', 'quotation marks of'],
+    ['put j "{"a":1}"', 'quotation marks of'],
+    ['put p \\\\host\\share', 'backslashes of'],
+    ['put p "C:\\temp\\new"', 'Windows path'],
   ])('%j is refused', (line, message) => {
     expect(() => splitWords(line)).toThrow(message);
+  });
+
+  it.each([
+    ['name="x"', 1],
+    ['a\\\\b', 1],
+    [`--note="a b" 'it'\\''s' "a b" a\\ b`, 0],
+  ])('%j gets %d warnings', (line, count) => {
+    const warnings: string[] = [];
+    splitWords(line, (message) => warnings.push(message));
+    expect(warnings).toHaveLength(count);
   });
 
   it('takes apart what was quoted', () => {

@@ -1,4 +1,5 @@
 import { UsageError } from '../io.ts';
+import { printable } from '../output/safe-text.ts';
 
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
@@ -8,39 +9,97 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\',
   '"': '"',
 };
+/** Only ASCII separates words: a no-break space is part of a value. */
+const BLANK = /[ \t\r\n\f\v]/;
+const ADVICE = "put it in '…' to keep every character";
+
+interface Word {
+  readonly text: string;
+  readonly end: number;
+}
 
 /**
- * Takes a line apart as a shell would: words are separated by blanks; `'…'` is taken as it is; within `"…"` the
- * escapes \n \t \r \0 \\ \" are known; elsewhere a backslash takes the next character as it is.
+ * Takes a line apart. Blanks separate words. A JSON object or array, and `'…'`, are taken as they
+ * are. Within `"…"` the escapes \n \t \r \0 \\ \" are known. Elsewhere a backslash escapes a blank,
+ * a quotation mark or a backslash, and is otherwise itself. A word with two readings is refused or,
+ * where a shell's reading is the likely one, reported to `warn`.
  */
-export function splitWords(line: string): string[] {
+export function splitWords(line: string, warn: (message: string) => void = () => undefined): string[] {
   const words: string[] = [];
-  let word: string | undefined;
-  let at = 0;
-  while (at < line.length) {
-    const character = line[at] as string;
-    if (/\s/.test(character)) {
-      if (word !== undefined) words.push(word);
-      word = undefined;
+  for (let at = 0; at < line.length;) {
+    if (BLANK.test(line.charAt(at))) {
       at++;
-    } else if (character === "'" || character === '"') {
-      const quoted = readQuoted(line, at, character);
-      word = (word ?? '') + quoted.text;
-      at = quoted.end;
-    } else if (character === '\\') {
-      if (at + 1 === line.length) throw new UsageError('backslash at the end of the line');
-      word = (word ?? '') + (line[at + 1] as string);
-      at += 2;
-    } else {
-      word = (word ?? '') + character;
-      at++;
+      continue;
     }
+    const { text, end } = readJson(line, at) ?? readWord(line, at, warn);
+    words.push(text);
+    at = end;
   }
-  if (word !== undefined) words.push(word);
   return words;
 }
 
-function readQuoted(line: string, start: number, quote: string): { text: string; end: number } {
+function endsWord(line: string, at: number): boolean {
+  return at === line.length || BLANK.test(line.charAt(at));
+}
+
+function readJson(line: string, start: number): Word | undefined {
+  if (!'{['.includes(line.charAt(start))) return undefined;
+  let [end, depth, inString] = [start, 0, false];
+  do {
+    const character = line.charAt(end++);
+    if (character === '"') inString = !inString;
+    else if (inString) end += character === '\\' ? 1 : 0;
+    else if ('{['.includes(character)) depth++;
+    else if ('}]'.includes(character)) depth--;
+  } while (depth > 0 && end < line.length);
+  const text = line.slice(start, end);
+  try {
+    JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  return endsWord(line, end) ? { text, end } : undefined;
+}
+
+function readWord(line: string, start: number, warn: (message: string) => void): Word {
+  let text = '';
+  let end = start;
+  /** The characters that are neither quoted nor escaped. */
+  let bare = '';
+  let escaped = '';
+  let isQuoted = false;
+  while (!endsWord(line, end)) {
+    const [character, next] = [line.charAt(end), line.charAt(end + 1)];
+    if (character === "'" || character === '"') {
+      const quoted = readQuoted(line, end, character);
+      text += quoted.text;
+      end = quoted.end;
+      isQuoted = true;
+    } else if (character === '\\' && next === '') {
+      throw new UsageError(`backslash at the end of the line; ${ADVICE}`);
+    } else if (character === '\\' && (BLANK.test(next) || `'"\\`.includes(next))) {
+      text += next;
+      escaped += next;
+      end += 2;
+    } else {
+      text += character;
+      bare += character;
+      end++;
+    }
+  }
+  const typed = line.slice(start, end);
+  const isPartlyQuoted = isQuoted && bare !== '' && !/^--[\w-]+=$/.test(bare);
+  if (bare.includes('\\') && escaped !== '')
+    throw new UsageError(`some backslashes of ${typed} would be dropped; ${ADVICE}`);
+  if (isPartlyQuoted && /[{[<]/.test(text))
+    throw new UsageError(`the quotation marks of ${typed} would be dropped; ${ADVICE}`);
+  if (isPartlyQuoted || escaped.includes('\\')) warn(printable(`${typed} is read as ${text}; ${ADVICE}`));
+  return { text, end };
+}
+
+function readQuoted(line: string, start: number, quote: string): Word {
+  if (/^"[A-Za-z]:\\[^\\"]/.test(line.slice(start, start + 5)))
+    throw new UsageError(`within "…" the backslashes of a Windows path are escapes; ${ADVICE}`);
   let text = '';
   for (let at = start + 1; at < line.length; at++) {
     const character = line[at] as string;

@@ -1,0 +1,28 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { expect, it, onTestFinished } from 'vitest';
+
+import { readJsonFile } from '../cli/files.ts';
+
+async function read(bytes: Buffer): Promise<unknown> {
+  const folder = await mkdtemp(join(tmpdir(), 'text-file-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, 'a.json'), bytes);
+  return await readJsonFile(join(folder, 'a.json'), { unreadable: 'cannot read' });
+}
+
+it('reads an experiment with a byte order mark, in UTF-8 and UTF-16', async () => {
+  const text = '\uFEFF{"name": "café"}\r\n';
+  for (const bytes of [
+    Buffer.from(text),
+    Buffer.from(text, 'utf16le'),
+    Buffer.from(text, 'utf16le').swap16(),
+  ])
+    expect(await read(bytes)).toEqual({ name: 'café' });
+});
+
+it('refuses an experiment in another encoding, with the line', async () => {
+  await expect(read(Buffer.from('{\n"name": "café"}', 'latin1'))).rejects.toThrow('line 2 is not UTF-8');
+});

@@ -1,0 +1,29 @@
+import type { Readable } from 'node:stream';
+
+import { detectEncoding, toUtf8 } from './text-encoding.ts';
+
+/**
+ * The lines of a pipe as they arrive, as bytes, so that the caller can refuse those that are not
+ * UTF-8. UTF-16 is converted, once the pipe has ended.
+ */
+export async function* pipedLines(input: Readable): AsyncGenerator<Buffer> {
+  // In Latin-1 each byte is one character.
+  let rest = '';
+  let isUtf16: boolean | undefined;
+  let endedInReturn = false;
+  for await (const chunk of input as AsyncIterable<Buffer | string>) {
+    rest += Buffer.from(chunk).toString('latin1');
+    if (isUtf16 === undefined && rest.length < 2) continue;
+    isUtf16 ??= detectEncoding(Buffer.from(rest, 'latin1'))?.startsWith('utf-16') === true;
+    if (isUtf16) continue;
+    const lines = split(endedInReturn ? rest.replace(/^\n/, '') : rest);
+    endedInReturn = rest.endsWith('\r');
+    rest = lines.pop()?.toString('latin1') ?? '';
+    yield* lines;
+  }
+  yield* split(isUtf16 === true ? toUtf8(Buffer.from(rest, 'latin1')).toString('latin1') : rest);
+}
+
+function split(latin1: string): Buffer[] {
+  return latin1.split(/\r\n?|\n/).map((line) => Buffer.from(line, 'latin1'));
+}
