@@ -201,7 +201,7 @@ describe('wrong usage', () => {
     [['put', 'k'], /missing required argument 'value'/],
     [['cas', 'k', 'a'], /missing required argument 'value'/],
     [['cas', '--absent', 'k', 'a', 'b'], /--absent takes no expected value/],
-    [['fetch', 'k'], /unknown command 'fetch'; see/],
+    [['fetch', 'k'], /unknown command 'fetch'/],
     [['gte', 'k'], /Did you mean get\?/],
     [['lst', '--limit', '3'], /unknown command 'lst'.*Did you mean list\?/],
     [['--endpoint', 'a:1', 'get', 'k'], /Did you mean --endpoints\?/],

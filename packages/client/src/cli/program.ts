@@ -128,7 +128,7 @@ function globalProgram(io: CliIo, printer: Printer): Command {
     .addHelpText(
       'after',
       '\nExit codes: 0 success; 1 failed; 2 invalid arguments; 3 the key or lease does not exist (get, lease),\n' +
-        'or the condition does not hold (cas, txn); 130 interrupted. lock: the exit code of the command.',
+        'or the condition does not hold (cas, txn, put --if-absent); 130 interrupted. lock: the exit code of the command.',
     )
     .helpCommand(true);
 }

@@ -172,8 +172,8 @@ export class KeysModel extends ModelStore {
       case 'choose':
         return { did: 'choose', ...this.#choose(action, revision) };
       case 'grant':
-        this.leases.set(++this.#lastLease, action.ttlMs);
-        return this.#lease(this.#lastLease);
+        this.leases.set(action.lease === 0 ? ++this.#lastLease : action.lease, action.ttlMs);
+        return this.#lease(action.lease === 0 ? this.#lastLease : action.lease);
       case 'renew':
       case 'lease':
         return this.#lease(action.lease);

@@ -11,6 +11,7 @@ import { parseInteger, parsePositive, parseWhole } from '../numbers.ts';
 import { describeKey } from '../output/key-lines.ts';
 import { describe } from '../output/printer.ts';
 import { quoted } from '../output/safe-text.ts';
+import { timeParser } from '../times.ts';
 
 /** Adds the commands on single keys. */
 export function addKeyCommands(program: Command, context: CommandContext): void {
@@ -29,6 +30,12 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .argument('<key>')
     .argument('<value>', 'the value; `-` reads it from standard input')
     .option('--lease <id>', 'delete the key when this lease ends', parsePositive)
+    .addOption(
+      new Option('--ttl <time>', 'delete the key after this time, such as 30s')
+        .argParser(timeParser('--ttl', context.stderr, { minMs: 1, maxMs: Infinity }))
+        .conflicts('lease'),
+    )
+    .option('--if-absent', 'only write the key if it does not exist; otherwise exit with 3')
     .option('--previous', 'also print the previous value')
     .action((key: string, value: string, options: PutFlags) => put(context, key, value, options));
   program
@@ -123,13 +130,23 @@ async function getAt(
 
 interface PutFlags {
   readonly lease?: number;
+  readonly ttl?: number;
+  readonly ifAbsent?: true;
   readonly previous?: true;
 }
 
 async function put(context: CommandContext, key: string, value: string, flags: PutFlags): Promise<void> {
   const bytes = await valueOf(context, value);
-  const options = { ...flags, signal: context.signal() };
-  const { revision, previous } = await context.client().put(key, bytes, options);
+  const { ttl, ...others } = flags;
+  // A time such as 16.1s is not a whole number of milliseconds in floating point.
+  const options = { ...others, ttlMs: ttl === undefined ? ttl : Math.round(ttl), signal: context.signal() };
+  const { revision, previous, succeeded, current = null } = await context.client().put(key, bytes, options);
+  if (succeeded === false) {
+    const object = { key, ok: false, revision, current: current === null ? null : describe(current) };
+    context.printer().result(`refused: ${format(current, null)}, revision ${revision}`, object);
+    context.exit(EXIT.no);
+    return;
+  }
   const words = `ok, revision ${revision}`;
   if (previous === undefined) {
     context.printer().result(words, { key, ok: true, revision });

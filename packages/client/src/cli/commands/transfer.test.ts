@@ -46,7 +46,7 @@ it.each([
 
 it('imports the bytes that it exported', async () => {
   await using kv = await startKeysCli();
-  const texts = ['\uFEFFa', '\uFFFD', 'a\r\nb\u2028', '\0', '\u{e0001}😀', '"\\', '9007199254740993'];
+  const texts = ['\uFEFFa', 'a\uFFFD', 'a\r\nb\u2028', '\0', '\u{e0001}😀', '"\\', '9007199254740993'];
   const samples = [...texts.map((text) => Buffer.from(text)), Buffer.from('eda080', 'hex'), Buffer.of(255)];
   const all = samples.sort((a, b) => a.compare(b)).map((bytes) => bytes.toString('base64'));
   const stdin = JSON.stringify(all.map((each) => ({ keyBase64: each, valueBase64: each })));
