@@ -78,9 +78,13 @@ class ClientConnection implements LoadConnection {
         return;
       }
       case 'range':
-        client.transaction({ then: [{ get: { from: key }, limit: PAGE_KEYS }] }).then(() => {
-          done(null);
-        }, done);
+        // The first item comes when the whole page has been read.
+        client
+          .list({ from: key, limit: PAGE_KEYS, raw: true })
+          .next()
+          .then(() => {
+            done(null);
+          }, done);
         return;
       case 'renew':
         this.#renew().then(done, done);

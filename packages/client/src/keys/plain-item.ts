@@ -111,3 +111,16 @@ export function withoutPrefix<Item extends ReadValue>(item: Item, prefixBytes: n
   const keyBytes = item.keyBytes.slice(prefixBytes);
   return asItem({ ...item, key: textOf(keyBytes), keyBytes });
 }
+
+/** A lease's result with copies of its keys, which it shows as text, or as base64 where they are not UTF-8. */
+export function withPlainKeys<Part extends { readonly keys: readonly Uint8Array[] }>(part: Part): Part {
+  const show = hidden(function (this: Part): object {
+    const keys = this.keys.map((bytes) => {
+      const key = textOf(bytes);
+      return isExact(key, bytes) ? key : { keyBase64: toBase64(bytes) };
+    });
+    return { ...this, keys };
+  });
+  const copy = { ...part, keys: part.keys.map((key) => new Uint8Array(key)) };
+  return Object.defineProperties(copy, { toJSON: show, [INSPECT]: show });
+}

@@ -2,6 +2,7 @@ import { SeaworthyError } from '../errors.ts';
 import type { Answer, Outcome } from '../wire/index.ts';
 import { decodeOutcomesWith } from '../wire/outcome.ts';
 import { readPlain, type KeyValue, type ReadKeyValue } from './key-value.ts';
+import { withPlainKeys } from './plain-item.ts';
 
 /** The result of one action of a transaction. */
 export type TransactionPart =
@@ -68,9 +69,7 @@ function toPart(outcome: Outcome<KeyValue>): TransactionPart {
       return { did, succeeded, results: outcomes.map(toPart) };
     }
     case 'lease':
-      return outcome.keys.length === 0
-        ? outcome
-        : { ...outcome, keys: outcome.keys.map((key) => key.slice()) };
+      return outcome.keys.length === 0 ? outcome : withPlainKeys(outcome);
     case 'put':
     case 'append':
     case 'delete':

@@ -70,7 +70,7 @@ async function list(context: CommandContext, prefix: string | undefined, flags: 
     printer.result(String(keys), { count: keys });
     return;
   }
-  for await (const item of context.client().list(range)) {
+  for await (const item of context.client().list({ ...range, raw: true })) {
     if (options.keysOnly === true)
       await printer.line(
         () => inLine(item.keyBytes),

@@ -51,7 +51,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
 async function exportKeys(context: CommandContext, prefix: string | undefined): Promise<void> {
   const signal = context.signal();
   const printer = context.printer();
-  for await (const { keyBytes, value } of context.client().list({ prefix, signal })) {
+  for await (const { keyBytes, value } of context.client().list({ prefix, signal, raw: true })) {
     const line = (): object => ({ ...describeBytes('key', keyBytes), ...describeBytes('value', value) });
     await printer.line(() => toJson(line()), line, signal);
   }

@@ -88,6 +88,14 @@ describe('the result of a read', () => {
     }
   });
 
+  it('shows the keys of a lease as text', async () => {
+    await using lease = await cluster.client.lease({ ttlMs: 600_000 });
+    await cluster.client.put('leased', '', { lease: lease.id });
+    const { results } = await cluster.client.transaction({ then: [{ lease: lease.id, keys: true }] });
+    expect(results).toMatchObject([{ keys: [bytesOf('leased')] }]);
+    expect(JSON.stringify(results)).toContain('"keys":["leased"]');
+  });
+
   it('keeps a byte order mark in its text, and parses JSON after it', async () => {
     const keys = cluster.client.scope('bom/');
     await keys.put('\uFEFFa', '\uFEFF[1]');
