@@ -69,8 +69,7 @@ export async function transactOptimistically<Result>(
  * as the deadline nears, which leaves time for more attempts.
  */
 function longestPauseMs(attemptMs: number, { conflicts, leftMs }: TransactionDeadline): number {
-  const spareMs = Math.max(0, leftMs / 16, (leftMs - 8 * attemptMs) / 4);
-  return Math.min(attemptMs * 4 ** conflicts, MAX_PAUSE_MS, spareMs);
+  return Math.min(attemptMs * 2 ** conflicts, MAX_PAUSE_MS, Math.max(0, leftMs / 6));
 }
 
 /** Returns false if something that was read has changed. */
