@@ -28,7 +28,7 @@ class OrderedSequencer extends BaseSequencer {
 
 /** The test files of all workspaces whose name, before `.test`, matches the glob `name`. */
 function named(name: string): string[] {
-  return [`packages/*/{src,selftest}/**/${name}.test.ts`, `tools/**/${name}.test.{ts,mjs}`];
+  return [`packages/*/{src,selftest,examples}/**/${name}.test.ts`, `tools/**/${name}.test.{ts,mjs}`];
 }
 
 function project(test: NonNullable<TestProjectInlineConfiguration['test']>): TestProjectInlineConfiguration {

@@ -34,7 +34,9 @@ function isWanted(path) {
   const isSource = /\.ts$/.test(name) && !name.endsWith('.d.ts');
   // The `testing` folders of the libraries are entry points; that of the server is for its own tests.
   const isTestSupport = /kv-server[\\/](?:src|dist)[\\/]testing$/.test(path);
-  return !isSource && !isTestSupport && !/\.test\.|\.map$|\.tsbuildinfo$/.test(name);
+  // The example application is TypeScript, which is not packed.
+  const isApplication = /kv-server[\\/]examples$/.test(path);
+  return !isSource && !isTestSupport && !isApplication && !/\.test\.|\.map$|\.tsbuildinfo$/.test(name);
 }
 
 /** In one package, `@seaworthy/core` is `seaworthy/core`. */

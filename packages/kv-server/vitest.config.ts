@@ -1,3 +1,3 @@
 import { vitestConfig } from '../../.config/vitest.ts';
 
-export default vitestConfig();
+export default vitestConfig({ include: ['{src,examples}/**/*.test.ts'] });
