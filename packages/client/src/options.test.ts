@@ -74,6 +74,14 @@ describe('an unknown option', () => {
     expect(warnings).toEqual(Object.keys(calls).map((method) => unknown(method, 'timeout', 'timeoutMs')));
   });
 
+  it('of a function transaction is reported', async () => {
+    const warnings = recordWarnings();
+    const world = new World();
+    await using kv = world.client();
+    await world.until(kv.transaction(() => 1, { timeout: 5 } as object));
+    expect(warnings).toEqual([unknown('transaction', 'timeout', 'timeoutMs')]);
+  });
+
   it('of a client is reported once a process, also within tls and backoff', () => {
     const warnings = recordWarnings();
     const options = { endpoints: 'a:1', timeout: 5, tls: { cer: '' }, backoff: { max: 1 }, username: 'u' };

@@ -137,8 +137,10 @@ export abstract class Keyspace {
     options: CallOptions = {},
   ): Promise<unknown> {
     const backend = this.#backend();
-    if (typeof what === 'function')
+    if (typeof what === 'function') {
+      warnOfUnknownOptions(backend, 'transaction', options, CALL_OPTIONS);
       return await transactOptimistically(backend, this.#encoding, what, options);
+    }
     checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
     const body = encodeTransaction(transaction);

@@ -1,10 +1,8 @@
 import { Option, type Command } from 'commander';
-import type { Client } from '../../client.ts';
 import type { Bytes } from '../../keys/bytes.ts';
 import type { KeyValue } from '../../keys/key-value.ts';
 import type { StoredValue } from '../../keys/single-results.ts';
 import type { Expected } from '../../keys/single.ts';
-import type { GetOptions } from '../../options.ts';
 import { callOptions, type CommandContext } from '../context.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { parseInteger, parsePositive, parseWhole } from '../numbers.ts';
@@ -98,10 +96,7 @@ interface GetFlags {
 async function get(context: CommandContext, key: string, flags: GetFlags): Promise<void> {
   const { serializable, raw, revision } = flags;
   const consistency = serializable === true ? 'serializable' : 'linearizable';
-  const options = { consistency, signal: context.signal() } as const;
-  const client = context.client();
-  const state =
-    revision === undefined ? await client.get(key, options) : await getAt(client, key, revision, options);
+  const state = await context.client().get(key, { consistency, revision, signal: context.signal() });
   if (state !== null) {
     context.printer().value(key, state, raw);
     return;
@@ -112,20 +107,6 @@ async function get(context: CommandContext, key: string, flags: GetFlags): Promi
   else if (raw === true) context.stderr.write(`(no key ${quoted(key)})\n`);
   else printer.result(`(no key ${quoted(key)})`, {});
   context.exit(EXIT.no);
-}
-
-/** The key as it was at a revision. */
-async function getAt(
-  client: Client,
-  key: string,
-  revision: number,
-  options: GetOptions,
-): Promise<StoredValue | null> {
-  if (key === '') throw new UsageError('a key has at least one byte');
-  // The next possible key is this one followed by a zero byte.
-  const only = { from: key, to: `${key}\0` };
-  for await (const item of client.list({ ...options, ...only, revision })) return item;
-  return null;
 }
 
 interface PutFlags {

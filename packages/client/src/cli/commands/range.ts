@@ -66,7 +66,8 @@ async function list(context: CommandContext, prefix: string | undefined, flags: 
   const printer = context.printer();
   const range = { ...options, prefix, signal: context.signal() };
   if (count === true) {
-    const keys = await context.client().count(range);
+    const { from, to, revision, signal } = range;
+    const keys = await context.client().count({ prefix, from, to, revision, signal });
     printer.result(String(keys), { count: keys });
     return;
   }
