@@ -179,6 +179,11 @@ export default tseslint.config(
   },
   ...perPackage,
   generalRunner,
+  {
+    // Tests of the client library against real servers.
+    files: ['packages/kv-server/src/e2e/client/**/*.ts'],
+    rules: boundaries('kv-server', [...MAY_IMPORT['kv-server'], 'client']),
+  },
   { plugins: { seaworthy: { rules: { layers: layersRule } } } },
   ...layered,
   ...folders,

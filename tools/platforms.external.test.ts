@@ -100,6 +100,8 @@ it.each(['browser', 'worker', 'workerd', 'edge-light'])(
     const settings = { bundle: true, minify: true, platform: 'neutral', write: false } as const;
     const { outputFiles } = await build({ ...settings, entryPoints: [PROGRAM], conditions: [condition] });
     expect(outputFiles[0]?.text.match(/\bBuffer\b|\bprocess\.|["']node:|setImmediate/g)).toBeNull();
+    // The symbol is defined before the first class uses it.
+    expect(/Symbol\.asyncDispose(\?\?=)?/.exec(outputFiles[0]!.text)?.[1]).toBe('??=');
   },
 );
 

@@ -5,6 +5,7 @@ import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admi
 import type { RateLimits } from '../admission/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { given, type EngineOptions } from '../server/engine-options.ts';
+import type { KvServerOptions } from '../server/server-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import { readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { sendTo } from '../tracing/otlp.ts';
@@ -42,7 +43,8 @@ const MIN_SECRET_BYTES = 16;
 const FRAME_OVERHEAD_BYTES = 64;
 
 /** A checked configuration of a server. */
-export interface Configuration extends EngineOptions {
+export interface Configuration
+  extends EngineOptions, Pick<KvServerOptions, 'allowedHosts' | 'allowedOrigins'> {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly members: Members;
@@ -56,8 +58,6 @@ export interface Configuration extends EngineOptions {
   readonly listenPeers: Address;
   readonly listenHealth?: Address | undefined;
   readonly advertiseClients: string;
-  readonly allowedHosts?: readonly string[] | undefined;
-  readonly allowedOrigins?: readonly string[] | undefined;
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
   readonly secret: string | null;
@@ -373,7 +373,6 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
 
 function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
   const { cluster, join } = options;
-  const self = new Map([[options['node-id'], options['listen-peers']]]);
   // Options that are not set stay absent, so that every release applies the same defaults.
   const history: Partial<Settings> = {
     historyMs: options['history-ms'],
@@ -383,7 +382,7 @@ function toConfiguration(options: Options, secret: string | null, saysRepair: bo
   return {
     nodeId: options['node-id'],
     clusterId: options['cluster-id'],
-    members: 'size' in cluster ? cluster : self,
+    members: 'size' in cluster ? cluster : new Map([[options['node-id'], options['listen-peers']]]),
     discover: 'size' in cluster ? null : { at: cluster, expect: options.expect ?? 1 },
     join: join ?? (options['wait-to-be-added'] ? [] : null),
     joinAs: options['join-as'],

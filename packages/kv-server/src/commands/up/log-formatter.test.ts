@@ -16,6 +16,12 @@ function formatted(...lines: readonly (readonly [node: string, fields: object])[
 }
 
 describe('LogFormatter', () => {
+  it('shows a refused origin, unlike other warnings about clients', () => {
+    const warning = (code: string) =>
+      ['n1', { level: 'warn', component: 'clients', code, msg: code }] as const;
+    expect(formatted(warning('1002'), warning('origin_refused'))).toEqual(['n1 origin_refused']);
+  });
+
   it('describes an election in sentences', () => {
     const role = (node: string, name: string, term: number, leader: string | null = null) =>
       [node, { event: { type: 'role', role: name, term, leader } }] as const;

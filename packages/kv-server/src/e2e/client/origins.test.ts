@@ -8,9 +8,9 @@ import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket, type ClientOptions } from 'ws';
 
-import { createAuthority, createCertificate } from '../commands/certs/certificate.ts';
-import { startAlone } from '../testing/server-cluster.ts';
-import { startTestCluster } from '../test-cluster/index.ts';
+import { createAuthority, createCertificate } from '../../commands/certs/certificate.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
+import { startTestCluster } from '../../test-cluster/index.ts';
 
 const origin = 'https://app.example.com';
 
