@@ -105,7 +105,11 @@ export class JsonCodec<Input, Output> {
     return andThen(this.#validate(parsed), (read) => {
       if (read.issues !== undefined) return loss === null ? read : { issues: [loss] };
       const change = differenceOf(output, read.value, loss === null);
-      return change === null ? { value: text } : { issues: [change], drifts: loss === null };
+      if (change === null) return { value: text };
+      // A change that JSON does not explain is the schema's.
+      const drift = differenceOf(output, read.value, true);
+      const drifts = drift !== null && describe(drift) !== (loss && describe(loss));
+      return { issues: [drifts ? drift : change], drifts };
     });
   }
 
@@ -148,6 +152,10 @@ function unfit({ key, keyBytes }: WrittenValue, issues: readonly ValueIssue[]): 
   );
 }
 
+function describe({ message, path }: ValueIssue): string {
+  return path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`;
+}
+
 /** The issues that a message names; the error has all of them. */
 const SHOWN_ISSUES = 3;
 
@@ -157,9 +165,7 @@ function errorOf(
   why: string,
   issues: readonly ValueIssue[],
 ): SeaworthyError {
-  const shown = issues
-    .slice(0, SHOWN_ISSUES)
-    .map(({ message, path }) => (path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`));
+  const shown = issues.slice(0, SHOWN_ISSUES).map(describe);
   if (issues.length > SHOWN_ISSUES) shown.push(`and ${issues.length - SHOWN_ISSUES} more`);
   const name = JSON.stringify(key instanceof Uint8Array ? textOf(key) : key);
   return new SeaworthyError(code, `the value of ${name} ${why}: ${shown.join('; ')}`, { key, issues });

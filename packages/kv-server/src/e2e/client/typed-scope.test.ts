@@ -160,6 +160,11 @@ describe('a value that JSON or the schema would change', () => {
     [z.any(), { run: Math.abs }, /run: function would be read back as undefined/],
     [z.any(), cyclic, /circular/],
     [z.number().transform((dollars) => dollars * 100), 1, /changed by the schema again/],
+    [
+      z.tuple([z.coerce.date(), z.number().transform((n) => n * 2)]),
+      [date, 1],
+      /changed by the schema again/,
+    ],
     [z.string().transform((text) => new URL(text)), '', /the schema threw/],
   ])('is refused: %#', async (schema, value, message) => {
     const put = newScope().scope('', { schema }).put('k', value);
@@ -173,6 +178,7 @@ describe('a value that JSON or the schema would change', () => {
     [z.array(z.number()).transform((list) => new Set(list)), [1], new Set([1])],
     [z.string().transform((text) => text.length), 'abc', 3],
     [z.object({ mail: z.string().optional() }), { mail: undefined }, {}],
+    [z.string().transform((text) => new URL(text)), 'http://a/', new URL('http://a/')],
     [z.null(), null, null],
   ])('is stored if the schema restores it: %#', async (schema, value, read) => {
     const scope = newScope().scope('', { schema });
