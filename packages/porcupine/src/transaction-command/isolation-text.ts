@@ -1,12 +1,9 @@
-import { show } from '../history/event.ts';
-import { nameOf } from '../isolation/explain/words.ts';
+import { nameOf, show } from '../isolation/explain/words.ts';
 import type { IsolationLevel } from '../isolation/levels.ts';
 import type { Anomaly, IsolationResult } from '../isolation/result.ts';
 import type { Scalar, Step, Transaction } from '../isolation/transaction.ts';
 import { count } from '../report.ts';
 
-/** Of a longer list, the ends are shown: the last elements tell which version was read. */
-const SHOWN_ELEMENTS = 8;
 /** Of a longer transaction, the steps on the keys of the anomaly are shown. */
 const SHOWN_STEPS = 6;
 const MAX_STEPS = 20;
@@ -113,10 +110,5 @@ function describeSteps({ steps, outcome }: Transaction, keys: ReadonlySet<Scalar
 
 function describeStep([f, key, value]: Step, isOk: boolean): string {
   if (f === 'r' && !isOk) return `[r ${show(key)} ?]`;
-  return `[${f} ${show(key)} ${Array.isArray(value) ? describeList(value) : show(value)}]`;
-}
-
-function describeList(list: readonly unknown[]): string {
-  if (list.length <= SHOWN_ELEMENTS) return `[${list.map(show).join(', ')}]`;
-  return `[${list.slice(0, 2).map(show).join(', ')}, …, ${list.slice(-4).map(show).join(', ')}]`;
+  return `[${f} ${show(key)} ${value === null ? 'null' : show(value)}]`;
 }

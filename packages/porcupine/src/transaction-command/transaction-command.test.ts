@@ -59,9 +59,9 @@ describe('porcupine check with transactions', () => {
   });
 
   it('shortens long lists, and keeps control characters from the terminal', async () => {
-    const text = history('[:r "\\u001b\\u009b" [1 2 3 4 5 6 7 8 9]]');
+    const text = history('[:r "\\u001b\\u009b" [1 2 3 4 5 6 7 8 9 10 11]]');
     const { out } = await check('--model list-append --isolation serializable', text);
-    expect(out).toContain('[1, 2, …, 6, 7, 8, 9]');
+    expect(out).toContain('[1, 2, ..., 5, 6, 7, 8, 9, 10, 11]');
     const json = await check('--model list-append --isolation serializable --json', text);
     expect((out + json.out).replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
   });
