@@ -12,6 +12,7 @@ import { AddressBook } from './connection/address-book.ts';
 import { Call } from './connection/call.ts';
 import { Channel, type ChannelHooks } from './connection/channel.ts';
 import { DeadlineQueue } from './connection/deadline-queue.ts';
+import { detached } from './connection/detached.ts';
 import type { ClientEvents, ClientListener } from './connection/events.ts';
 import { ReadyWait, type Pending } from './connection/pending.ts';
 import { SessionManager } from './connection/session-manager.ts';
@@ -33,7 +34,6 @@ import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
 import { traceCall } from './system/tracing.ts';
 import { CALL_OPTIONS, GET_OPTIONS, warnOfUnknownOptions } from './system/unknown-options.ts';
 import { Emitter } from './util/emitter.ts';
-import { Slab } from './util/slab.ts';
 import { encodeWatch, type Answer, type Request, type Welcome } from './wire/index.ts';
 
 const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = {
@@ -460,23 +460,6 @@ export class Client extends Keyspace {
 }
 
 const NOTHING = new Uint8Array(0);
-
-/** A small slab, because one retained piece keeps the whole slab alive. */
-const results = new Slab(4_096);
-
-/**
- * Copies the result out of its frame, so that a long-lived result does not keep the whole frame
- * alive.
- */
-function detached(answer: Answer): Answer {
-  const { result } = answer;
-  // A result that fills most of its frame retains little else.
-  if (result === undefined || 2 * result.length > result.buffer.byteLength) return answer;
-  const { succeeded, revision, current, session } = answer;
-  const copy = results.take(result.length);
-  copy.set(result);
-  return { succeeded, revision, current, session, result: copy };
-}
 
 /** A call with a typed result. */
 type CallFor<Result> = Call & { readonly promise: Promise<Result> };
