@@ -5,7 +5,7 @@ import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admi
 import type { RateLimits } from '../admission/rate-limiter.ts';
 import { INITIAL_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { given, type EngineOptions } from '../server/engine-options.ts';
-import type { KvServerOptions } from '../server/server-options.ts';
+import type { BrowserOptions } from '../server/server-options.ts';
 import type { ClientTls, PeerTls } from '../tls/certificates.ts';
 import { readCertificates, type CertificateFiles } from '../tls/files.ts';
 import { sendTo } from '../tracing/otlp.ts';
@@ -43,8 +43,7 @@ const MIN_SECRET_BYTES = 16;
 const FRAME_OVERHEAD_BYTES = 64;
 
 /** A checked configuration of a server. */
-export interface Configuration
-  extends EngineOptions, Pick<KvServerOptions, 'allowedHosts' | 'allowedOrigins'> {
+export interface Configuration extends EngineOptions, BrowserOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly members: Members;

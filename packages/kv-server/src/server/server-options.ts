@@ -264,3 +264,6 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     id: nodeId(options.nodeId),
   };
 }
+
+/** Which web pages may use the server. */
+export type BrowserOptions = Pick<KvServerOptions, 'allowedHosts' | 'allowedOrigins'>;
