@@ -105,6 +105,72 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     ],
   },
   {
+    id: 'semaphore-one-too-many',
+    what: 'a semaphore admits one holder more than it has permits',
+    edits: [
+      {
+        file: 'client/src/recipes/semaphore.ts',
+        find: 'ahead.length < this.permits',
+        replace: 'ahead.length <= this.permits',
+      },
+    ],
+  },
+  {
+    id: 'semaphore-permits-unchecked',
+    what: 'a semaphore admits clients that disagree about its permits',
+    edits: [
+      {
+        file: 'client/src/recipes/semaphore.ts',
+        find: 'this.#value = `permits=${permits}`;',
+        replace: "this.#value = '';",
+      },
+    ],
+  },
+  {
+    id: 'observer-misnames-token',
+    what: "an observer reports the version of the leader's key as its token",
+    edits: [
+      {
+        file: 'client/src/recipes/election.ts',
+        find: 'token: holder.createRevision',
+        replace: 'token: holder.version',
+      },
+    ],
+  },
+  {
+    id: 'observer-misses-changes',
+    what: 'an observer watches from a revision far in the future',
+    edits: [
+      {
+        file: 'client/src/recipes/election.ts',
+        find: '(leader?.revision ?? revision) + 1',
+        replace: '(leader?.revision ?? revision) + 1_000_000',
+      },
+    ],
+  },
+  {
+    id: 'registration-unwatched',
+    what: 'a registration does not notice that its key was deleted',
+    edits: [
+      {
+        file: 'client/src/recipes/registration.ts',
+        find: 'since: revision + 1, signal };',
+        replace: "since: revision + 1, signal, only: 'puts' as const };",
+      },
+    ],
+  },
+  {
+    id: 'registration-outlives-close',
+    what: 'a closed registration goes on renewing its lease',
+    edits: [
+      {
+        file: 'client/src/recipes/registration.ts',
+        find: 'await this.#lease?.release(options);',
+        replace: '',
+      },
+    ],
+  },
+  {
     id: 'release-throws',
     what: 'releasing rejects where the cluster cannot be reached, over any error of the block',
     edits: [{ file: 'client/src/keys/lease.ts', find: 'onError?.(error);', replace: 'throw error;' }],

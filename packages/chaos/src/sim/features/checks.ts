@@ -1,3 +1,4 @@
+import { ElectionCheck } from './election-check.ts';
 import { HolderCheck } from './holder-check.ts';
 import { LivenessCheck } from './liveness-check.ts';
 import type { MirrorCheck } from './mirror-check.ts';
@@ -15,6 +16,7 @@ export class Checks {
   readonly sessionIds: MonotonicIdCheck;
   readonly writes: WriteCheck;
   readonly holders: HolderCheck;
+  readonly elections: ElectionCheck;
   readonly watches: WatchCheck;
   /** One for each mirror, once it has read its keys. */
   readonly mirrors: MirrorCheck[] = [];
@@ -30,6 +32,7 @@ export class Checks {
     this.sessionIds = new MonotonicIdCheck('session id', violate);
     this.writes = new WriteCheck(this.revisions, violate);
     this.holders = new HolderCheck(this.deadlines, violate);
+    this.elections = new ElectionCheck(violate);
     this.watches = new WatchCheck(this.deadlines, violate);
   }
 
@@ -47,7 +50,7 @@ export class Checks {
   onNewCluster(nowMs: number, isEmpty = false): void {
     this.#cluster++;
     if (isEmpty)
-      for (const check of [this.revisions, this.leaseIds, this.sessionIds, this.holders])
+      for (const check of [this.revisions, this.leaseIds, this.sessionIds, this.holders, this.elections])
         check.onEmptyCluster();
     this.writes.onNewCluster();
     this.holders.onNewCluster();

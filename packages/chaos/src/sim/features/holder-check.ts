@@ -11,10 +11,12 @@ export interface Holding {
     readonly name: string;
     readonly key: string;
     readonly isNotifiedOfDeletion: boolean;
+    /** For a permit of a semaphore: how many its holder takes there to be. */
+    readonly permits?: number;
   } | null;
 }
 
-/** Checks that locks are mutually exclusive, and that holders are notified when they lose a lock or lease. */
+/** Checks that locks and semaphores limit their holders, and that holders are notified when they lose a lock or lease. */
 export class HolderCheck {
   readonly #deadlines: LivenessCheck;
   readonly #violate: Violate;
@@ -30,13 +32,7 @@ export class HolderCheck {
   }
 
   acquired(holding: Holding): void {
-    if (this.#excludes(holding))
-      for (const other of this.#held)
-        if (this.#excludes(other) && other.lock?.name === holding.lock?.name)
-          this.#violate(
-            'one-holder',
-            `${holding.client} got the lock with ${holding.lock?.key} while ${other.client} held it with ${other.lock?.key}`,
-          );
+    if (this.#excludes(holding)) this.#checkOthers(holding);
     this.#held.add(holding);
     this.#checkDeletion(holding);
   }
@@ -56,6 +52,10 @@ export class HolderCheck {
 
   deleting(key: string): void {
     if (!this.#deletions.has(key)) this.#deletions.set(key, false);
+  }
+
+  mayBeDeleted(key: string): boolean {
+    return this.#deletions.has(key);
   }
 
   deleted(key: string): void {
@@ -83,7 +83,23 @@ export class HolderCheck {
    */
   #excludes(holding: Holding): boolean {
     const { lock, signal } = holding;
-    return lock !== null && !signal.aborted && !this.#lost.has(holding) && !this.#deletions.has(lock.key);
+    return lock !== null && !signal.aborted && !this.#lost.has(holding) && !this.mayBeDeleted(lock.key);
+  }
+
+  #checkOthers({ client, lock }: Holding): void {
+    const others = [...this.#held].filter(
+      (other) => this.#excludes(other) && other.lock?.name === lock?.name,
+    );
+    const permits = lock?.permits;
+    if (others.length < (permits ?? 1) && others.every((other) => other.lock?.permits === permits)) return;
+    const holders = others.map((other) => `${other.client} held it with ${other.lock?.key}`).join(' and ');
+    if (permits === undefined)
+      this.#violate('one-holder', `${client} got the lock with ${lock?.key} while ${holders}`);
+    else
+      this.#violate(
+        'permits-kept',
+        `${client} got a semaphore of ${permits} with ${lock?.key} while ${holders}`,
+      );
   }
 
   #checkDeletion(holding: Holding): void {

@@ -8,6 +8,11 @@ export const FEATURE_PROPERTIES = {
     'after a restore, recovery or wipe, leases and locks signal their loss, watches end, and writers go on',
   'one-holder': 'a lock has one holder at a time, through both APIs',
   'loss-signalled': 'the holder of a lock whose key was deleted gets its signal',
+  'permits-kept': 'a semaphore has no more holders than permits, and its holders agree on that number',
+  'one-leader': "an election has one leader for each token, and each leader's token is higher than the last",
+  'leader-observed':
+    'an observer sees leaders and their values in order, and reaches the current one in time',
+  'registration-kept': 'a registered key is back in time with its latest value, and is gone after its end',
   'watch-complete': 'a watch delivers every change once and in order',
   'watch-not-silent': 'a watch delivers an acknowledged change in time, or ends with an error',
   'watch-accepted': 'a watch from the revision of a read is accepted, and ends only for a reason',

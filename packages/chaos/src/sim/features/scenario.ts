@@ -8,6 +8,7 @@ import type { Host } from './host.ts';
 import { MirrorWorkload } from './mirror-workload.ts';
 import { connectLibrary, nativeClient, type Access } from './native-client.ts';
 import { Operator, type Rebuilds } from './operator.ts';
+import { RecipeWorkload } from './recipe-workload.ts';
 import type { RunContext } from './run-context.ts';
 import { sampleSessionId } from './sessions.ts';
 import { Workload } from './workload.ts';
@@ -142,6 +143,9 @@ export class Scenario {
       writer,
       reader,
     }).start();
+    new RecipeWorkload(this.#options.run, host, this.#checks, workload).start(() =>
+      connectLibrary(host, app),
+    );
     workload.addSessionOpener('session-opener', () => sampleSessionId(host, app));
     workload.addRoamingWatcher('roaming-watcher', (turn) => {
       const first = turn % app.endpoints.length;

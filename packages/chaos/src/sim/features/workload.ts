@@ -19,10 +19,11 @@ const TTL_TIMEOUTS = 12;
 
 /** The clients of a feature run, each in its own loop. They report every response to the checks. */
 export class Workload {
+  /** The TTL of every lease. */
+  readonly ttlMs: number;
   readonly #run: RunContext;
   readonly #host: Host;
   readonly #checks: Checks;
-  readonly #ttlMs: number;
   #latestPut: { readonly cluster: number; readonly revision: number; readonly atMs: number } | null = null;
   #quietUntilMs = 0;
   #isStopped = false;
@@ -31,7 +32,7 @@ export class Workload {
     this.#run = run;
     this.#host = host;
     this.#checks = checks;
-    this.#ttlMs = TTL_TIMEOUTS * run.plan.electionTimeoutMs;
+    this.ttlMs = TTL_TIMEOUTS * run.plan.electionTimeoutMs;
   }
 
   /** No client changes a key until then. Watches stay open, and so do some leases. */
@@ -109,7 +110,7 @@ export class Workload {
     this.#host.spawn(name, async () => {
       while (!this.#isStopped) {
         await act();
-        await this.#awaitQuietEnd(HEAD_START_MS);
+        await this.awaitQuietEnd(HEAD_START_MS);
       }
     });
   }
@@ -164,7 +165,7 @@ export class Workload {
     const start = await this.#findStart(client);
     if (start === null) {
       await host.wait(RETRY_MS);
-      return this.#awaitQuietEnd(0);
+      return this.awaitQuietEnd(0);
     }
     const { since } = start;
     const watch = watches.begin({ client: client.name, isGuest, ...start });
@@ -182,7 +183,7 @@ export class Workload {
     });
     await this.#think(host.random.pick(spansMs));
     if (this.#isQuiet) {
-      await this.#awaitQuietEnd(0);
+      await this.awaitQuietEnd(0);
       if (host.random.chance(0.3)) await this.#think(10_000);
     }
     while (watches.isBehind(watch)) await host.wait(POLL_MS);
@@ -193,33 +194,34 @@ export class Workload {
   async #lease(client: StoreClient, isKept = false): Promise<void> {
     const { leaseIds } = this.#checks;
     const floor = leaseIds.highest;
-    const lease = await this.#call(client, 'lease', client.lease(this.#ttlMs));
+    const lease = await this.#call(client, 'lease', client.lease(this.ttlMs));
     if (isSeaworthyError(lease)) return;
     leaseIds.given(lease.id, `${client.name} at ${this.#host.nowMs} ms`, floor);
-    await this.#hold(client, lease, null, isKept);
+    await this.hold(client, lease, null, isKept);
   }
 
   async #lock(client: StoreClient): Promise<void> {
     const { revisions, leaseIds } = this.#checks;
     const name = `${HELD_PREFIX}${this.#host.random.pick(['a', 'a', 'b'])}`;
     const floors = { token: revisions.highest, lease: leaseIds.highest };
-    const lock = await this.#call(client, `lock ${name}`, client.lock(name, this.#ttlMs));
+    const lock = await this.#call(client, `lock ${name}`, client.lock(name, this.ttlMs));
     if (isSeaworthyError(lock)) return;
     const { key, token } = lock;
     const owner = `the lock ${key} of ${client.name}`;
     revisions.given(token, owner, floors.token);
     leaseIds.given(Number.parseInt(key.slice(name.length + 1), 16), owner, floors.lease);
-    await this.#hold(client, lock, { name, key, isNotifiedOfDeletion: client.api === 'native' });
+    await this.hold(client, lock, { name, key, isNotifiedOfDeletion: client.api === 'native' });
   }
 
-  async #hold(
-    { name }: StoreClient,
+  /** Holds a lease or a lock for a while, and until any signal that it is owed; then disposes of it. */
+  async hold(
+    { name }: Pick<StoreClient, 'name'>,
     held: Omit<HeldLease, 'id'>,
     lock: Holding['lock'],
     isKept = false,
   ): Promise<void> {
     const { holders, violate } = this.#checks;
-    const holding = { client: name, signal: held.signal, ttlMs: this.#ttlMs, lock };
+    const holding = { client: name, signal: held.signal, ttlMs: this.ttlMs, lock };
     holders.acquired(holding);
     const { cluster } = this.#checks;
     held.signal.addEventListener('abort', () => {
@@ -229,7 +231,7 @@ export class Workload {
         violate('lease-outlives-login', `${name} has lost its lease: ${reason.message}`);
     });
     await this.#think(lock === null ? 6_000 : 2_500);
-    if (lock === null) await this.#awaitQuietEnd(HEAD_START_MS);
+    if (lock === null) await this.awaitQuietEnd(HEAD_START_MS);
     while (holders.isOwedSignal(holding) || (isKept && !held.signal.aborted && !this.#isStopped))
       await this.#host.wait(POLL_MS);
     holders.released(holding);
@@ -263,7 +265,7 @@ export class Workload {
     return this.#host.nowMs < this.#quietUntilMs;
   }
 
-  async #awaitQuietEnd(longerMs: number): Promise<void> {
+  async awaitQuietEnd(longerMs: number): Promise<void> {
     if (this.#isQuiet) await this.#host.wait(this.#quietUntilMs + longerMs - this.#host.nowMs);
   }
 

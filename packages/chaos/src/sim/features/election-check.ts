@@ -1,0 +1,63 @@
+import type { Leader } from '@seaworthy/client';
+
+import type { Violate } from './properties.ts';
+
+/** What the check needs of an observed leader. */
+export type Observed = Pick<Leader, 'key' | 'token' | 'version' | 'text'>;
+
+/** Checks the order of the leaders of one election, as they see themselves and as one observer sees them. */
+export class ElectionCheck {
+  readonly #violate: Violate;
+  readonly #keys = new Map<number, string>();
+  #highestElected = 0;
+  #lastLeader: Observed | null = null;
+  #current: Observed | null = null;
+
+  constructor(violate: Violate) {
+    this.#violate = violate;
+  }
+
+  /** What the observer has reported last. */
+  get observed(): Observed | null {
+    return this.#current;
+  }
+
+  /** A campaign was won. Not for one whose key was deleted: its answer may arrive after its successor's. */
+  elected({ key, token }: Pick<Leader, 'key' | 'token'>): void {
+    this.#checkKey(key, token);
+    if (token <= this.#highestElected)
+      this.#violate('one-leader', `${key} leads with token ${token} after token ${this.#highestElected}`);
+    this.#highestElected = token;
+  }
+
+  observe(leader: Observed | null): void {
+    this.#current = leader;
+    if (leader === null) return;
+    const { key, token, version } = leader;
+    this.#checkKey(key, token);
+    const last = this.#lastLeader;
+    if (last !== null && (token < last.token || (token === last.token && version <= last.version)))
+      this.#violate(
+        'leader-observed',
+        `the observer saw token ${token}, version ${version}, after token ${last.token}, version ${last.version}`,
+      );
+    this.#lastLeader = leader;
+  }
+
+  /** A restored cluster shows the leader of its backup until that one's lease has expired. */
+  onObserverMoved(): void {
+    this.#lastLeader = null;
+  }
+
+  /** Tokens are given out again. */
+  onEmptyCluster(): void {
+    this.#keys.clear();
+    this.#highestElected = 0;
+  }
+
+  #checkKey(key: string, token: number): void {
+    const other = this.#keys.get(token) ?? key;
+    if (other !== key) this.#violate('one-leader', `both ${other} and ${key} lead with token ${token}`);
+    this.#keys.set(token, key);
+  }
+}
