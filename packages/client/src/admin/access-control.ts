@@ -1,5 +1,6 @@
 import type { CallOptions, Settings } from '../options.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { warn } from '../system/warn.ts';
 import { JsonApi, type JsonCall } from './http/json-api.ts';
 import type { JsonFields } from './http/json-fields.ts';
 
@@ -122,6 +123,9 @@ export class AccessControl {
   async setUser(name: string, options: UserOptions = {}): Promise<void> {
     this.#warn('setUser', options, 'password', 'roles', 'when');
     const { password, roles, when } = options;
+    // Not refused, because such a password works: it is sent as the same UTF-8 at each login.
+    if (/\p{Surrogate}/u.test(password ?? ''))
+      warn('SEAWORTHY_LONE_SURROGATE', 'the password has a lone surrogate, which counts as U+FFFD');
     await this.#request({ method: 'POST', path: 'users', body: { name, password, roles, when } }, options);
   }
 
