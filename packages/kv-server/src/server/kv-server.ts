@@ -35,13 +35,13 @@ import type { Certificates } from '../tls/certificates.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import { within } from '../util/deadline.ts';
-import { given, RAFT_OPTIONS } from './engine-options.ts';
 import { handshakeOf } from './handshake.ts';
 import { isAlone, membershipOptions, membersIn } from './membership-options.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates, openPeerCertificates } from './open-certificates.ts';
 import { openDirectory } from './open-directory.ts';
 import { createPeerTransport } from './peer-transport.ts';
+import { raftOptionsOf } from './raft-options.ts';
 import {
   completeOptions,
   type CompleteOptions,
@@ -55,8 +55,6 @@ const TRANSFER_MS = 2000;
 const DRAIN_MS = 2500;
 const LINGER_MS = 1000;
 const CLOSE_MS = 2000;
-/** The longest request, and the short ones that may share its entry. Peers take frames of 16 MiB. */
-const MAX_ENTRY_BYTES = 12 * 1_048_576;
 
 /** One node of a cluster with its client APIs, within this process. Created by {@link startServer}. */
 export class KvServer {
@@ -378,20 +376,14 @@ export class KvServer {
     { snapshotStore }: OpenStorage,
     transport: Transport,
   ): Promise<RaftNode<Replies>> {
-    const { clock, random } = this.#options;
     return startNode({
-      ...given(this.#options, RAFT_OPTIONS),
+      ...raftOptionsOf(this.#options),
       id,
       voters,
-      maxCommandBytes: MAX_ENTRY_BYTES,
-      // The service decides for each write whether to forward it.
-      forwardProposals: true,
       logStore,
       snapshotStore,
       transport: tapTransport(transport, (to, message) => this.#monitor.messages.see(to, message)),
       stateMachine: this.#stateMachine,
-      clock,
-      random,
       onEvent: (event) => this.#onEvent(event),
     });
   }
