@@ -95,7 +95,7 @@ export class JsonCodec<Input, Output> {
   #roundTrip(stored: unknown, output: Output): MaybePromise<Checked<string> & { readonly drifts?: boolean }> {
     let text: string | undefined;
     try {
-      text = JSON.stringify(stored) as string | undefined;
+      text = JSON.stringify(stored);
     } catch (error) {
       return failure(messageOf(error));
     }

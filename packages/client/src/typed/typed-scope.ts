@@ -189,7 +189,7 @@ function conditionsOf(expected: TypedItem<unknown> | Omit<Expected, 'value'> | n
     // The JSON form of an item has no `keyBytes`, so `key` is what marks an item.
     if ('key' in expected && typeof expected.modRevision === 'number')
       return { modRevision: expected.modRevision };
-    if (!('value' in expected)) return expected as Expected;
+    if (!('value' in expected)) return expected;
   }
   throw invalidArgument('expected the item that was read, null, or conditions such as { modRevision }');
 }

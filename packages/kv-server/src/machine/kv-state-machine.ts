@@ -34,6 +34,7 @@ import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { renumber } from './keys/renumber.ts';
 import { Leases } from './leases/leases.ts';
+import { readKey } from './read-key.ts';
 import { refusal, refusalOf, resultOf } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { Sessions } from './sessions/sessions.ts';
@@ -185,11 +186,7 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   /** Reads `key` at this replica's applied index. */
   get(key: Uint8Array): Answer {
-    const current = this.#store.get(key);
-    // The field `session` carries the lease plus one, because older servers send 0 for any lease.
-    const lease = current === null ? Infinity : this.#store.leaseOf(key);
-    const session = lease < Number.MAX_SAFE_INTEGER ? lease + 1 : 0;
-    return { succeeded: current !== null, revision: this.revision, current, session };
+    return readKey(this.#store, key);
   }
 
   apply(entries: readonly Entry[]): readonly Replies[] {
