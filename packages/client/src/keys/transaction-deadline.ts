@@ -1,4 +1,4 @@
-import { SeaworthyError } from '../errors.ts';
+import { formatMs, SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
 import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
@@ -66,12 +66,12 @@ export class TransactionDeadline {
     if (this.#backend.end.aborted) return new SeaworthyError('closed', 'the client is closed');
     if (this.signal?.aborted === true)
       return new SeaworthyError('aborted', 'the call was aborted', { cause: this.signal.reason });
-    const ms = Math.round(this.#timeoutMs);
+    const limit = formatMs(this.#timeoutMs);
     return new SeaworthyError(
       'timeout',
       this.conflicts > 0
-        ? `the transaction kept conflicting with other writes for ${ms} ms`
-        : `the transaction's function did not return within ${ms} ms`,
+        ? `the transaction kept conflicting with other writes for ${limit}`
+        : `the transaction's function did not return within ${limit}`,
     );
   }
 }
