@@ -60,11 +60,14 @@ describe('transactions on one key', () => {
     expect(store.runs).toBeLessThan(400);
   });
 
-  it('of one client all finish while new ones keep coming', async () => {
+  it('of one client are not overtaken by new ones', async () => {
     const store = new Counter();
     const client = store.connect();
-    await store.all(100, (at) => store.sleep(at * 7).then(() => store.increment(client)));
-    expect(store.runs).toBeLessThan(210);
+    const slower = store.increment(client, () => store.sleep(30), { timeoutMs: 200 });
+    const stream = async (): Promise<void> => {
+      while (store.clock.monotonicNow() < 200) await store.increment(client);
+    };
+    await store.clock.until(Promise.all([slower, stream()]));
   });
 
   it('of many clients back off, and all finish', async () => {

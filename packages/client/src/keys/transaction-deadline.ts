@@ -47,16 +47,16 @@ export class TransactionDeadline {
     const { clock, end } = this.#backend;
     const leftMs = this.check();
     let stop = (): void => undefined;
-    // Open requests end at the same moment, and their errors say more, such as `unavailable`.
-    const stopped = new Promise<void>((resolve) => (stop = resolve)).then(async () => {
-      await Promise.all(this.#requests);
-      throw this.#error();
-    });
+    const stopped = new Promise<null>((resolve) => (stop = () => resolve(null)));
     const cancels = [onAbort(end, stop)];
     if (this.signal !== undefined) cancels.push(onAbort(this.signal, stop));
     if (leftMs !== Infinity) cancels.push(clock.schedule(leftMs, stop));
     try {
-      return await Promise.race([stopped, (async () => await run())()]);
+      const returned = await Promise.race([stopped, (async () => ({ result: await run() }))()]);
+      if (returned !== null) return returned.result;
+      // Open requests end at the same moment, and their errors say more, such as `unavailable`.
+      await Promise.all(this.#requests);
+      throw this.#error();
     } finally {
       for (const cancel of cancels) cancel();
     }
