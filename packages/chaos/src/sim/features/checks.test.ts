@@ -90,6 +90,17 @@ describe('the checks of features', () => {
     ],
     ['two holders', 'one-holder', () => ['job/1', 'job/2'].map((key) => hold(key))],
     [
+      'a leader with a lower token than the last',
+      'one-leader',
+      () => [9, 7].map((token) => checks.elections.elected({ key: `job/${token}`, token })),
+    ],
+    [
+      'an observer that goes back to an earlier leader',
+      'leader-observed',
+      () =>
+        [9, 7].map((token) => checks.elections.observe({ key: `job/${token}`, token, version: 1, text: '' })),
+    ],
+    [
       'a holder that never hears of the deletion of its key',
       'loss-signalled',
       () => {
