@@ -21,7 +21,9 @@ afterAll(() => cluster.close());
 const newScope = (): Keyspace => client.scope(`app/${scopes++}/`);
 const user = z.object({ name: z.string(), age: z.number().default(0) });
 type User = z.output<typeof user>;
-const slowUser = user.refine(async ({ name }) => await Promise.resolve(name !== 'nobody'));
+const slowUser = user.refine(async ({ name }) => await Promise.resolve(name !== 'nobody'), {
+  path: ['name'],
+});
 const [ADA, BOB] = [
   { name: 'Ada', age: 36 },
   { name: 'Bob', age: 0 },
@@ -58,7 +60,7 @@ describe.each([
 
   it('writes nothing if an input does not fit', async () => {
     const users = newScope().scope('', { schema });
-    const bad = { name: 1 } as never;
+    const bad = { name: schema === slowUser ? 'nobody' : 1 } as never;
     for (const write of [
       () => users.put('x', bad),
       () => users.cas('x', null, bad),
