@@ -19,7 +19,9 @@ const CLOSE_MS = 500;
 
 /** Opens WebSockets with `ws`. */
 export function webSockets(clock: Pick<ClientClock, 'schedule'>, { tls, headers }: Security): ConnectSocket {
-  const security = { ...tlsOptionsOf(tls), headers };
+  const options = tlsOptionsOf(tls);
+  // Bun puts its own module in the place of `ws`, and Bun 1.3 reads these options only from `tls`.
+  const security = { ...options, tls: options, headers };
   return (url, handlers) => connect(url, handlers, clock, security);
 }
 
