@@ -230,6 +230,12 @@ describe('a registration', () => {
     const older = await kv.register('me', 'older', LONG);
     const newer = await kv.register('me', 'newer', LONG);
     await until('the older one to yield', () => !older.registered);
+    // Two returns of another key take longer than the backoff after which the older one could fight.
+    await using _other = await kv.register('other', 'back', LONG);
+    for (let round = 0; round < 2; round++) {
+      await kv.delete('other');
+      await untilText('other', 'back');
+    }
     expect(await older.update('waiting')).toBe(false);
     expect(await newer.update('newer2')).toBe(true);
     expect(await kv.get('me')).toMatchObject({ text: 'newer2', version: 3 });
