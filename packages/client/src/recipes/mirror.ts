@@ -231,6 +231,8 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
   #adopt({ cluster, sentAt, revision }: Loaded): void {
     this.#stopListening?.();
     this.#cluster = cluster;
+    // The cluster may have been replaced while the keys were prepared.
+    if (cluster.aborted) return;
     this.#stopListening = onAbort(cluster, () => {
       this.#rejectWaiters(cluster.reason);
       // Deferred, because the client is in the middle of its switch and listeners may call it.
