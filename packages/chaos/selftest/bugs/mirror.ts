@@ -33,9 +33,9 @@ const BUGS: readonly Pick<PlantedBug, 'id' | 'what' | 'edits'>[] = [
     ],
   },
   {
-    id: 'mirror-gives-up-when-compacted',
-    what: 'a mirror ends when the history that its watch needs was compacted',
-    edits: [{ file: MIRROR, find: " || error.code === 'compacted'", replace: '' }],
+    id: 'mirror-never-reloads',
+    what: 'a mirror does not read its keys anew after a restore or a compaction',
+    edits: [{ file: MIRROR, find: 'if (!isLoaded)', replace: 'if (false)' }],
   },
 ];
 
