@@ -28,7 +28,12 @@ async function startOneServer(): Promise<string> {
     await rm(dataDirectory, { recursive: true });
   });
   await until('a leader', () => server.status()?.role === 'leader');
-  return `http://127.0.0.1:${clients}`;
+  const url = `http://127.0.0.1:${clients}`;
+  // A new leader refuses transactions until it has committed the cluster's feature level.
+  const body = JSON.stringify({ then: [{ put: 'ready', value: '' }] });
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+  await until('a transaction to succeed', async () => (await fetch(`${url}/v1/txn`, request)).ok);
+  return url;
 }
 
 it.each(TRANSACTION_MODELS)('%s is strict serializable with all APIs on the same keys', async (model) => {
