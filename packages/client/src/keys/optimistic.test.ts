@@ -107,6 +107,13 @@ describe('transactions on one key', () => {
   );
 });
 
+it("commits a function that takes longer than the client's timeout, unless the call has its own", async () => {
+  const store = new Counter();
+  const client = store.connect();
+  await store.clock.until(store.increment(client, () => store.sleep(2 * client.timeoutMs)));
+  expect(store.revision).toBe(2);
+});
+
 describe('a transaction ends by its deadline', () => {
   it('though each request would be in time', async () => {
     const store = new Counter();

@@ -3,7 +3,10 @@ import { checkTimeout, type CallOptions } from '../options.ts';
 import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
 
-/** The time limit and the signal that all steps of one transaction function share. */
+/**
+ * The time limit and the signal that all steps of one transaction function share. The caller's `timeoutMs` bounds the
+ * whole call. The client's is meant for requests, so it bounds each request and the retries, but not the function.
+ */
 export class TransactionDeadline {
   /** How often the function has conflicted; the timeout's message reports it. */
   conflicts = 0;
@@ -12,8 +15,13 @@ export class TransactionDeadline {
   readonly #timeoutMs: number;
   readonly #endsAt: number;
   readonly #requests = new Set<Promise<unknown>>();
+  readonly #boundsFunction: boolean;
+  /** The time that was left when the function last began. */
+  #attemptMs = 0;
 
-  constructor(backend: Backend, { timeoutMs = backend.timeoutMs, signal }: CallOptions) {
+  constructor(backend: Backend, options: CallOptions) {
+    const { timeoutMs = backend.timeoutMs, signal } = options;
+    this.#boundsFunction = options.timeoutMs !== undefined;
     this.signal = signal;
     this.#backend = backend;
     this.#timeoutMs = checkTimeout(timeoutMs);
@@ -31,9 +39,10 @@ export class TransactionDeadline {
     return leftMs;
   }
 
-  /** Sends a request that ends by the deadline. */
+  /** Sends a request within the time limit. */
   async request<Result>(send: (options: CallOptions) => Promise<Result>): Promise<Result> {
-    const request = send({ timeoutMs: this.check(), signal: this.signal });
+    const timeoutMs = this.#boundsFunction ? this.check() : this.#attemptMs;
+    const request = send({ timeoutMs, signal: this.signal });
     this.#requests.add(request);
     try {
       return await request;
@@ -46,11 +55,12 @@ export class TransactionDeadline {
   async race<Result>(run: () => Promise<Result> | Result): Promise<Result> {
     const { clock, end } = this.#backend;
     const leftMs = this.check();
+    this.#attemptMs = leftMs;
     let stop = (): void => undefined;
     const stopped = new Promise<null>((resolve) => (stop = () => resolve(null)));
     const cancels = [onAbort(end, stop)];
     if (this.signal !== undefined) cancels.push(onAbort(this.signal, stop));
-    if (leftMs !== Infinity) cancels.push(clock.schedule(leftMs, stop));
+    if (this.#boundsFunction && leftMs !== Infinity) cancels.push(clock.schedule(leftMs, stop));
     try {
       const returned = await Promise.race([stopped, (async () => ({ result: await run() }))()]);
       if (returned !== null) return returned.result;
