@@ -70,7 +70,7 @@ export async function putKeys(
     const result = toTransactionResult(answer, 0);
     if (!result.succeeded) return result;
     const old = firstItemOf(result)?.lease ?? 0;
-    if (old >= firstId && old < firstId + IDS_PER_HASH) await revokeIfEmpty(backend, old, rest);
+    if (old >= firstId && old < firstId + IDS_PER_HASH) await revokeIfEmpty(backend, old, puts, rest);
     return { ...result, results: result.results.slice(before.length) };
   }
 }
@@ -99,11 +99,22 @@ export function readOf(key: Uint8Array, want: 'keys' | 'values', revision = 0): 
  * Ends the lease that a key had before, so that a key that is put often with a long TTL does not use up the store's
  * leases. The put has succeeded, so a failure is not reported: the lease then ends with its TTL.
  */
-async function revokeIfEmpty(backend: Backend, lease: number, rest: () => CallOptions): Promise<void> {
-  const only = (action: Action): Uint8Array => encodeTransaction({ if: [], then: [action], else: [] });
+async function revokeIfEmpty(
+  backend: Backend,
+  lease: number,
+  { entries }: Puts,
+  rest: () => CallOptions,
+): Promise<void> {
+  // A write that keeps a key's expiry, with the lease that it has read, may come between the two requests.
+  const areDetached = entries.map(
+    ([key]) =>
+      ({ range: { key, end: null }, aspect: 'lease', relation: 'notEqual', operand: lease }) as const,
+  );
+  const read = encodeTransaction({ if: [], then: [{ do: 'lease', lease, keys: true }], else: [] });
+  const revoke = encodeTransaction({ if: areDetached, then: [{ do: 'revoke', lease }], else: [] });
   try {
-    const found = onlyOutcome(await backend.query(only({ do: 'lease', lease, keys: true }), rest()), 'lease');
-    if (found.keys.length === 0) await backend.transact(only({ do: 'revoke', lease }), rest());
+    const found = onlyOutcome(await backend.query(read, rest()), 'lease');
+    if (found.keys.length === 0) await backend.transact(revoke, rest());
   } catch (error) {
     if (!isSeaworthyError(error)) throw error;
   }
