@@ -48,7 +48,7 @@ export type { ExpiryOptions } from './keys/put-keys.ts';
 export type { Expected, PutOptions, PutResult } from './keys/single.ts';
 export type { KeyEvent, RevisionEvents, Watch, WatchOptions } from './keys/watch.ts';
 export type { Mirror, MirrorChange, MirrorEvents, MirrorOptions } from './recipes/mirror.ts';
-export type { Election, Leader, ObserveOptions } from './recipes/election.ts';
+export type { Election, ElectionOptions, Leader, ObserveOptions } from './recipes/election.ts';
 export type { Leadership } from './recipes/leadership.ts';
 export type { Registration, RegistrationEvents } from './recipes/registration.ts';
 export type { Permit, Semaphore, SemaphoreOptions } from './recipes/semaphore.ts';

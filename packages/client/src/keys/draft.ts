@@ -1,5 +1,5 @@
-import { invalidArgument, SeaworthyError } from '../errors.ts';
-import { warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { forCaller, invalidArgument, SeaworthyError } from '../errors.ts';
+import { warnOfIgnored, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
 import { encodeTransaction, MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
 import type { Action, Comparison, Condition, Encoding, KeyRange, Transaction } from '../wire/index.ts';
@@ -63,8 +63,10 @@ export class Draft {
   }
 
   /** The value of a key, as text and as bytes; null where it does not exist. */
-  async get(key: Bytes): Promise<DraftItem | null> {
+  get(key: Bytes): Promise<DraftItem | null>;
+  async get(key: Bytes, options?: unknown): Promise<DraftItem | null> {
     this.#checkOpen('get');
+    this.warnOfOptions('get', options);
     const whole = this.#wholeKey(key);
     const name = binaryString(whole);
     const write = this.#writes.get(name);
@@ -72,7 +74,7 @@ export class Draft {
     const known = this.#found.get(name);
     if (known !== undefined) return known;
     const range = { key: whole, end: null };
-    const [found = null] = (await this.#read({ range, limit: 0, reverse: false, want: 'values' })).items;
+    const [found = null] = (await this.#read({ range, limit: 0, reverse: false, want: 'values' }, key)).items;
     this.#found.set(name, found);
     this.#reads.addKey(whole, found?.modRevision ?? 0);
     return found;
@@ -101,8 +103,10 @@ export class Draft {
     this.#writes.set(binaryString(write.key), write);
   }
 
-  delete(key: Bytes): void {
+  delete(key: Bytes): void;
+  delete(key: Bytes, options?: unknown): void {
     this.#checkOpen('delete');
+    this.warnOfOptions('delete', options);
     const whole = this.#wholeKey(key);
     this.#writes.set(binaryString(whole), { key: whole, value: null, lease: 0 });
   }
@@ -212,12 +216,16 @@ export class Draft {
   }
 
   /** Concurrent reads wait for the first one; otherwise each would see a different revision. */
-  async #read(read: Read): Promise<Page> {
+  async #read(read: Read, key?: Bytes): Promise<Page> {
     while (this.#choosing !== null) await this.#choosing;
     const page = this.#query(read);
     const chosen = (): null => (this.#choosing = null);
     if (this.#revision === null) this.#choosing = page.then(chosen, chosen);
-    return await page;
+    try {
+      return await page;
+    } catch (error) {
+      throw forCaller(error, key);
+    }
   }
 
   async #query(read: Read): Promise<Page> {
@@ -238,6 +246,12 @@ export class Draft {
   /** A copy, because the caller may reuse its buffer before the transaction is sent. */
   #wholeKey(key: Bytes): Uint8Array {
     return new Uint8Array(this.#encoding.key(key));
+  }
+
+  /** @internal For the methods that take no options, which JavaScript may pass anyway. */
+  warnOfOptions(method: string, options: unknown): void {
+    if (typeof options === 'object' && options !== null)
+      warnOfIgnored(this.#backend, `tx.${method} takes no options, and ignores those that it was given`);
   }
 
   #checkOpen(method: string): void {

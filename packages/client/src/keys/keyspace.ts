@@ -1,5 +1,5 @@
 import type { CallOptions, GetOptions } from '../options.ts';
-import { Election } from '../recipes/election.ts';
+import { Election, type ElectionOptions } from '../recipes/election.ts';
 import { Mirror, type MirrorOptions } from '../recipes/mirror.ts';
 import { Registration } from '../recipes/registration.ts';
 import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.ts';
@@ -201,8 +201,8 @@ export abstract class Keyspace {
   }
 
   /** A leader election, to campaign in or to observe. Sends nothing by itself. */
-  election(name: string): Election {
-    return new Election(this.#queue(name));
+  election(name: string, options: ElectionOptions = {}): Election {
+    return new Election(this.#queue(name), options);
   }
 
   /** Puts a key that ends with this process, and puts it again whenever it is lost, until it is closed. */

@@ -6,6 +6,7 @@ import { holderOf, untilChanged, type LockQueue } from '../keys/lock-queue.ts';
 import { Lock } from '../keys/lock.ts';
 import { asItem } from '../keys/plain-item.ts';
 import { readRevision } from '../keys/read-range.ts';
+import { checkLease } from '../keys/validate.ts';
 import type { CallOptions } from '../options.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals } from '../util/abort.ts';
@@ -19,21 +20,31 @@ export interface Leader extends KeyValue {
   readonly token: number;
 }
 
+export interface ElectionOptions {
+  /** How long a leadership outlives a dead leader. Default 10 s. */
+  readonly ttlMs?: number | undefined;
+}
+
 export interface ObserveOptions {
   /** Ends the iteration. */
   readonly signal?: AbortSignal | undefined;
 }
 
+const OPTIONS = ['ttlMs'];
 const OBSERVE_OPTIONS = ['signal'];
 
 /** A leader election. Its leader is the holder of the lock with the same name, also through etcd's API. */
 export class Election {
   readonly name: string;
   readonly #queue: LockQueue;
+  readonly #ttlMs: number | undefined;
 
   /** @internal */
-  constructor(queue: LockQueue) {
+  constructor(queue: LockQueue, options: ElectionOptions) {
     checkName(queue.name, 'an election');
+    warnOfUnknownOptions(queue.backend, 'election', options, OPTIONS);
+    checkLease({ ttlMs: options.ttlMs });
+    this.#ttlMs = options.ttlMs;
     this.name = queue.name;
     this.#queue = queue;
   }
@@ -44,7 +55,11 @@ export class Election {
    */
   async campaign(value: Bytes = '', options: LeaseOptions = {}): Promise<Leadership> {
     const { backend } = this.#queue;
-    const { ttlMs, timeoutMs = Infinity, signal: given } = leaseOptionsOf(backend, 'campaign', options);
+    const {
+      ttlMs = this.#ttlMs,
+      timeoutMs = Infinity,
+      signal: given,
+    } = leaseOptionsOf(backend, 'campaign', options);
     const bytes = valueBytes(value);
     const late = new AbortController();
     const cancel =

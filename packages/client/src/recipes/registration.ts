@@ -1,4 +1,11 @@
-import { forCaller, formatMs, isSeaworthyError, messageOf, SeaworthyError } from '../errors.ts';
+import {
+  forCaller,
+  formatMs,
+  invalidArgument,
+  isSeaworthyError,
+  messageOf,
+  SeaworthyError,
+} from '../errors.ts';
 import { bodyOf, type Backend } from '../keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -6,6 +13,9 @@ import { Lease, type LeaseOptions, type ReleaseOptions } from '../keys/lease.ts'
 import { untilChanged } from '../keys/lock-queue.ts';
 import { textOf } from '../keys/plain-item.ts';
 import { onlyOutcome } from '../keys/transaction-results.ts';
+import { waitWithin } from '../keys/wait-within.ts';
+import { checkTimeout, type CallOptions } from '../options.ts';
+import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import { Emitter } from '../util/emitter.ts';
 import type { Encoding } from '../wire/index.ts';
@@ -27,6 +37,7 @@ interface Waiter {
   readonly reject: (error: unknown) => void;
 }
 
+const EVENTS: readonly string[] = ['registered', 'lost', 'error'];
 /** The backoff starts over after a registration that has lasted this long. */
 const STABLE_MS = 5_000;
 
@@ -115,22 +126,38 @@ export class Registration implements AsyncDisposable {
     name: Name,
     listener: (event: RegistrationEvents[Name]) => void,
   ): () => void {
+    if (!EVENTS.includes(name) || typeof listener !== 'function')
+      throw invalidArgument('expected the event registered, lost or error, and a function');
     return this.#events.on(name, listener);
   }
 
   /**
    * Changes the value. Resolves with true once the store has it, or a later one; with false if the key
    * is not registered, and then it comes back with this value. If the cluster refuses the value, it
-   * rejects, and the previous value stays.
+   * rejects, and the previous value stays. `timeoutMs` and `signal` end only the wait.
    */
-  async update(value: Bytes): Promise<boolean> {
+  async update(value: Bytes, options: CallOptions = {}): Promise<boolean> {
+    warnOfUnknownOptions(this.#backend, 'update', options, CALL_OPTIONS);
+    const { timeoutMs = Infinity, signal } = options;
+    checkTimeout(timeoutMs);
+    if (signal?.aborted === true)
+      throw new SeaworthyError('aborted', 'the call was aborted', { cause: signal.reason, key: this.key });
     if (this.signal.aborted) throw forCaller(this.signal.reason, this.key);
     this.#value = new Uint8Array(valueBytes(value));
     if (!this.registered) return false;
     this.#wake.abort();
+    const tooLate = (): SeaworthyError =>
+      new SeaworthyError('timeout', `${this.key} was not updated within ${formatMs(timeoutMs)}`);
     try {
-      return await this.#untilWritten();
+      return await waitWithin(this.#backend, this.#untilWritten(), { timeoutMs, signal }, tooLate);
     } catch (error) {
+      // The loop still has the value to write.
+      if (isSeaworthyError(error) && ['timeout', 'aborted'].includes(error.code))
+        throw new SeaworthyError(error.code, error.message, {
+          cause: error.cause,
+          key: this.key,
+          outcome: 'unknown',
+        });
       throw forCaller(error, this.key);
     }
   }

@@ -37,7 +37,8 @@ export class TypedDraft<Input, Output = Input> {
   }
 
   /** Null where the key does not exist. Rejects with `invalid_value` if its value does not fit. */
-  async get(key: Bytes): Promise<TypedItem<Output, DraftItem> | null> {
+  async get(key: Bytes, options?: never): Promise<TypedItem<Output, DraftItem> | null> {
+    this.#draft.warnOfOptions('get', options);
     const own = snapshotOf(key);
     return await this.#codec.decodeOrNull(await andThen(this.#writing, () => this.#draft.get(own)));
   }
@@ -60,8 +61,9 @@ export class TypedDraft<Input, Output = Input> {
     this.#write(() => andThen(text, (json) => this.#draft.put(own, json, options)));
   }
 
-  delete(key: Bytes): void {
+  delete(key: Bytes, options?: never): void {
     this.#checkIsOpen('delete');
+    this.#draft.warnOfOptions('delete', options);
     const own = snapshotOf(key);
     this.#write(() => this.#draft.delete(own));
   }
