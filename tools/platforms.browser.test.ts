@@ -1,16 +1,22 @@
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import type { ClientOptions } from '@seaworthy/client';
+import { startServer } from '@seaworthy/kv-server';
 import { startTestCluster, type TestCluster } from '@seaworthy/kv-server/testing';
-import { until } from '@seaworthy/test-support';
+import { TestProcess, until } from '@seaworthy/test-support';
 import { chromium, type Browser, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { appOptions, bundle, BUNDLERS, EXPECTED } from './platforms.test.support.ts';
 
+const SERVER = fileURLToPath(new URL('../packages/kv-server/bin/seaworthy-server.js', import.meta.url));
 const executablePath = process.env['CHROMIUM_PATH'] ?? '/usr/bin/chromium';
 
 describe.skipIf(!existsSync(executablePath))('the client in a page of another origin', () => {
@@ -30,6 +36,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
     cluster = await startTestCluster({
       nodes: 3,
       accessControl: true,
+      client: { timeoutMs: 60_000 },
       server: { allowedOrigins: [allowed], onWarning: ({ message }) => warnings.push(message) },
     });
     options = await appOptions(cluster);
@@ -45,7 +52,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
   });
 
   async function open(origin = allowed, bundler = 'esbuild', prelude = ''): Promise<Page> {
-    const page = await browser.newPage();
+    const page = await browser.newPage({ ignoreHTTPSErrors: true });
     onTestFinished(() => page.close());
     await page.goto(origin);
     await page.evaluate(prelude);
@@ -62,8 +69,10 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
   });
 
   it('does so through a follower alone and without Symbol.asyncDispose, bundled by esbuild', async () => {
-    const statuses = await cluster.client.status();
-    const follower = statuses.find((status) => status.reachable && status.role === 'follower')!.endpoint;
+    // A busy machine can cause an election.
+    const { endpoint: follower } = await until('a follower', async () =>
+      (await cluster.client.status()).find((status) => status.reachable && status.role === 'follower'),
+    );
     const olderSymbol = `globalThis.Symbol = Object.assign(Symbol.bind(), {
       for: Symbol.for, iterator: Symbol.iterator, asyncIterator: Symbol.asyncIterator }), 0`;
     const page = await open(allowed, 'esbuild', olderSymbol);
@@ -84,6 +93,25 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
     expect(await page.evaluate(`connect(${json(login)}).then((it) => it.get('app/count'))`)).toMatchObject({
       text: '1',
     });
+  });
+
+  it('connects over TLS to a server that asks for a client certificate', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'seaworthy-browser-'));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const certs = new TestProcess(process.execPath, [SERVER, 'certs', 'certs', 'n1=127.0.0.1'], {
+      cwd: directory,
+    });
+    expect(await certs.exited(), certs.output).toBe(0);
+    const pem = (name: string): string => readFileSync(join(directory, 'certs', 'n1', name), 'utf8');
+    await using server = await startServer({
+      nodeId: 'n1',
+      dataDirectory: join(directory, 'data'),
+      tls: { read: () => ({ ca: pem('ca.crt'), cert: pem('tls.crt'), key: pem('tls.key') }) },
+      allowedOrigins: [allowed],
+    });
+    const page = await open();
+    const secure = { ...options, endpoints: server.clientUrl, token: undefined };
+    expect(await page.evaluate(`connect(${json(secure)}).then((kv) => kv.get('a'))`)).toBeNull();
   });
 
   it('says what needs Node.js', async () => {

@@ -25,6 +25,7 @@ const OPEN = 1;
 /** A standard WebSocket does not report that it has drained, so one that holds more than this is polled. */
 const MAX_BUFFERED_BYTES = 1_048_576;
 const POLL_MS = 10;
+const DECLINE_TIMEOUT_MS = 10_000;
 
 /** Opens the platform's WebSockets. They take no headers, so credentials travel as a sub-protocol. */
 export function webSockets(clock: ClientClock, { tls, headers: { authorization } }: Security): ConnectSocket {
@@ -39,7 +40,7 @@ export function webSockets(clock: ClientClock, { tls, headers: { authorization }
   if (authorization !== undefined) protocols.push(authorizationProtocol(authorization));
   return (url, handlers) => {
     try {
-      return adapt(new WebSocket(url, protocols), handlers, clock);
+      return adapt(new WebSocket(url, protocols), handlers, clock, () => declineCertificate(url));
     } catch (error) {
       // A page that was loaded over TLS may not open a connection without.
       return failed(new Error(messageOf(error), { cause: error }), handlers, clock);
@@ -47,7 +48,23 @@ export function webSockets(clock: ClientClock, { tls, headers: { authorization }
   };
 }
 
-function adapt(socket: StandardWebSocket, handlers: SocketHandlers, clock: ClientClock): Socket {
+/**
+ * Chromium cancels a WebSocket whose server asks for a client certificate, as a node with `ca.crt` does, unless an
+ * earlier request has settled which one to present. This request settles on none, so that the next attempt gets through.
+ */
+function declineCertificate(url: string): void {
+  if ((globalThis as WebGlobals).location === undefined || !url.startsWith('wss:')) return;
+  const signal = AbortSignal.timeout(DECLINE_TIMEOUT_MS);
+  const options = { mode: 'no-cors', credentials: 'omit', signal } as const;
+  fetch(new URL('/livez', url.replace('wss:', 'https:')), options).catch(() => undefined);
+}
+
+function adapt(
+  socket: StandardWebSocket,
+  handlers: SocketHandlers,
+  clock: ClientClock,
+  onRefused: () => void,
+): Socket {
   const unsent: (() => void)[] = [];
   let cancelPoll: Cancel | undefined;
   let wasOpen = false;
@@ -66,6 +83,7 @@ function adapt(socket: StandardWebSocket, handlers: SocketHandlers, clock: Clien
   const fail = (reason: string): void => {
     if (silent) return;
     close();
+    if (!wasOpen) onRefused();
     handlers.onClose(new Error(wasOpen ? reason : whyNotOpened()));
   };
   socket.binaryType = 'arraybuffer';
