@@ -26,6 +26,12 @@ export function newProgram(name: string, io: CliIo, printer: Printer): Command {
   return new Command(name)
     .exitOverride()
     .showSuggestionAfterError()
+    .addHelpText('beforeAll', ({ error, command }) => {
+      // Commander answers `help` for an unknown command with the whole help, and has no other hook there.
+      const [first, name] = command.args;
+      if (error && first === 'help' && name !== undefined) throw unknownWord(command, name);
+      return '';
+    })
     .configureOutput({
       writeOut: (text) => {
         printer.text(text);

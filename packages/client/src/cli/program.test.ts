@@ -206,6 +206,8 @@ describe('wrong usage', () => {
     [['lst', '--limit', '3'], /unknown command 'lst'.*Did you mean list\?/],
     [['--endpoint', 'a:1', 'get', 'k'], /Did you mean --endpoints\?/],
     [['lease', 'grnat', '5s'], /Did you mean grant\?/],
+    [['help', 'gte'], /Did you mean get\?/],
+    [['lease', 'help', 'grnat'], /Did you mean grant\?/],
     [['backup', 'verfy', 'file'], /Did you mean verify\?/],
     [['backup', 'file', 'other'], /too many arguments/],
     [['--timeout', 'soon', 'get', 'k'], /such as 500ms/],
