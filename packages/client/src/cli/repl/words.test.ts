@@ -43,6 +43,9 @@ describe('splitWords', () => {
   it.each([
     ['name="x"', 1],
     ['a\\\\b', 1],
+    [`'it''s' "a ""b"" c"`, 2],
+    [String.raw`"\\host\temp" ".\temp" "path=C:\temp" "D:\\a\new" "%HOME%\temp"`, 5],
+    [String.raw`"a\tb\n" "path=C:\\temp" "note:\nb" '.\temp' '' ""`, 0],
     [`--note="a b" 'it'\\''s' "a b" a\\ b`, 0],
   ])('%j gets %d warnings', (line, count) => {
     const warnings: string[] = [];

@@ -11,6 +11,8 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 /** Only ASCII separates words: a no-break space is part of a value. */
 const BLANK = /[ \t\r\n\f\v]/;
+/** The beginning of a Windows path: a drive, a server, a variable, or dots. */
+const WINDOWS_PATH = /(?:\b[A-Za-z]:|^\\|%\w+%|^\.\.?)\\/;
 const ADVICE = "put it in '…' to keep every character";
 
 interface Word {
@@ -68,10 +70,12 @@ function readWord(line: string, start: number, warn: (message: string) => void):
   let bare = '';
   let escaped = '';
   let isQuoted = false;
+  let isDoubtful = false;
   while (!endsWord(line, end)) {
     const [character, next] = [line.charAt(end), line.charAt(end + 1)];
     if (character === "'" || character === '"') {
       const quoted = readQuoted(line, end, character);
+      isDoubtful ||= hasOtherReading(line, end, quoted);
       text += quoted.text;
       end = quoted.end;
       isQuoted = true;
@@ -93,8 +97,16 @@ function readWord(line: string, start: number, warn: (message: string) => void):
     throw new UsageError(`some backslashes of ${typed} would be dropped; ${ADVICE}`);
   if (isPartlyQuoted && /[{[<]/.test(text))
     throw new UsageError(`the quotation marks of ${typed} would be dropped; ${ADVICE}`);
-  if (isPartlyQuoted || escaped.includes('\\')) warn(printable(`${typed} is read as ${text}; ${ADVICE}`));
+  if (isPartlyQuoted || isDoubtful || escaped.includes('\\'))
+    warn(printable(`${typed} is read as ${text}; ${ADVICE}`));
   return { text, end };
+}
+
+/** Whether a quoted part may be a path whose backslashes became escapes, or ends in a doubled quotation mark, as in SQL. */
+function hasOtherReading(line: string, start: number, { text, end }: Word): boolean {
+  const typed = line.slice(start + 1, end - 1);
+  const hasControlEscape = typed !== text && /\\[ntr0]/.test(typed.replaceAll('\\\\', ''));
+  return line[end] === line[start] || (hasControlEscape && WINDOWS_PATH.test(typed));
 }
 
 function readQuoted(line: string, start: number, quote: string): Word {
