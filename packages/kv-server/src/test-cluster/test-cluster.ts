@@ -73,7 +73,7 @@ export class TestCluster {
     if (this.#options.accessControl !== true)
       throw invalidArgument('permissions have no effect without startTestCluster({ accessControl: true })');
     // A client of its own, because the test may have closed or cut off the others.
-    await using root = await this.connect();
+    await using root = await this.connect({ timeoutMs: WAIT_MS });
     await root.access.setRole(name, permissions, { when: 'new' });
     return await createUser(root, name, name);
   }
