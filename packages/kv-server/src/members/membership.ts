@@ -398,10 +398,9 @@ export class Membership implements PeerHooks {
   }
 
   stop(): void {
-    this.#bootstrap?.stop();
-    this.#reconciler?.stop();
-    this.#splitBrainGuard?.stop();
-    this.#unstartedMembers?.stop();
+    for (const task of [this.#bootstrap, this.#reconciler, this.#splitBrainGuard, this.#unstartedMembers])
+      task?.stop();
+    this.#peerAddresses.stop();
   }
 
   async #send(address: string, request: PeerRequest, timeoutMs?: number): Promise<unknown> {

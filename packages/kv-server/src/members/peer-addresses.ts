@@ -1,4 +1,4 @@
-import type { Clock, Configuration, NodeId } from '@seaworthy/core';
+import type { Cancel, Clock, Configuration, NodeId } from '@seaworthy/core';
 
 import { nameOf } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
@@ -26,7 +26,9 @@ export class PeerAddresses {
   readonly #options: PeerAddressesOptions;
   /** Peers whose addresses the network was given. */
   readonly #given = new Set<NodeId>();
+  readonly #gracePeriods = new Set<Cancel>();
   #network: PeerNetwork | null = null;
+  #isStopped = false;
 
   constructor(options: PeerAddressesOptions) {
     this.#options = options;
@@ -51,7 +53,9 @@ export class PeerAddresses {
     this.#note(configuration);
     // A node that a program added may be added again, so it keeps all peers that its options name.
     if (configuration.voters.length === 0 || this.#options.record.memberIdentity === null) return;
-    this.#options.clock.schedule(REMOVED_PEER_GRACE_MS, () => {
+    if (this.#isStopped) return;
+    const cancel = this.#options.clock.schedule(REMOVED_PEER_GRACE_MS, () => {
+      this.#gracePeriods.delete(cancel);
       const members = membersOf(current());
       for (const id of this.#given) {
         if (members.includes(id)) continue;
@@ -59,6 +63,12 @@ export class PeerAddresses {
         this.#network?.removePeer?.(id);
       }
     });
+    this.#gracePeriods.add(cancel);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const cancel of this.#gracePeriods) cancel();
   }
 
   /** A member's address from the network, the log or the flags; null if none has it. */

@@ -1,8 +1,8 @@
 import { systemClock, type Cancel, type Clock } from '@seaworthy/core';
 
 /**
- * The system's clock, whose timers can all be cancelled. Stopped servers and the memory network leave timers of a few
- * seconds behind, which would delay the end of a test's process.
+ * The system's clock, whose timers can all be cancelled. The memory network and stopped servers leave short timers
+ * behind, which would delay the end of a test's process.
  */
 export class StoppableClock implements Clock {
   readonly #timers = new Set<Cancel>();

@@ -138,11 +138,14 @@ export class NativeApi {
   async close(): Promise<void> {
     this.#closing = true;
     this.#cancelCheck();
-    for (const [socket, connection] of this.#connections) {
+    for (const connection of this.#connections.values())
       connection.close(CLOSE.goingAway, 'the server is stopping');
-      this.#options.clock.schedule(CLOSE_MS, () => socket.terminate());
-    }
-    if (this.#connections.size > 0) await new Promise<void>((resolve) => this.#whenEmpty.push(resolve));
+    if (this.#connections.size === 0) return;
+    const cancel = this.#options.clock.schedule(CLOSE_MS, () => {
+      for (const socket of this.#connections.keys()) socket.terminate();
+    });
+    await new Promise<void>((resolve) => this.#whenEmpty.push(resolve));
+    cancel();
   }
 
   #whyRefused(request: IncomingMessage): [status: number, message: string] | null {

@@ -18,7 +18,7 @@ import {
   type Welcome,
   WireError,
 } from '@seaworthy/client/wire';
-import type { Clock } from '@seaworthy/core';
+import type { Cancel, Clock } from '@seaworthy/core';
 
 import { ReplyBackpressure } from '../../admission/reply-backpressure.ts';
 import type { TickBudget } from '../../admission/tick-budget.ts';
@@ -145,6 +145,7 @@ export class NativeConnection extends DeprecatedMembers {
    */
   #forwardTo: string | null;
   #closing = false;
+  #cancelTermination: Cancel | undefined;
   #lastAliveAt: number;
   #lastRequestAt: number | null = null;
   #pausedSince: number | null = null;
@@ -174,6 +175,7 @@ export class NativeConnection extends DeprecatedMembers {
       onDrain: () => this.#resumeIfDrained(),
       onClose: () => {
         this.#closing = true;
+        this.#cancelTermination?.();
         this.#backpressure.close();
         this.#watches.close();
         onClose();
@@ -496,7 +498,7 @@ export class NativeConnection extends DeprecatedMembers {
     this.#closing = true;
     const { socket, clock } = this.#options;
     socket.resume();
+    this.#cancelTermination = clock.schedule(withinMs, () => socket.terminate());
     socket.close(code, reason);
-    clock.schedule(withinMs, () => socket.terminate());
   }
 }
