@@ -2,7 +2,7 @@ import { connect } from '@seaworthy/client';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { expect, it } from 'vitest';
 
-import { startAlone } from '../testing/server-cluster.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 it('a stopped server leaves no timer that would delay the end of its program', async () => {
   /** Where each pending timer was set. */
