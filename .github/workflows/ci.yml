@@ -23,7 +23,7 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
-      # .ci/run takes the control plane of Kubernetes from conda-forge.
+      # .ci/run takes the control plane of Kubernetes, Bun and Deno from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

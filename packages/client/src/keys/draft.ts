@@ -3,7 +3,7 @@ import { warnOfIgnored, warnOfUnknownOptions } from '../system/unknown-options.t
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
 import { encodeTransaction, MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
 import type { Action, Comparison, Condition, Encoding, KeyRange, Transaction } from '../wire/index.ts';
-import type { Backend } from './backend.ts';
+import type { Backend, TransactionPlan } from './backend.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
 import { keysIn, rangeAfter, type ListOptions } from './list.ts';
@@ -153,6 +153,25 @@ export class Draft {
           `so its commit has ${size} conditions and actions; the maximum is ${MAX_ACTIONS}`,
       );
     return { if: conditions, then: [...(nested.length === 0 ? writes : nested), ...probes], else: [] };
+  }
+
+  /** @internal A released name. The commit as a plan, without the conditions of `list` and `check`. */
+  get plan(): TransactionPlan {
+    const local = (key: Uint8Array): Uint8Array => key.subarray(this.#encoding.scope.length);
+    return {
+      if: [...this.#found].map(([name, found]) => ({
+        of: local(Uint8Array.from(name, (byte) => byte.charCodeAt(0))),
+        modRevision: found?.modRevision ?? 0,
+      })),
+      then: [...this.#writes.values()].map(({ key, value, lease }) =>
+        value === null ? { delete: local(key) } : { put: local(key), value, lease },
+      ),
+    };
+  }
+
+  /** @internal A released name. The revision of all reads; 0 if there were none. */
+  get revision(): number {
+    return this.#revision ?? 0;
   }
 
   /** @internal Whether `check` was called. */

@@ -229,10 +229,11 @@ export abstract class Keyspace {
     options?: ScopeOptions<Input, Output>,
   ): Keyspace | TypedScope<Input, Output> {
     const scope: Keyspace = new Scope(this, this.#backend, this.#encoding, prefix);
-    if (options === undefined) return scope;
-    const codec = new JsonCodec(options);
+    if (typeof options !== 'object' || options === null) return scope;
+    // A schema in the place of the options is refused by the codec.
+    const codec = 'schema' in options || '~standard' in options ? new JsonCodec(options) : undefined;
     warnOfUnknownOptions(this.#backend(), 'scope', options, SCOPE_OPTIONS);
-    return scope.#typed(codec);
+    return codec === undefined ? scope : scope.#typed(codec);
   }
 
   #typed<Input, Output>(codec: JsonCodec<Input, Output>): TypedScope<Input, Output> {
