@@ -23,10 +23,7 @@ function toPlain(item: ItemInPlace, revision: number): KeyValue {
 }
 
 /** A change as plain data; its revision is that of the change. */
-export function toKeyEvent({
-  item,
-  previous,
-}: KeyChange<ItemInPlace>): KeyValue & {
+export function toKeyEvent({ item, previous }: KeyChange<ItemInPlace>): KeyValue & {
   readonly type: 'put' | 'delete';
   readonly previous: KeyValue | null;
 } {
