@@ -1,5 +1,5 @@
 import type { CallOptions, GetOptions } from '../options.ts';
-import type { ClientClock, ClientRandom } from '../system/ports.ts';
+import type { Cancel, ClientClock, ClientRandom } from '../system/ports.ts';
 import { linkSignals } from '../util/abort.ts';
 import {
   encodeTransaction,
@@ -68,6 +68,16 @@ export function bodyOf(plan: TransactionPlan, encoding: Encoding<Bytes>): Uint8A
 }
 
 const NOTHING = new Uint8Array(0);
+
+/** A signal that is aborted after `timeoutMs`, which may be Infinity, unless the caller cancels it before. */
+export function abortAfter(
+  clock: ClientClock,
+  timeoutMs: number,
+): { readonly signal: AbortSignal; readonly cancel: Cancel } {
+  const late = new AbortController();
+  const cancel = timeoutMs === Infinity ? () => undefined : clock.schedule(timeoutMs, () => late.abort());
+  return { signal: late.signal, cancel };
+}
 
 /** Resolves after `delayMs`, or at once when a signal is aborted. */
 export function sleepUnlessAborted(

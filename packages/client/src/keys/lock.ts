@@ -3,7 +3,7 @@ import type { CallOptions } from '../options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
 import { pinnedToScope } from '../wire/plain.ts';
-import { bodyOf, type Backend } from './backend.ts';
+import { abortAfter, bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
 import { untilLost } from './lock-key.ts';
@@ -55,9 +55,7 @@ export class Lock implements AsyncDisposable {
     const { backend, encoding, name } = queue;
     const { value = '', timeoutMs = Infinity, ttlMs, signal } = options;
     const lease = await Lease.begin(backend, encoding, { ttlMs, signal });
-    const late = new AbortController();
-    const cancel =
-      timeoutMs === Infinity ? () => undefined : backend.clock.schedule(timeoutMs, () => late.abort());
+    const late = abortAfter(backend.clock, timeoutMs);
     const { signal: end, unlink } = linkSignals(late.signal, lease.signal, signal);
     try {
       const key = `${name}/${lease.id.toString(16).padStart(14, '0')}`;
@@ -84,7 +82,7 @@ export class Lock implements AsyncDisposable {
       if (lease.signal.aborted) throw forCaller(lease.signal.reason);
       throw error;
     } finally {
-      cancel();
+      late.cancel();
       unlink();
     }
   }

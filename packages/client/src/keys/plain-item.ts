@@ -1,3 +1,4 @@
+import { binaryString } from '../util/byte-strings.ts';
 import type { KeyState } from '../wire/index.ts';
 import type { KeyValue } from './key-value.ts';
 import type { ReadValue, Schema } from './single-results.ts';
@@ -32,9 +33,7 @@ export function isExact(text: string, bytes: Uint8Array): boolean {
 }
 
 function toBase64(bytes: Uint8Array): string {
-  let latin1 = '';
-  for (const byte of bytes) latin1 += String.fromCharCode(byte);
-  return btoa(latin1);
+  return btoa(binaryString(bytes));
 }
 
 /** An item for `JSON.stringify`: bytes are left out where the text says the same, and are base64 otherwise. */

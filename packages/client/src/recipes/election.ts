@@ -1,4 +1,5 @@
 import { formatMs, SeaworthyError } from '../errors.ts';
+import { abortAfter } from '../keys/backend.ts';
 import { valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { LeaseOptions } from '../keys/lease.ts';
@@ -61,9 +62,7 @@ export class Election {
       signal: given,
     } = leaseOptionsOf(backend, 'campaign', options);
     const bytes = valueBytes(value);
-    const late = new AbortController();
-    const cancel =
-      timeoutMs === Infinity ? () => undefined : backend.clock.schedule(timeoutMs, () => late.abort());
+    const late = abortAfter(backend.clock, timeoutMs);
     const { signal, unlink } = linkSignals(late.signal, given);
     try {
       for (let retry = 0; ; retry++) {
@@ -83,7 +82,7 @@ export class Election {
         await backOff(backend, retry, signal);
       }
     } finally {
-      cancel();
+      late.cancel();
       unlink();
     }
   }
