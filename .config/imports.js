@@ -7,8 +7,9 @@ export const MAY_IMPORT = {
   'transport-ws': ['core'],
   'storage-fs': ['core'],
   client: [],
-  'kv-server': ['core', 'transport-ws', 'storage-fs', 'client/wire', 'client/backup'],
-  chaos: ['core', 'transport-ws', 'storage-fs', 'client', 'kv-server', 'porcupine'],
+  replica: ['core', 'transport-ws', 'storage-fs'],
+  'kv-server': ['core', 'transport-ws', 'storage-fs', 'replica', 'client/wire', 'client/backup'],
+  chaos: ['core', 'transport-ws', 'storage-fs', 'replica', 'client', 'kv-server', 'porcupine'],
 };
 
 /** Folders under `packages` with a rule of their own. Their code is bundled into the script of a web page. */

@@ -1,0 +1,23 @@
+/**
+ * Replicates a state machine of your own: Raft on real disk and network, in one call.
+ *
+ * @packageDocumentation
+ */
+export type {
+  AnyStateMachine,
+  ApplyContext,
+  BinaryStateMachine,
+  CommandOf,
+  JsonStateMachine,
+  MachineExtras,
+  ResultOf,
+} from './machine/types.ts';
+export type {
+  CallOptions,
+  DivergedEvent,
+  ProposalId,
+  ProposeOptions,
+  Replica,
+  ReplicaEvent,
+  ReplicaOptions,
+} from './replica/types.ts';

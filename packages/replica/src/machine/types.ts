@@ -1,0 +1,51 @@
+import type { StateMachine } from '@seaworthy/core';
+
+/** What the log says about a command. It is the same on every member, and in every replay. */
+export interface ApplyContext {
+  /** The command's place in the log. It only grows, so it serves as an id or a fencing token. */
+  readonly index: number;
+  /** Milliseconds since 1970, by the clock of the member that proposed the command. It never goes back. */
+  readonly time: number;
+  /** The level of the cluster. */
+  readonly level: number;
+}
+
+/** What a state machine of either kind may have in addition. */
+export interface MachineExtras<Command> {
+  /** The newest level that this release of the state machine knows: a whole number from 1. Default 1. */
+  readonly level?: number;
+  /** Throws if `command` is malformed, which keeps it out of the log. Runs on the proposing member only. */
+  validate?(command: Command): void;
+  /** A short value that is the same on all members whose state is the same. */
+  digest?(): string | number | Uint8Array;
+}
+
+/** A state machine whose commands, results and snapshots are JSON values. */
+export interface JsonStateMachine<
+  Command = unknown,
+  Result = unknown,
+  Snapshot = unknown,
+> extends MachineExtras<Command> {
+  /** Deterministic and synchronous. It must not throw: a refusal is a result. */
+  apply(command: Command, context: ApplyContext): Result;
+  /** The whole state. It is encoded at once, so it need not be a copy. */
+  snapshot(): Snapshot;
+  /** Replaces the whole state. */
+  restore(snapshot: Snapshot): void;
+}
+
+/** The state machine of `@seaworthy/core`: batches of bytes. It is recognised by a `snapshot()` that returns bytes. */
+export interface BinaryStateMachine<Result = unknown>
+  extends StateMachine<Result>, MachineExtras<Uint8Array> {}
+
+/** A state machine of either kind. */
+export type AnyStateMachine = JsonStateMachine | BinaryStateMachine;
+
+/** What `propose` takes for this state machine. */
+export type CommandOf<Machine extends AnyStateMachine> = Machine extends BinaryStateMachine
+  ? Uint8Array
+  : Parameters<Machine['apply']>[0];
+
+/** What `propose` resolves to for this state machine. */
+export type ResultOf<Machine extends AnyStateMachine> =
+  Machine extends BinaryStateMachine<infer Result> ? Result : ReturnType<Machine['apply']>;

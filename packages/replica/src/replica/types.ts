@@ -1,0 +1,82 @@
+import type { NodeEvent, NodeStatus } from '@seaworthy/core';
+
+import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
+
+/** How a replica is set up. All times are in milliseconds. */
+export interface ReplicaOptions<Machine extends AnyStateMachine> {
+  /** This member's name: 1 to 63 letters, digits, dots, underscores and hyphens. */
+  readonly id: string;
+  /**
+   * The members by name, with their addresses (`host:port`), this one included. A new cluster forms once all have been
+   * seen. A node that a running cluster does not know joins it.
+   */
+  readonly cluster: Readonly<Record<string, string>>;
+  readonly dataDirectory: string;
+  /** In its initial state; or a function that makes one. */
+  readonly stateMachine: Machine | (() => Machine);
+  /** Hears every event from the first on. */
+  readonly onEvent?: (event: ReplicaEvent) => void;
+}
+
+/** Names a proposal, so that it takes effect at most once, however often and on whichever member it is tried. */
+export interface ProposalId {
+  /** From {@link Replica.openSession}. */
+  readonly session: number;
+  /** A whole number from 1, another for each command of the session. */
+  readonly sequence: number;
+}
+
+/** Bounds the wait of a call. */
+export interface CallOptions {
+  /** Default 10,000. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** Without `session` and `sequence`, the replica names the proposal itself; an unknown outcome has them as `retry`. */
+export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
+  /** The level that the command needs. It is refused until the cluster has reached it. Default 1. */
+  readonly level?: number;
+}
+
+/** Members hold different states after the same commands. */
+export interface DivergedEvent {
+  readonly type: 'diverged';
+  /** Where in the log the difference was first seen. */
+  readonly index: number;
+  /** The last index at which they were seen to agree; 0 if there is none. */
+  readonly agreedAt: number;
+  /** The members that differ from the majority; all of them if there is none. */
+  readonly members: readonly string[];
+  readonly digests: Readonly<Record<string, string>>;
+  readonly message: string;
+}
+
+/** What happens on a replica, as it happens. */
+export type ReplicaEvent =
+  | NodeEvent
+  | DivergedEvent
+  /** All members know this level now. */
+  | { readonly type: 'level'; readonly level: number }
+  /** Something that an operator should read, such as whom a new cluster waits for. */
+  | { readonly type: 'warning'; readonly code: string; readonly message: string };
+
+/** One member of a replicated state machine. Every method works on any member. */
+export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
+  /** The local copy, which may be behind; {@link Replica.read} is not. Only `apply` may change it. */
+  readonly stateMachine: Machine;
+  /** The level of the cluster, as far as this member has applied the log. */
+  readonly level: number;
+  /** Resolves with the command's result once it is committed and applied here. Retries by itself, exactly once. */
+  propose(command: CommandOf<Machine>, options?: ProposeOptions): Promise<ResultOf<Machine>>;
+  /** A linearizable read: calls `query` once the local copy has everything that was acknowledged before this call. */
+  read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value>;
+  /** Opens a session for a client that retries through other members. */
+  openSession(options?: CallOptions): Promise<number>;
+  /** Resolves once this member belongs to a cluster that has a leader. */
+  ready(options?: CallOptions): Promise<void>;
+  /** Null until this member belongs to a cluster. */
+  status(): NodeStatus | null;
+  /** Hands leadership over, lets the calls in flight end, and closes disk and network. Safe to call twice. */
+  stop(): Promise<void>;
+}
